@@ -3,7 +3,12 @@ import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { partOf } from '@holdfast/core/requests/workers/worker-core';
-import { DamagedData, FencedError, NoRoom, type StorageEngine } from '@holdfast/core/storage/engine/engine';
+import {
+  DamagedData,
+  FencedError,
+  NoFreeSpace,
+  type StorageEngine,
+} from '@holdfast/core/storage/engine/engine';
 import { memoryEngine } from '@holdfast/core/storage/engine/memory';
 import type { GenerationFolders } from '@holdfast/core/storage/engine/volume';
 import { watchEngine } from './watch-engine.ts';
@@ -62,7 +67,12 @@ test('a compaction reaches the engine, which removes filtered entries from its f
 
 test('a failed sync of a Raft member is told without a commit, but no full disk, damage or dropped generation', async () => {
   for (const call of ['sync', 'checkRoom'] as const) {
-    const errors = [new Fault('closed'), new NoRoom('full'), new DamagedData('checksum'), new Fault('EIO')];
+    const errors = [
+      new Fault('closed'),
+      new NoFreeSpace('full'),
+      new DamagedData('checksum'),
+      new Fault('EIO'),
+    ];
     const folders = partOf<GenerationFolders>({
       isOpen: (generation) => generation > 0,
       [call]: (generation: number) => Promise.reject(errors[generation]),

@@ -5,13 +5,13 @@ import type { Bytes } from '../base/bytes.ts';
 import { archiveSealOf, rotatedKeyIdOf } from '../replication/dr/archived-seal.ts';
 import { sealOfSums } from '../replication/dr/snapshot.ts';
 import type { Archive, ArchiveSummary } from '../storage/archive/archive.ts';
-import type { StateFacts } from '../storage/archive/write.ts';
+import type { StateWriteOptions } from '../storage/archive/write.ts';
 import type { BackupDeps } from './deps.ts';
 
 export function archiveOf(
   cluster: Pick<BackupDeps, 'env' | 'barrier' | 'config' | 'replication' | 'identity'>,
-  write: (facts: StateFacts) => AsyncIterable<Bytes>,
-  hooks: Partial<Pick<StateFacts, 'paged' | 'ended'>>,
+  write: (facts: StateWriteOptions) => AsyncIterable<Bytes>,
+  hooks: Partial<Pick<StateWriteOptions, 'paged' | 'ended'>>,
 ): Archive {
   const { barrier, config } = cluster;
   let summary: ArchiveSummary | undefined;

@@ -7,7 +7,7 @@ import { isSealedBy } from '../replication/dr/snapshot.ts';
 import { rotationAt } from '../replication/rotation-times.ts';
 import type { ArchiveRead, StateSink } from '../storage/archive/archive.ts';
 import { readMessages, readState, type StateRead } from '../storage/archive/read.ts';
-import { Replay } from '../storage/archive/replay.ts';
+import { IncrementalReplay } from '../storage/archive/replay.ts';
 import { entriesIn } from '../storage/archive/write.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
@@ -40,7 +40,7 @@ export async function fill(
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead>> {
   const { plan } = source;
-  const replay = new Replay(
+  const replay = new IncrementalReplay(
     ledger,
     plan.moment,
     (plan.increments.at(-1) ?? plan.full).time,

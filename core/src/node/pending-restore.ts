@@ -12,7 +12,7 @@ import { Refusal } from '../base/refusal.ts';
 import { withDeadline } from '../base/scope.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import { RESTORE_MARKER_KEY } from '../storage/barrier/barrier.ts';
-import { NoRoom } from '../storage/engine/engine.ts';
+import { NoFreeSpace } from '../storage/engine/engine.ts';
 import { decodeMarker, type RestoreMarker, readMarker, writeMarker } from '../storage/seal/restore-marker.ts';
 import type { SealMemory } from '../storage/seal/seal-memory.ts';
 import { SHARES_MAX } from '../storage/seal/shamir/split.ts';
@@ -90,12 +90,12 @@ export class PendingRestore {
     this.#runs = undefined;
     try {
       await writeMarker(barrier.ledger, notice).catch((error: unknown) => {
-        if (!(error instanceof NoRoom)) throw error;
+        if (!(error instanceof NoFreeSpace)) throw error;
         return writeMarker(barrier.ledger, undefined);
       });
     } catch (error) {
       // Reads must keep working on a full disk.
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof NoFreeSpace)) throw error;
       env.log
         .named('core')
         .write('warn', 'failed to remove the marker of a restore; the next active node retries', {

@@ -16,7 +16,7 @@ import type { RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
 import { loadEpochs } from '../requests/serving/epochs.ts';
 import { ServingScope } from '../requests/serving/serving-scope.ts';
 import { recordVersion } from '../requests/system/version-history.ts';
-import { NoRoom } from '../storage/engine/engine.ts';
+import { NoFreeSpace } from '../storage/engine/engine.ts';
 
 export type ActiveRole = {
   readonly kind: 'active';
@@ -95,7 +95,7 @@ async function upgradeStoredData(core: Core): Promise<void> {
       await listTablesThatFit(store, paceOf(env));
   } catch (error) {
     // Reads need neither update, and must keep working on a full disk.
-    if (!(error instanceof NoRoom)) throw error;
+    if (!(error instanceof NoFreeSpace)) throw error;
     env.log
       .named('core')
       .write('warn', 'failed to update the version history and mount tables; retrying at the next unseal', {

@@ -23,7 +23,7 @@ import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import type { PluginBinaries } from '../replication/operations/readiness/plugin-binaries.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
-import { Backpressure, NoRoom } from '../storage/engine/engine.ts';
+import { Backpressure, NoFreeSpace } from '../storage/engine/engine.ts';
 import { WRITE_TEST_BYTES, WRITE_TEST_KEY } from '../storage/ledger/state-machine.ts';
 import type { HaMode } from './ha-mode.ts';
 
@@ -245,7 +245,8 @@ export class SelfTests {
     const { ledger } = core.barrier;
     const room = ha.raftRoom?.();
     // A commit makes these same checks first.
-    const problem = room?.whyQuorumFull ?? ((await ledger.hasRoom()) ? undefined : 'no space left on device');
+    const problem =
+      room?.whyQuorumFull ?? ((await ledger.hasFreeSpace()) ? undefined : 'no space left on device');
     if (problem !== undefined) return { storage: { problem }, commits: 'skipped', disk: 'skipped' };
     const disk = outcomeOf(room?.isShort ? 'only the reserve of Raft storage is free' : undefined);
     const storage = 'passed';
@@ -259,7 +260,7 @@ export class SelfTests {
       await core.barrier.transact(async (tx) => putJson(tx, WRITE_TEST_KEY, value));
     } catch (error) {
       if (error instanceof Backpressure) return { storage, disk };
-      if (error instanceof NoRoom) return { storage: { problem: error.why }, disk: 'skipped' };
+      if (error instanceof NoFreeSpace) return { storage: { problem: error.why }, disk: 'skipped' };
       // The failure ends this vault, whose outcomes are then dropped.
       if (error instanceof Fault && fitness.suspectsCommits)
         fitness.note('commits', { problem: error.message });

@@ -147,15 +147,15 @@ test('follow refuses a disk that is too small for the differences, and leaves th
   await a.until('a is fenced', () => nodeOf(a).state === 'fenced');
   for (let n = 0; n < 4; n++) await post(b, `cubbyhole/large-${n}`, { value: ''.padEnd(500_000) });
   const { ledger } = coreOf(a).barrier;
-  const [{ hasRoom }, before] = [ledger, ledger.head()];
+  const [{ hasFreeSpace: hasRoom }, before] = [ledger, ledger.head()];
   await coreOf(b).barrier.ledger.truncateBefore(coreOf(b).barrier.ledger.head().index);
-  ledger.hasRoom = async (bytes = 0) => bytes < 3_000_000;
+  ledger.hasFreeSpace = async (bytes = 0) => bytes < 3_000_000;
   await assert.rejects(
     post(a, `${DR}/follow`, { primary_token: b.token }),
     /400 .*needs at least 4 MiB more, and the disk of the active node .* The data is unchanged/,
   );
   assert.deepEqual([ledger.head(), ledger.repairing()], [before, false]);
-  ledger.hasRoom = hasRoom;
+  ledger.hasFreeSpace = hasRoom;
   assert.equal((await order(a, 'follow', { primary_token: b.token }))['state'], 'done');
 });
 

@@ -9,7 +9,7 @@ import type { Json } from '../model/logical/request.ts';
 import { INTERRUPTION_MS } from '../model/mounts/interruptions.ts';
 import { readRole } from '../replication/dr/role-store.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
-import { NoRoom } from '../storage/engine/engine.ts';
+import { NoFreeSpace } from '../storage/engine/engine.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { Regions } from '../testing/regions.ts';
 import { DR, OPERATION_TOKEN, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
@@ -22,7 +22,7 @@ async function pair(safety: Partial<SafetySettings> = {}) {
   const disk = { isFull: false };
   const { checkWrite } = sites;
   sites.checkWrite = (key, value) => {
-    if (disk.isFull) throw new NoRoom('the disk is full');
+    if (disk.isFull) throw new NoFreeSpace('the disk is full');
     checkWrite(key, value);
   };
   const outside = { password: '', ms: 4000, startMs: 0, calls: [] as string[], onTimer: async () => {} };

@@ -10,7 +10,7 @@ import type { Json, Request } from '../model/logical/request.ts';
 import { createRootToken } from '../model/tokens/create.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import type { ArchiveFile } from '../storage/archive/archive.ts';
-import { NoRoom } from '../storage/engine/engine.ts';
+import { NoFreeSpace } from '../storage/engine/engine.ts';
 import { memoryEngine } from '../storage/engine/memory.ts';
 import type { KeyWrapper } from '../storage/seal/key-wrapper.ts';
 import { sealsOf, TestKeyService } from '../storage/seal/testing/key-service.ts';
@@ -388,7 +388,7 @@ test('a full disk, audit devices that do not open, and a refused swap each retur
   const tried = await cluster.conversion();
   assert.deepEqual([tried.dry_run, tried.report?.blockers[0]?.paths], [true, ['sys/audit/file/']]);
   assert.match(tried.message, /a restore would fail/);
-  cluster.beforeConversion = () => Promise.reject(new NoRoom('no space left on device'));
+  cluster.beforeConversion = () => Promise.reject(new NoFreeSpace('no space left on device'));
   await fails(/no space left/);
 });
 

@@ -26,7 +26,12 @@ import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
 import type { HttpAnswer } from '../requests/kernel/answer.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
-import { FencedError, type FencingToken, type Need, type RowEngine } from '../storage/engine/engine.ts';
+import {
+  FencedError,
+  type FencingToken,
+  type RowEngine,
+  type SpacePriority,
+} from '../storage/engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
 import type { SealSettings } from '../storage/seal/key-wrapper.ts';
 import { configOf } from './stage.ts';
@@ -59,7 +64,7 @@ export class Node {
   audited: string[] | undefined;
   /** Why its audit devices refuse a line, or its storage a commit. */
   auditError: (line: string) => Error | undefined = () => undefined;
-  commitError: (need: Need | undefined) => Error | undefined = () => undefined;
+  commitError: (need: SpacePriority | undefined) => Error | undefined = () => undefined;
   /** Its audit devices wait for this before they write or close. */
   auditDelay: (() => Promise<void>) | undefined;
   /** Without it the node still reads the storage, but not linearizably. */

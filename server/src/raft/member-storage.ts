@@ -3,7 +3,7 @@
 import type { Env } from '@holdfast/core/base/env';
 import type { Member } from '@holdfast/core/cluster/raft/host';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
-import type { Need } from '@holdfast/core/storage/engine/engine';
+import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
 import { withPrefix } from '../storage/etcd/api.ts';
 import { eraseDeleted } from '../storage/etcd/erase.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
@@ -44,7 +44,7 @@ export function withStorage(
       isErasing = false;
     });
   };
-  const noRoom = (need: Need) => member.noRoom(need);
+  const noRoom = (need: SpacePriority) => member.noRoom(need);
   const hasRows = async () => (await client.range(FIRST_ROW, ROWS_READ)).kvs.length > 0;
   const commitLog = etcdCommitLog(client, {
     confirm: () => member.logCheck.confirm(),

@@ -5,7 +5,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { slabBytes } from '@holdfast/core/base/slab';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import type { VolumeFile } from '@holdfast/core/storage/engine/volume';
 import type { DirectReads } from './direct-reads.ts';
 import { passingProblem } from './room.ts';
@@ -138,9 +138,9 @@ const readPart = promisify(read);
 
 /** The disk may take the next write, or nobody knows what is on it. */
 export function unwritable(error: unknown, path: string): Error {
-  if (error instanceof NoRoom || error instanceof Fault) return error;
+  if (error instanceof NoFreeSpace || error instanceof Fault) return error;
   const reason = passingProblem(error);
-  if (reason !== undefined) return new NoRoom(reason);
+  if (reason !== undefined) return new NoFreeSpace(reason);
   return new Fault(`writing the storage failed, restart is needed: ${messageOf(error)} (${path})`, error);
 }
 

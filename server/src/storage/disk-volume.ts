@@ -4,7 +4,7 @@ import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Bytes } from '@holdfast/core/base/bytes';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { LostFile, type Table, type Volume, type VolumeFile } from '@holdfast/core/storage/engine/volume';
 import { crc32 } from '../crypto/symmetric.ts';
 import { DirectReads } from './direct-reads.ts';
@@ -95,7 +95,7 @@ class DiskVolume implements Volume {
     else if (!options.create) throw new LostFile(`the storage file ${join(path, 'CURRENT')} is missing`);
     const table = await openLevelTable(path, { ...options, spare: this.#spare }).catch((error: unknown) => {
       const reason = options.create ? passingProblem(error) : undefined;
-      throw reason === undefined ? error : new NoRoom(reason);
+      throw reason === undefined ? error : new NoFreeSpace(reason);
     });
     return { ...table, link: (to) => table.link(join(this.location, to)) };
   }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { ClassicLevel } from 'classic-level';
 import { openLevelEngine } from './level.ts';
 
@@ -19,7 +19,7 @@ test('a folder that cannot be opened again over a quota is opened once the quota
   // The engine reuses its batch for as long as the database stays open.
   Object.assign(batches.mock.calls[0]?.result ?? {}, { _write: refuse });
   t.mock.method(ClassicLevel.prototype, 'open', async () => refuse());
-  for (let attempt = 0; attempt < 3; attempt++) await assert.rejects(put('refused'), NoRoom);
+  for (let attempt = 0; attempt < 3; attempt++) await assert.rejects(put('refused'), NoFreeSpace);
   t.mock.restoreAll();
   assert.deepEqual(await engine.get('a'), utf8('before'));
   await put('after');

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { engineConformance } from '@holdfast/core/storage/engine/testing/conformance';
 import { ClassicLevel } from 'classic-level';
 import { openLevelEngine } from './level.ts';
@@ -240,7 +240,7 @@ for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-o
       fence,
     );
     await assert.rejects(refused, (error: unknown) => {
-      assert.ok(error instanceof NoRoom);
+      assert.ok(error instanceof NoFreeSpace);
       assert.equal(error.status, 500);
       return error.message.startsWith(problem.toLowerCase());
     });

@@ -26,9 +26,9 @@ import {
   FencedError,
   type FencingToken,
   type Key,
-  type Need,
-  NoRoom,
+  NoFreeSpace,
   type Range,
+  type SpacePriority,
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine/engine';
@@ -213,7 +213,11 @@ class LevelEngine implements StorageEngine {
     return { token: this.#fence };
   }
 
-  async commit(writes: readonly Write[], fence: FencingToken, need: Need = 'ordinary'): Promise<void> {
+  async commit(
+    writes: readonly Write[],
+    fence: FencingToken,
+    need: SpacePriority = 'ordinary',
+  ): Promise<void> {
     assert(!this.#closed, 'commit to a closed engine');
     assertBatch(writes, this.limits);
     const done = this.#commits.run(() => this.#commit(writes, fence, need, this.#folder.isSynced));
@@ -222,7 +226,7 @@ class LevelEngine implements StorageEngine {
     return done;
   }
 
-  async takes(bytes: number, need: Need): Promise<boolean> {
+  async takes(bytes: number, need: SpacePriority): Promise<boolean> {
     const fits = await this.#room.takes(bytes, need, () =>
       this.#read((database) => database.approximateSize('', LAST_KEY)),
     );
@@ -285,7 +289,12 @@ class LevelEngine implements StorageEngine {
     await recordClose(this.#folder.path);
   }
 
-  async #commit(writes: readonly Write[], fence: FencingToken, need: Need, sync: boolean): Promise<void> {
+  async #commit(
+    writes: readonly Write[],
+    fence: FencingToken,
+    need: SpacePriority,
+    sync: boolean,
+  ): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (fence.token !== this.#fence) throw new FencedError('another writer has taken over the storage');
     const bytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
@@ -312,7 +321,7 @@ class LevelEngine implements StorageEngine {
   }
 
   /** Says that no write is taken now, in the log only once. */
-  #stop(reason: string): NoRoom {
+  #stop(reason: string): NoFreeSpace {
     if (this.#stopped !== reason) {
       this.#log?.write('error', 'the storage is read-only until the disk is writable again', {
         reason,
@@ -320,11 +329,11 @@ class LevelEngine implements StorageEngine {
       });
     }
     this.#stopped = reason;
-    return new NoRoom(reason);
+    return new NoFreeSpace(reason);
   }
 
   /** What a failed write means: the disk may take the next one, or nobody knows what is on it. */
-  #explain(error: unknown, writes: readonly Write[]): NoRoom | Fault {
+  #explain(error: unknown, writes: readonly Write[]): NoFreeSpace | Fault {
     const reason = passingProblem(error);
     if (reason !== undefined) {
       this.#torn = writes.map(({ key }) => key);
@@ -342,7 +351,7 @@ class LevelEngine implements StorageEngine {
     const reason = this.#stopped ?? 'no space left on device';
     // Without new room it rarely helps, and costs a merge of files each time.
     const pause = backoffMs(roomy ? 0 : this.#retries, RETRY_MS_MIN, RETRY_MS_MAX);
-    if (performance.now() - this.#renewed < pause) throw new NoRoom(reason);
+    if (performance.now() - this.#renewed < pause) throw new NoFreeSpace(reason);
     this.#renewed = performance.now();
     this.#retries += 1;
     if (!(await this.#room.takesStart())) {
@@ -357,7 +366,7 @@ class LevelEngine implements StorageEngine {
     if (this.#closed) throw new Fault('the storage is closed');
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#torn !== undefined || !(await this.takes(0, 'ordinary')))
-      throw new NoRoom(this.#stopped ?? 'no space left on device');
+      throw new NoFreeSpace(this.#stopped ?? 'no space left on device');
     const values = await this.#read((database) => database.getMany([...keys]));
     this.#undo = keys.map((key, index): Write => ({ key, value: values[index] }));
     await this.#reopen(this.#undo, whileClosed);

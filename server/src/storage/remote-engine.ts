@@ -10,9 +10,9 @@ import {
   type Entry,
   type FencingToken,
   type Key,
-  type Need,
   type Range,
   type RowEngine,
+  type SpacePriority,
   type Write,
 } from '@holdfast/core/storage/engine/engine';
 import { GatheredReads } from './gathered-reads.ts';
@@ -69,7 +69,11 @@ export abstract class RemoteEngine implements RowEngine {
     return { token: (await this.#commits.run(() => this.takeOver(retreated))).fence };
   }
 
-  async commit(writes: readonly Write[], fence: FencingToken, need: Need = 'ordinary'): Promise<void> {
+  async commit(
+    writes: readonly Write[],
+    fence: FencingToken,
+    need: SpacePriority = 'ordinary',
+  ): Promise<void> {
     this.#requireOpen();
     assertBatch(writes, this.limits);
     // Neither database lets one transaction write a key twice. The last write counts.
@@ -113,5 +117,5 @@ export abstract class RemoteEngine implements RowEngine {
   protected abstract takeOver(retreated: Signal): Promise<Turn>;
 
   /** Returns the commit, which is run when all earlier ones have ended. */
-  protected abstract prepare(changes: Changes, fence: FencingToken, need: Need): () => Promise<void>;
+  protected abstract prepare(changes: Changes, fence: FencingToken, need: SpacePriority): () => Promise<void>;
 }

@@ -7,7 +7,7 @@
 import { open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import type { Need } from '@holdfast/core/storage/engine/engine';
+import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 
 const MIB = 1024 * 1024;
@@ -96,7 +96,7 @@ export class Room {
    * Whether `bytes` more fit above the reserve. They count as written when they do. `tableBytes` tells the size of the
    * tables in use, without those that a merge is writing.
    */
-  async takes(bytes: number, need: Need, tableBytes?: () => Promise<number>): Promise<boolean> {
+  async takes(bytes: number, need: SpacePriority, tableBytes?: () => Promise<number>): Promise<boolean> {
     const ageMs = performance.now() - this.#asked;
     const isAmple = ageMs <= AMPLE_FRESH_MS && this.#free - bytes >= AMPLE_BYTES;
     if (!isAmple && (ageMs > FRESH_MS || !this.#fits(bytes, need))) await this.#ask(tableBytes);
@@ -124,7 +124,7 @@ export class Room {
     }
   }
 
-  #fits(bytes: number, need: Need): boolean {
+  #fits(bytes: number, need: SpacePriority): boolean {
     return this.#free - bytes >= (need === 'urgent' ? this.#sizes.reserve * URGENT_PART : this.#kept);
   }
 

@@ -10,10 +10,10 @@ import {
   type Entry,
   type FencingToken,
   type Key,
-  type Need,
-  NoRoom,
+  NoFreeSpace,
   prefixEnd,
   type Range,
+  type SpacePriority,
   type StorageEngine,
   type Write,
 } from '@holdfast/core/storage/engine/engine';
@@ -99,7 +99,7 @@ export class WatchedEngine implements StorageEngine {
     return this.#parts.store.acquire();
   }
 
-  commit(writes: readonly Write[], fence: FencingToken, need?: Need): Promise<void> {
+  commit(writes: readonly Write[], fence: FencingToken, need?: SpacePriority): Promise<void> {
     const { disk, store, process, random } = this.#parts;
     const taken = writes.map(({ key, value }) => ({ key, value: value?.slice() }));
     return this.#commits.run(async () => {
@@ -168,7 +168,7 @@ export class WatchedEngine implements StorageEngine {
 
   #failed(error: unknown): never {
     const { disk, process } = this.#parts;
-    if (error instanceof NoRoom) this.pending = undefined;
+    if (error instanceof NoFreeSpace) this.pending = undefined;
     else {
       this.#failure = error;
       if (!(error instanceof Fault && disk.hasFailed))

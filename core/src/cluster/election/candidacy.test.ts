@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Fault } from '../../base/refusal.ts';
 import { Congested } from '../../model/audit/device.ts';
 import { CAUSES } from '../../model/ha/fitness.ts';
-import { NoRoom } from '../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import { logOf, RaftNodes } from '../../testing/raft-nodes.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { Sites } from '../../testing/sites.ts';
@@ -101,7 +101,7 @@ test('an entry that is too long, a congested device and a filtered one make no n
 test('a full database shows in sys/health, moves no role, and recovers without requests', async () => {
   const { cluster, active } = await audited();
   const health = (query = {}) => cluster.settle(cluster.ask(active, 'read', 'sys/health', {}, '', { query }));
-  active.commitError = (need) => (need === 'urgent' ? undefined : new NoRoom('full'));
+  active.commitError = (need) => (need === 'urgent' ? undefined : new NoFreeSpace('full'));
   assert.equal(await write(cluster, 1), 500);
   await cluster.env.clock.advance(10_000);
   const { status, json } = await health();

@@ -4,7 +4,7 @@
  */
 
 import type { Bytes } from '../../base/bytes.ts';
-import type { FencingToken, Need } from '../../storage/engine/engine.ts';
+import type { FencingToken, SpacePriority } from '../../storage/engine/engine.ts';
 
 /** One state of the log. */
 export type LogPage = {
@@ -26,7 +26,7 @@ export interface CommitLog {
    * Resolves when a quorum has the commit on disk. `sequence` must follow the last commit. Rejects with FencedError or NoRoom
    * when nothing was or will be appended. After any other rejection the outcome is unknown, and the fence is spent.
    */
-  append(sequence: number, commit: Bytes, fence: FencingToken, need: Need): Promise<void>;
+  append(sequence: number, commit: Bytes, fence: FencingToken, need: SpacePriority): Promise<void>;
   /** About `bytesMax` bytes, and at least one commit. */
   read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage>;
   /** Deletes the commits before `sequence`. It may overlap with an append. */

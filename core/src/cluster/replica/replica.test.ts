@@ -4,7 +4,7 @@ import { utf8 } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { testEnv, waitedFor } from '../../base/testing/env.ts';
-import { NoRoom } from '../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
 import {
   becomeMemberStore,
@@ -144,7 +144,7 @@ describe('a replica', () => {
     const { a } = await threeNodes(t);
     const before = [...a.disk.folders];
     a.disk.isFull = true;
-    await assert.rejects(a.ledger.stage(), NoRoom);
+    await assert.rejects(a.ledger.stage(), NoFreeSpace);
     assert.deepEqual([...a.disk.folders], before);
   });
 
@@ -153,7 +153,7 @@ describe('a replica', () => {
     b.disk.isFull = true;
     await b.takeOver();
     assert.equal(await valueAt(b.ledger, 'shared/first'), '1');
-    await assert.rejects(write(b.ledger, { 'shared/refused': '2' }), NoRoom);
+    await assert.rejects(write(b.ledger, { 'shared/refused': '2' }), NoFreeSpace);
     b.disk.isFull = false;
     await write(b.ledger, { 'shared/later': '3' });
     await c.ledger.follow();
@@ -180,7 +180,7 @@ describe('a replica', () => {
     await env.clock.advance(5000);
     await b.replica.close();
     for (const n of [4, 5]) await large(n);
-    await assert.rejects(large(6), NoRoom);
+    await assert.rejects(large(6), NoFreeSpace);
     const [b2, c2] = [await start('b', b.disk.crashed()), await start('c', c.disk.crashed())];
     assert.deepEqual([b2.peers.copySources.length, c2.peers.copySources.length], [0, 1]);
     assert.deepEqual(c2.ledger.head(), a.ledger.head());

@@ -10,8 +10,8 @@ import {
   Backpressure,
   FencedError,
   type FencingToken,
-  type Need,
-  NoRoom,
+  NoFreeSpace,
+  type SpacePriority,
   type Write,
 } from '../../storage/engine/engine.ts';
 import type { Content } from '../../storage/ledger/content.ts';
@@ -90,12 +90,12 @@ export class Writer {
    */
   async announce(): Promise<void> {
     await this.propose({ kind: 'takeover' }).catch((error: unknown) => {
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof NoFreeSpace)) throw error;
     });
   }
 
   /** The rows of a draft, which lead to `content`. */
-  async commit(writes: readonly Write[], content: Content, need: Need): Promise<void> {
+  async commit(writes: readonly Write[], content: Content, need: SpacePriority): Promise<void> {
     const { local, limits } = this.deps;
     if (need !== 'urgent' && bytesBetween(this.#tail, local.position) > limits.bytesMax)
       await this.#awaitStores();
@@ -161,7 +161,7 @@ export class Writer {
     command: Command,
     changes: Changes,
     content: Content,
-    need: Need,
+    need: SpacePriority,
     store: (position: LogPosition) => Promise<void>,
   ): Promise<void> {
     const { local, log } = this.deps;
@@ -173,7 +173,7 @@ export class Writer {
       await machine.onDisk(local.store.checkRoom(content.rows.generation, bytes.length, need));
       await machine.onDisk(log.append(position.sequence, bytes, this.#fence, need));
     } catch (error) {
-      throw error instanceof NoRoom ? error : machine.fail(error);
+      throw error instanceof NoFreeSpace ? error : machine.fail(error);
     }
     try {
       await store(position);

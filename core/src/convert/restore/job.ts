@@ -13,7 +13,7 @@ import { uuid } from '../../base/ids.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { createScope, orAborted, withDeadline } from '../../base/scope.ts';
-import { NoRoom } from '../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
 import { checkShareLength } from '../../storage/seal/share-text.ts';
 import type { SourceKeys } from './source-keys.ts';
@@ -193,7 +193,7 @@ export class Job {
     const text =
       error instanceof Uncertain ? TEXT.uncertain : this.isDryRun ? TEXT.dryRunFailed : TEXT.failed;
     const message = text(messageOf(error).replace(/\.$/, ''));
-    const isPublic = error instanceof Stopped || error instanceof NoRoom;
+    const isPublic = error instanceof Stopped || error instanceof NoFreeSpace;
     const code = error instanceof Refusal ? error.status : error instanceof Stopped ? 400 : 500;
     // One error, because Vault's CLI prints several without a break between them.
     const listed = [message, ...(this.report ? blockerLines(this.report) : [])].join('\n* ');

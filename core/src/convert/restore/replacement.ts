@@ -12,7 +12,7 @@ import { createScope } from '../../base/scope.ts';
 import { sealRowsFor } from '../../replication/skeleton/own-seal.ts';
 import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
-import { type Entry, NoRoom } from '../../storage/engine/engine.ts';
+import { type Entry, NoFreeSpace } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { AdoptedShares } from '../../storage/seal/adopted-shares.ts';
 import type { Conversion } from '../run/conversion.ts';
@@ -141,7 +141,7 @@ export class Replacement {
       await core.store.transact(async (tx) => putOutcome(tx, status));
     } catch (failure) {
       // The log has the report, and so has the job until this node stops.
-      if (!(failure instanceof NoRoom)) throw failure;
+      if (!(failure instanceof NoFreeSpace)) throw failure;
     }
   }
 

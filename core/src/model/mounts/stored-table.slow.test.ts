@@ -8,7 +8,7 @@ import { engineWithCommit } from '../../replication/testing/engine-with-commit.t
 import { systemNode } from '../../requests/system/testing/system-node.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { NoRoom } from '../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { stage } from '../../testing/stage.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
@@ -159,7 +159,7 @@ test('a new primary serves from its pages when the disk has no room for the list
   let full = false;
   const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
     full && writes.some(({ key }) => key.endsWith('/core/mounts'))
-      ? Promise.reject(new NoRoom('full'))
+      ? Promise.reject(new NoFreeSpace('full'))
       : commit(writes, fence),
   );
   const { vault, call } = await stage({ engine });

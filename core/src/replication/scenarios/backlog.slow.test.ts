@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
-import { NoRoom } from '../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
 import { openFolderEngine } from '../../storage/ledger/folder/testing/store.ts';
 import type { Frame } from '../dr/protocol/frames.ts';
@@ -20,7 +20,7 @@ async function pairWithBacklog() {
     const commit = opened.commit.bind(opened);
     opened.commit = (writes, ...rest) =>
       store.isStuck && writes.some(({ key }) => key.includes('/log/'))
-        ? Promise.reject(new NoRoom('stuck'))
+        ? Promise.reject(new NoFreeSpace('stuck'))
         : commit(writes, ...rest);
     return opened;
   };

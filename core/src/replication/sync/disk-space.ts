@@ -11,7 +11,7 @@ const MIB = 1024 * 1024;
 export class SyncTooLarge extends Fault {}
 
 export type Disks = {
-  readonly ledger: Pick<Committing, 'hasRoom'>;
+  readonly ledger: Pick<Committing, 'hasFreeSpace'>;
   readonly raft?: Pick<RaftCluster, 'nodesLackingSpace'> | undefined;
 };
 
@@ -19,7 +19,7 @@ export type Disks = {
 export async function mustHaveSpace({ ledger, raft }: Disks, bytes: number): Promise<void> {
   if (bytes === 0) return;
   const nodes = (raft?.nodesLackingSpace(bytes) ?? []).map((id) => `"${id}"`);
-  if (nodes.length === 0 && (await ledger.hasRoom(bytes))) return;
+  if (nodes.length === 0 && (await ledger.hasFreeSpace(bytes))) return;
   const owner = nodes.length === 0 ? 'the active node' : `Raft node ${nodes.join(', ')}`;
   throw new SyncTooLarge(
     `the sync needs at least ${Math.ceil(bytes / MIB)} MiB more, and the disk of ${owner} does not have that much free above its reserve`,

@@ -44,13 +44,13 @@ export type FileConnection = {
 export class FileServer {
   readonly #env: Env;
   readonly #log: Log;
-  readonly #ledger: Pick<Ledger, 'fileCopies' | 'hasRoom'>;
+  readonly #ledger: Pick<Ledger, 'fileCopies' | 'hasFreeSpace'>;
   readonly #scope: Scope;
   /** By the ID of the secondary. */
   readonly #held = new Map<string, Held>();
 
   /** The end of `scope` releases every checkpoint. */
-  constructor(env: Env, ledger: Pick<Ledger, 'fileCopies' | 'hasRoom'>, scope: Scope) {
+  constructor(env: Env, ledger: Pick<Ledger, 'fileCopies' | 'hasFreeSpace'>, scope: Scope) {
     this.#env = env;
     this.#log = env.log.named('replication');
     this.#ledger = ledger;
@@ -148,7 +148,7 @@ export class FileServer {
     while (
       this.#held.get(secondary) === held &&
       clock.monotonic() - held.lastRequest < IDLE_MS_MAX &&
-      (await this.#ledger.hasRoom())
+      (await this.#ledger.hasFreeSpace())
     );
   }
 

@@ -12,7 +12,7 @@ import { NeedsWriter, NotActive, needsWriter, notActive } from '../../base/refus
 import { isRead, isScan, type Request } from '../../model/logical/request.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import { NoRoom } from '../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import type { HttpAnswer } from './answer.ts';
 import type { Work } from './bulkheads/in-flight.ts';
 import { releaseShares, takeSlot } from './bulkheads/request-shares.ts';
@@ -286,7 +286,7 @@ class Call {
       thrown instanceof NotActive || (thrown instanceof NeedsWriter && pass?.phase !== 'committed');
     if (this.#isOnWorker && (isDeclined || leaves))
       return handOver(request, pass?.auditedRequest, this.#rateHeaders);
-    if (thrown instanceof NoRoom) core.env.metrics.increment('vault.storage.writes_refused');
+    if (thrown instanceof NoFreeSpace) core.env.metrics.increment('vault.storage.writes_refused');
     const refusal = isDeclined && !leaves ? new NotActive() : refusalOf(core, request, thrown);
     // A worker has written the request line, and no matrix will write the other.
     if (pass === undefined && request.handedOver?.isAudited && !core.audit.isStopped)

@@ -1,9 +1,9 @@
 /**
  * Loads a snapshot into a ledger that is being repaired.
  *
- * Entries in key order go through the ledger's bulk filling, which is several times cheaper than patches. Records wait for its
- * end: applied behind the entries they give the same state. The rest is patched when too many wait, or when the entries come
- * in another order, as in the files of earlier releases.
+ * Entries in key order use the ledger's bulk load, which is several times cheaper than patches. WAL entries are buffered until it
+ * ends: applying them after the entries gives the same state. The load falls back to patches if too many are buffered, or if the
+ * entries come in another order, as in the files of earlier releases.
  */
 
 import type { Entry, Key } from '../engine/engine.ts';
@@ -12,10 +12,10 @@ import type { EncodedRecord, Filling, Following, Head, Reading } from '../ledger
 import { BEGIN_NAME, type StateSink } from './archive.ts';
 
 const WAITING_BYTES_MAX = 32 * 1024 * 1024;
-/** Of one commit: small, so that it holds no request up. */
+/** Writes per commit. Small, so that a commit does not delay requests. */
 const PATCHED_AT_ONCE_MAX = 64;
 
-export class Load implements StateSink {
+export class SnapshotLoader implements StateSink {
   readonly begin: string = BEGIN_NAME;
   readonly #ledger: Reading & Following;
   #filling: Filling | undefined;
@@ -42,7 +42,7 @@ export class Load implements StateSink {
 
   async records(records: readonly EncodedRecord[]): Promise<void> {
     if (this.#filling === undefined) return this.#ledger.patchFromWal(records);
-    // Copies: a view would keep the whole piece of the file that it came in.
+    // Copy the bytes: a view would retain the whole chunk of the file.
     this.#waiting.push(records.map((record) => ({ ...record, bytes: new Uint8Array(record.bytes) })));
     for (const { bytes } of records) this.#waitingBytes += bytes.length;
     if (this.#waitingBytes > WAITING_BYTES_MAX) await this.#endFilling();

@@ -1,6 +1,6 @@
 /**
- * The messages that make up the state of a snapshot: each a name and bytes, in the form in which other tools for
- * snapshots read them (length-delimited protocol buffers with field 1, a text, and field 2, bytes).
+ * Encoding of a snapshot's state stream. Each message has a name and a value, in the form that other snapshot tools read:
+ * length-delimited protocol buffers with a string in field 1 and bytes in field 2.
  */
 
 import { type Bytes, concat, EMPTY, text } from '../../base/bytes.ts';
@@ -13,15 +13,15 @@ export type Message = { readonly name: string; readonly value: Bytes };
 /** Field number and wire type 2 (a length, then bytes). */
 const NAME_TAG = 0x0a;
 const VALUE_TAG = 0x12;
-/** Field 3 of other tools, a truth value: skipped. */
+/** Field 3, a boolean that other tools write. It is skipped. */
 const FLAG_TAG = 0x18;
-/** Tags and lengths around the largest record. */
+/** The largest WAL entry, plus tags and lengths. */
 const MESSAGE_BYTES_MAX: number = RECORD_BYTES_MAX + FRAME_KEY_BYTES_MAX + 32;
 /** Vault's `file` storage has no limit of its own: this is twice the default `max_request_size`. */
 export const FOREIGN_MESSAGE_BYTES_MAX: number = 64 * 1024 * 1024;
 const VARINT_BYTES_MAX = 5;
 
-/** The messages behind each other, in one allocation. */
+/** Encodes the messages consecutively into one buffer. */
 export function encodeMessages(messages: readonly Message[]): Bytes {
   const names = messages.map(({ name }) => slabUtf8(name));
   const sizes = messages.map(
@@ -37,7 +37,7 @@ export function encodeMessages(messages: readonly Message[]): Bytes {
   return out;
 }
 
-/** Gives name and value of each message that `encodeMessages` made into `piece`, both as views of it. */
+/** Calls `take` with the name and value of each message in `piece`, which comes from `encodeMessages`. Both are views of `piece`. */
 export function forEachEncoded(piece: Bytes, take: (name: Bytes, value: Bytes) => void): void {
   for (let at = 0; at < piece.length; ) {
     const size = varintAt(piece, at);
@@ -50,7 +50,7 @@ export function forEachEncoded(piece: Bytes, take: (name: Bytes, value: Bytes) =
   }
 }
 
-/** The messages in `chunks`, however these are cut. Refusal 400 for anything else, or for a message that is cut off. */
+/** Decodes the messages in `chunks`, which may be split anywhere. Throws Refusal 400 for malformed input or a truncated message. */
 export async function* messagesIn(
   chunks: AsyncIterable<Bytes>,
   bytesMax: number = MESSAGE_BYTES_MAX,
@@ -61,7 +61,7 @@ export async function* messagesIn(
   }
 }
 
-/** Where the message at `at` of a piece of whole messages has its name, and where it ends. */
+/** Returns the offsets of the name and of the end of the message at `at`. `piece` contains only whole messages. */
 export function boundsAt(
   piece: Bytes,
   at: number,
@@ -74,16 +74,16 @@ export function boundsAt(
   return bounds;
 }
 
-/** The bytes of `chunks`, cut between messages. Throws as `messagesIn`. */
+/** Yields the bytes of `chunks`, split only at message boundaries. Throws like `messagesIn`. */
 export async function* wholeMessagesIn(
   chunks: AsyncIterable<Bytes>,
   bytesMax: number = MESSAGE_BYTES_MAX,
 ): AsyncGenerator<Bytes> {
   let waiting: Bytes[] = [];
   let length = 0;
-  /** So many bytes are needed before it is worth looking again. */
+  /** The number of bytes needed before parsing is tried again. */
   let needed = 1;
-  // The rest of a message that was cut comes apart, so that only this message is copied.
+  // Yields the remainder of a split message separately, so that only that message is copied.
   async function* parts(): AsyncGenerator<Bytes> {
     for await (let chunk of chunks) {
       while (length > 0 && needed - length < chunk.length) {
@@ -149,6 +149,7 @@ function decode(bytes: Bytes): Message {
   return { name, value };
 }
 
+/** Decodes the name field of a message. */
 export function nameIn(field: Bytes): string {
   if (field.length > FRAME_KEY_BYTES_MAX) throw malformed();
   try {
@@ -172,7 +173,7 @@ function varintBytes(value: number): number {
   return bytes;
 }
 
-/** Gives the place behind the field, as `putVarint` does. */
+/** Returns the offset after the field, as `putVarint` does. */
 function putField(out: Bytes, at: number, tag: number, field: Bytes): number {
   out[at] = tag;
   const next = putVarint(out, at + 1, field.length);
@@ -188,7 +189,7 @@ function putVarint(out: Bytes, at: number, value: number): number {
   return next + 1;
 }
 
-/** Undefined when `bytes` end within it. */
+/** Decodes the varint at `at`. Returns undefined if `bytes` ends within it. */
 function varintAt(bytes: Bytes, at: number): { readonly value: number; readonly next: number } | undefined {
   let value = 0;
   for (let i = 0; i < VARINT_BYTES_MAX; i++) {

@@ -1,4 +1,4 @@
-/** Reads the state of a snapshot into a ledger that nobody uses yet, and proves that it is the one that was written. */
+/** Reads the state of a snapshot into a ledger that is not in use yet, and verifies it against what was written. */
 
 import { MalformedBinary } from '../../base/binary.ts';
 import { type Bytes, equalConstantTime, fromBase64, text, toHex } from '../../base/bytes.ts';
@@ -19,23 +19,23 @@ import {
   STRICT_ARCHIVE_FORMAT,
   type StateSink,
 } from './archive.ts';
-import { Load } from './load.ts';
+import { SnapshotLoader } from './load.ts';
 import { type Message, messagesIn } from './message.ts';
 
 export type StateRead = {
   readonly head: Head;
   readonly entries: number;
-  /** What the snapshot says of its cluster, as it is stored there. */
+  /** The snapshot's `own/` entries, which describe its cluster, in their stored form. */
   readonly own: readonly Entry[];
   /** The root key under the auto seals of the clusters that wrote the files, newest first. None under a Shamir seal. */
   readonly wrappedRootKeys: readonly Bytes[];
-  /** Of the root key that the cluster had when it ended the file. Absent before the first rotation. */
+  /** ID of the cluster's root key when it finished the file. Absent before the first rotation. */
   readonly rootKeyId?: string;
 };
 
 type Begin = Pick<StateRead, 'wrappedRootKeys' | 'rootKeyId'>;
 
-/** Of one durable commit: small, so that it holds no request up. */
+/** WAL entries per durable commit. Small, so that a commit does not delay requests. */
 const BATCH_RECORDS_MAX = 64;
 const BATCH_ENTRIES_MAX = 512;
 const BATCH_BYTES_MAX = 256 * 1024;
@@ -45,8 +45,8 @@ const WRAPPED_KEYS_MAX = 8;
 const DAMAGED = 'the snapshot is damaged: its data does not match its metadata';
 
 /**
- * Fills `staged`, which is empty, and leaves it at the head of the snapshot: its roots were computed anew from what came.
- * Refusal 400 with the cause otherwise; `staged` is then to be discarded.
+ * Loads the snapshot into the empty ledger `staged`, and leaves it at the snapshot's head, with Merkle roots recomputed from the
+ * data. On failure it throws Refusal 400 with the cause, and the caller must discard `staged`.
  */
 export async function readState(
   staged: Reading & Following,
@@ -54,10 +54,10 @@ export async function readState(
   state: AsyncIterable<Bytes>,
 ): Promise<StateRead> {
   await staged.beginRepair();
-  return readMessages(state, sha256, new Load(staged));
+  return readMessages(state, sha256, new SnapshotLoader(staged));
 }
 
-/** Hands the state of a snapshot or an increment to `sink`. Refusal 400 with the cause for a damaged one. */
+/** Passes the state of a snapshot or an incremental backup to `sink`. Throws Refusal 400 with the cause if it is damaged. */
 export async function readMessages(
   state: AsyncIterable<Bytes>,
   sha256: (message: Bytes) => Bytes,
@@ -95,7 +95,7 @@ export function newestFirst(newer: readonly Bytes[], older: readonly Bytes[]): r
   return [...newer, ...others].slice(0, WRAPPED_KEYS_MAX);
 }
 
-/** What the ledger finds wrong with the data comes from the file, and so does what it cannot decode. */
+/** Converts the ledger's validation and decoding errors to refusals, because the file caused them. */
 function refusalOf(error: unknown): unknown {
   const undecodable =
     error instanceof Fault &&
@@ -163,7 +163,7 @@ function endOf(value: Bytes): { readonly head: Head; readonly entries: number; r
     isCount(entries) &&
     isCount(records);
   if (!sound) throw badRequest(DAMAGED);
-  // Every member was looked at.
+  // Every field has been validated.
   return { head: head as Head, entries, records };
 }
 
@@ -175,7 +175,7 @@ function parse(value: Bytes): unknown {
   }
 }
 
-/** What was read and is not written yet: entries or records, in the order of the file. */
+/** Buffers what was read but not yet written: entries or WAL entries, in file order. */
 class Batch {
   readonly #sink: StateSink;
   readonly #sha256: (message: Bytes) => Bytes;

@@ -1,8 +1,8 @@
 /**
- * Applies increments to a restored snapshot, up to a moment.
+ * Applies incremental backups to a restored snapshot, up to a target time (point-in-time recovery).
  *
- * A file names the root at its end alone. So the records behind the moment are applied too, the root is compared, and then
- * they are taken back: the state at the moment is one that leads to the root which the cluster had.
+ * A file has a Merkle root only at its end. So the WAL entries after the target time are applied too, the Merkle root is
+ * compared, and then they are undone. This shows that the state at the target time leads to the Merkle root that the cluster had.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -14,29 +14,32 @@ import { INCREMENT_NAME, type StateSink } from './archive.ts';
 
 const UNDONE_AT_ONCE_MAX = 64;
 
-export class Replay implements StateSink {
+export class IncrementalReplay implements StateSink {
   readonly begin: string = INCREMENT_NAME;
   readonly #ledger: Ledger;
-  readonly #moment: number;
+  readonly #targetTime: number;
   readonly #storedAt: number;
   readonly #isEnd: (writes: readonly Write[]) => boolean;
-  /** Known from the first record behind the moment on. */
-  #headThen: Head | undefined;
-  /** Whether all records since are dated after the last file, so that their times say nothing. */
+  /** The head at the target time. Set once the first later WAL entry has been seen. */
+  #headAtTarget: Head | undefined;
+  /** Whether all WAL entries since then are dated after the last file, which makes their timestamps meaningless. */
   #isPostdated = false;
-  readonly #valuesThen = new Map<Key, Bytes | undefined>();
+  readonly #valuesAtTarget = new Map<Key, Bytes | undefined>();
 
-  /** `storedAt` is the time of the last increment. The record that `isEnd` accepts is behind the moment, whatever its time. */
+  /**
+   * `storedAt` is the time of the last incremental backup. A WAL entry that `isEnd` accepts counts as after the target time,
+   * whatever its timestamp.
+   */
   constructor(
     ledger: Ledger,
-    moment: number,
+    targetTime: number,
     storedAt: number,
     isEnd: (writes: readonly Write[]) => boolean = () => false,
   ) {
     this.#isEnd = isEnd;
     this.#storedAt = storedAt;
     this.#ledger = ledger;
-    this.#moment = moment;
+    this.#targetTime = targetTime;
   }
 
   async entries(): Promise<void> {
@@ -49,27 +52,30 @@ export class Replay implements StateSink {
     const late = this.#firstLate(decoded);
     if (late === -1) return ledger.apply(records);
     await ledger.apply(records.slice(0, late));
-    this.#headThen ??= ledger.head();
+    this.#headAtTarget ??= ledger.head();
     const reading = ledger.begin();
     for (const { key } of decoded.slice(late).flatMap(({ ops }) => ops)) {
-      if (!this.#valuesThen.has(key)) this.#valuesThen.set(key, await reading.get(key));
+      if (!this.#valuesAtTarget.has(key)) this.#valuesAtTarget.set(key, await reading.get(key));
     }
     await ledger.apply(records.slice(late));
   }
 
-  /** Where the records behind the moment begin; -1 if not here. Postdated ones are before it if a later record is. */
+  /**
+   * Returns the position of the first WAL entry after the target time, or -1. Postdated entries count as before the target time
+   * if a later entry is before it.
+   */
   #firstLate(records: readonly { readonly time: number; readonly ops: readonly Write[] }[]): number {
-    let late = this.#headThen === undefined ? -1 : 0;
+    let late = this.#headAtTarget === undefined ? -1 : 0;
     for (const [at, { time, ops }] of records.entries()) {
       if (late !== -1 && !this.#isPostdated) break;
       const isEnd = this.#isEnd(ops);
-      if (isEnd || time > this.#moment) {
+      if (isEnd || time > this.#targetTime) {
         this.#isPostdated = !isEnd && isFarFuture(time, this.#storedAt);
         if (late === -1) late = at;
       } else if (late !== -1) {
         late = -1;
-        this.#headThen = undefined;
-        this.#valuesThen.clear();
+        this.#headAtTarget = undefined;
+        this.#valuesAtTarget.clear();
       }
     }
     return late;
@@ -82,15 +88,15 @@ export class Replay implements StateSink {
     await this.#ledger.truncateBefore(head.index + 1);
   }
 
-  /** After the last increment: brings the ledger to the moment. */
+  /** Rolls the ledger back to the target time. Call it after the last incremental backup. */
   async settle(): Promise<void> {
-    if (this.#headThen === undefined) return;
+    if (this.#headAtTarget === undefined) return;
     await this.#ledger.beginRepair();
     const writes: { key: Key; value: Bytes | undefined }[] = [];
-    for (const [key, value] of this.#valuesThen) {
+    for (const [key, value] of this.#valuesAtTarget) {
       if (writes.push({ key, value }) === UNDONE_AT_ONCE_MAX) await this.#ledger.patch(writes.splice(0));
     }
     await this.#ledger.patch(writes);
-    await this.#ledger.settle(this.#headThen);
+    await this.#ledger.settle(this.#headAtTarget);
   }
 }

@@ -20,12 +20,12 @@ import { forEachEncoded } from './message.ts';
 
 type Sha256 = (message: Bytes) => Bytes;
 
-/** Fewer entries are hashed sooner than a thread starts. */
+/** With fewer entries, hashing them is faster than starting a thread. */
 const THREAD_ENTRIES_MIN = 10_000;
-/** Pieces that wait for the thread. */
+/** Maximum number of chunks queued for the thread. */
 const WAITING_MAX = 16;
 
-/** The sum of the entries that `encodeMessages` made into `piece`. */
+/** Returns the sum of the entries in `piece`, which comes from `encodeMessages`. */
 export function sumOfPiece(piece: Bytes, sha256: Sha256): EntrySum {
   const sum = emptySum();
   forEachEncoded(piece, (name, value) => addEntry(sum, 1, sha256(name), sha256(value)));
@@ -54,7 +54,7 @@ export class ScanCheck {
     return this.#sumOnThread !== undefined;
   }
 
-  /** About which share of the scan is done. */
+  /** The approximate fraction of the scan that is done. */
   get share(): number {
     return Math.min(1, this.#passed / Math.max(1, this.#entriesAtStart));
   }
@@ -71,7 +71,7 @@ export class ScanCheck {
     }
   }
 
-  /** The entries of `page` whose value is certain. All of them are to be encoded and subtracted. */
+  /** Returns the entries of `page` whose value is certain. The caller must encode and subtract all of them. */
   exact(page: readonly Entry[]): readonly Entry[] {
     const exact = this.#written.size === 0 ? page : page.filter(({ key }) => !this.#written.has(key));
     this.#written.clear();
@@ -83,7 +83,7 @@ export class ScanCheck {
   async subtract(piece: Bytes): Promise<void> {
     if (this.#sumOnThread === undefined) return addSum(this.#balance, -1, sumOfPiece(piece, this.#sha256));
     const sum = this.#sumOnThread(piece);
-    // A failure is thrown when its turn comes.
+    // A failure is thrown later, where the promise is awaited.
     sum.catch(() => undefined);
     this.#waiting.push(sum);
     await this.#collect(WAITING_MAX);

@@ -1,12 +1,12 @@
 /**
- * Writes the state of a ledger while everybody goes on writing to it. It holds no lock, and two pages in memory.
+ * Writes a snapshot of a ledger while commits continue. It holds no lock, and keeps two pages in memory. The stream contains:
  *
- *   1  every entry in key order, as it is when its turn comes, except those that are written at that very moment
- *   2  in between and at the end, every record that was written since the begin
- *   3  the head behind the last of these records
+ *   1  every entry in key order, with its value when the scan reaches it, except entries that are being written just then
+ *   2  interleaved and at the end, every WAL entry committed since the start
+ *   3  the head after the last of these WAL entries
  *
- * Read in this order the result is the state at that head: a key that changed after the begin ends with the value of its
- * last record, or with an entry that was read after that record; every other key never changed.
+ * Applied in this order, they give the state at that head. A key that changed after the start ends with the value of its last WAL
+ * entry, or with an entry that was read after that WAL entry. All other keys never changed.
  */
 
 import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
@@ -34,43 +34,50 @@ import {
 import { encodeMessages, type Message } from './message.ts';
 import { ScanCheck } from './scan-check.ts';
 
-/** Messages are handed on in pieces of about this many bytes: requests wait a few milliseconds for each. */
+/** Messages are emitted in chunks of about this many bytes. Each chunk delays requests by a few milliseconds. */
 const PIECE_BYTES = 192 * 1024;
 const INDEX_DIGITS = 16;
 /** Pages are large, because under load each read waits for some turns of the event loop. */
 const PAGE_BYTES = 1024 * 1024;
 const LOG_PAGE_BYTES = 512 * 1024;
 /**
- * What the throttle is told: about the time for which a MB of entries keeps the main thread busy, ms. The work is spread over
- * engine, core and edge, so no clock here could time it. `npm run bench -- snapshot` shows the effect.
+ * The cost reported to the throttle: the approximate main thread time per MB of entries, in ms. The work is spread over engine,
+ * core and server, so no clock here could time it. `npm run bench -- snapshot` shows the effect.
  */
 const WORK_MS_PER_MB = { withThread: 6.5, alone: 20 };
 /** Besides its key and value, an entry costs as much as this many bytes. */
 const ENTRY_OVERHEAD_BYTES = 200;
 
-export type StateFacts = {
+/** The dependencies and callbacks of `writeState` and `writeIncrement`. */
+export type StateWriteOptions = {
   readonly env: Pick<Env, 'clock' | 'timers' | 'crypto' | 'sumOnThread'>;
   readonly software: string;
-  /** Entries of the cluster's own that belong to it, as they are stored; asked for at the end. */
+  /** Returns the `own/` entries that belong in the snapshot, in their stored form. Called at the end. */
   readonly own: () => Promise<readonly Entry[]>;
   /** Undefined under a Shamir seal. */
   readonly seal?: () => Promise<ArchiveSeal | undefined>;
   /** Undefined before the first rotation. */
   readonly rootKeyId?: () => Promise<string | undefined>;
-  /** Gets the head of the snapshot while it is still the head of the ledger. */
+  /** Called with the snapshot's head while that is still the head of the ledger. */
   readonly ended: (head: Head) => void;
-  /** Awaited after each page, with the share that is done and about what its entries cost. May rest, or throw to stop. */
+  /**
+   * Awaited after each page, with the fraction that is done and the page's estimated cost. May throttle, or throw to stop the
+   * snapshot.
+   */
   readonly paged?: (share: number, workMs: number) => Promise<void>;
 };
 
-/** Refusal 503 while the data is being replaced by that of a primary, Fault when an entry or the log is damaged. */
-export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGenerator<Bytes> {
+/**
+ * Yields the state stream of a full snapshot. Throws Refusal 503 while the data is being replaced with a primary's, and Fault if
+ * an entry or the WAL is damaged.
+ */
+export async function* writeState(ledger: Reading, options: StateWriteOptions): AsyncGenerator<Bytes> {
   const watch = watchFor(ledger);
-  const pace = paceOf(facts.env);
+  const pace = paceOf(options.env);
   const first = ledger.head().index;
-  const check = new ScanCheck(facts.env, entriesIn(ledger));
+  const check = new ScanCheck(options.env, entriesIn(ledger));
   const tries = REPLICATED_CLASSES.map((keyClass) => ledger.trie(keyClass));
-  const summing = sumOfTries(tries, (message) => facts.env.crypto.sha256(message));
+  const summing = sumOfTries(tries, (message) => options.env.crypto.sha256(message));
   const indexed = inBackground(runPaced(summing, () => pace().then(watch.check)));
   const reader = { needs: first + 1 };
   let entries = 0;
@@ -87,7 +94,7 @@ export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGene
   try {
     ledger.logReaders.add(reader);
     watch.check();
-    yield encodeMessages([await beginMessage(BEGIN_NAME, ledger.features(), facts)]);
+    yield encodeMessages([await beginMessage(BEGIN_NAME, ledger.features(), options)]);
     for (let next = ledger.settledScan('', PAGE_BYTES); ; ) {
       const page = await next;
       watch.check();
@@ -104,19 +111,20 @@ export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGene
         await pace();
       }
       entries += exact.length;
-      await facts.paged?.(
+      await options.paged?.(
         check.share,
         (bytes / 1e6) * WORK_MS_PER_MB[check.usesThread ? 'withThread' : 'alone'],
       );
     }
     await check.finish(await indexed);
-    const own = await facts.own();
-    // A rotation may commit between either reading and the head, so one of the two has the key that opens it.
-    const before = await rootKeyMessages(facts);
+    const own = await options.own();
+    // The root key ID is read before and after the head. A rotation may commit in between, so one of the two names the key that
+    // opens the data.
+    const before = await rootKeyMessages(options);
     watch.check();
     const head = ledger.head();
-    facts.ended(head);
-    const rootKeys = [...before, ...(await rootKeyMessages(facts))];
+    options.ended(head);
+    const rootKeys = [...before, ...(await rootKeyMessages(options))];
     yield* piecesOf(own);
     yield* recordsTo(head.index);
     yield encodeMessages([...rootKeys, endMessage({ head, entries, records: head.index - first })]);
@@ -129,35 +137,35 @@ export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGene
   }
 }
 
-/** The records behind the index `after` up to `head`. Throws as `writeState`. */
+/** Yields an incremental backup: the WAL entries after index `after`, up to `head`. Throws like `writeState`. */
 export async function* writeIncrement(
   ledger: Reading,
   after: number,
   head: Head,
-  facts: StateFacts,
+  options: StateWriteOptions,
 ): AsyncGenerator<Bytes> {
   const watch = watchFor(ledger);
   let records = 0;
   try {
-    yield encodeMessages([await beginMessage(INCREMENT_NAME, ledger.features(), facts)]);
+    yield encodeMessages([await beginMessage(INCREMENT_NAME, ledger.features(), options)]);
     for await (const page of logPages(ledger, after, head.index, watch.check)) {
       yield encodeMessages(page.map(recordMessage));
       records += page.length;
-      await facts.paged?.(records / (head.index - after), 0);
+      await options.paged?.(records / (head.index - after), 0);
     }
-    const own = await facts.own();
-    facts.ended(head);
-    const rootKeys = await rootKeyMessages(facts);
+    const own = await options.own();
+    options.ended(head);
+    const rootKeys = await rootKeyMessages(options);
     yield encodeMessages([...own.map(entryMessage), ...rootKeys, endMessage({ head, entries: 0, records })]);
   } finally {
     watch.stop();
   }
 }
 
-/** A usual entry with its key. */
+/** Typical size of an entry, including its key. */
 const ENTRY_BYTES = 512;
 
-/** The room that a copy of the data needs, about. */
+/** Estimates the disk space that a copy of the data needs. */
 export function estimatedBytes(ledger: Reading): number {
   return entriesIn(ledger) * ENTRY_BYTES;
 }
@@ -183,13 +191,19 @@ async function* logPages(
   }
 }
 
-/** Its failure is thrown where it is awaited, and is of no interest when the snapshot has ended before. */
+/**
+ * Suppresses the unhandled rejection of `work`. A failure is thrown where it is awaited, and is irrelevant if the snapshot has
+ * ended by then.
+ */
 function inBackground<T>(work: Promise<T>): Promise<T> {
   work.catch(() => undefined);
   return work;
 }
 
-/** Refuses to go on when data was replaced without records, or uses a feature that the first message does not name. */
+/**
+ * Watches the ledger during a snapshot. `check` throws if data was replaced without WAL entries, or uses a feature that the first
+ * message does not name.
+ */
 function watchFor(ledger: Reading): { check(): void; stop(): void } {
   let replaced = ledger.repairing();
   let isStopped = false;
@@ -222,22 +236,22 @@ function watchFor(ledger: Reading): { check(): void; stop(): void } {
   };
 }
 
-async function beginMessage(name: string, features: Features, facts: StateFacts): Promise<Message> {
-  const seal = await facts.seal?.();
+async function beginMessage(name: string, features: Features, options: StateWriteOptions): Promise<Message> {
+  const seal = await options.seal?.();
   const begin: ArchiveBegin = {
     format: seal?.strict ? STRICT_ARCHIVE_FORMAT : ARCHIVE_FORMAT,
     ...(features.length > 0 && { format: FEATURES_ARCHIVE_FORMAT, features }),
-    software: facts.software,
+    software: options.software,
     ...(seal && { wrappedRootKey: toBase64(seal.wrappedRootKey) }),
   };
   return { name, value: utf8(JSON.stringify(begin)) };
 }
 
-/** None before the first rotation. */
-async function rootKeyMessages(facts: StateFacts): Promise<readonly Message[]> {
-  const id = await facts.rootKeyId?.();
+/** Returns the message with the root key's ID, or none before the first rotation. */
+async function rootKeyMessages(options: StateWriteOptions): Promise<readonly Message[]> {
+  const id = await options.rootKeyId?.();
   if (id === undefined) return [];
-  const seal = await facts.seal?.();
+  const seal = await options.seal?.();
   const rootKey = { id, wrappedRootKey: seal && toBase64(seal.wrappedRootKey) };
   return [{ name: ROOT_KEY_NAME, value: utf8(JSON.stringify(rootKey)) }];
 }

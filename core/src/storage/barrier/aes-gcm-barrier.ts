@@ -1,7 +1,7 @@
 /**
- * The barrier over a ledger: everything stored passes here and is AES-256-GCM ciphertext below.
+ * The barrier over a ledger. Everything that is stored passes through it, and is AES-256-GCM ciphertext below it.
  *
- * The keyring is an entry like others and changes only within transactions; memory follows what was committed.
+ * The keyring is an ordinary entry and changes only within transactions. The copy in memory is updated after the commit.
  */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, equalConstantTime, toHex, utf8, wipe } from '../../base/bytes.ts';
@@ -59,18 +59,18 @@ import { OtherRootKey, RootKeys, type StoredRootKeys } from './root-keys.ts';
 import { isSetKey, READ_ONLY_KEY, SharedWrite } from './set-keys.ts';
 import type { Parse, ReadTx, Tx } from './store.ts';
 
-/** Tries of a transaction that runs alone; only what writes past the barrier can come in between. */
+/** Attempts of a transaction that runs exclusively. Only writes that bypass the barrier can conflict with it. */
 const ALONE_RETRIES_MAX = 64;
-/** A writer that reads more, such as that of a large group, takes seconds. It runs alone after its second conflict. */
+/** A writer that reads more, such as that of a large group, takes seconds. It runs exclusively after its second conflict. */
 const LONG_WRITER_READS = 10_000;
 
 type Tries = { left: number };
-/** How many encryptions were made with the active key, rounded up, kept across restarts. Per cluster. */
+/** The number of encryptions with the active key, rounded up and persisted across restarts. Each cluster has its own count. */
 const ENCRYPTIONS_KEY = 'own/core/encryptions';
 const ENCRYPTIONS_STEP = 1024;
-/** Entries that a commit encrypts in one go: a millisecond or two. */
+/** Entries that a commit encrypts without yielding, which takes a millisecond or two. */
 const SEALED_AT_ONCE_MAX = 128;
-/** Terms that an epoch skips after a possible loss of records: years of daily rotation without a secondary. */
+/** Key terms that a new epoch skips after a possible loss of WAL entries. Enough for years of daily rotation without a secondary. */
 const LOST_TERMS_MAX = 999;
 /**
  * How long a standby node keeps listings. The Merkle index does not reveal a row that one lacks, and the active node's repair of a
@@ -82,11 +82,14 @@ type Attempt<T> = {
   readonly tx: BarrierTx;
   readonly ledgerTx: LedgerTransaction;
   readonly result: T;
-  /** Of the watch. */
+  /** The callback that the commit watch returned. */
   readonly ended: (() => void) | undefined;
 };
 
-/** A sealed barrier over `ledger`. That of a request worker calls `reportEncryption` for each one, and stores no count. */
+/**
+ * Creates a sealed barrier over `ledger`. A request worker's barrier calls `reportEncryption` for each encryption, and stores no
+ * count.
+ */
 export function createBarrier(ledger: Ledger, env: LedgerEnv, reportEncryption?: () => void): BarrierControl {
   return new AesGcmBarrier(ledger, env, reportEncryption);
 }
@@ -170,7 +173,7 @@ class AesGcmBarrier implements BarrierControl {
     try {
       await this.#readEncryptions();
     } catch (error) {
-      // Half open it would pass for unsealed, and nobody would begin what follows.
+      // A half-open barrier would look unsealed, and the post-unseal steps would never run.
       this.seal();
       throw error;
     }
@@ -581,7 +584,7 @@ class AesGcmBarrier implements BarrierControl {
     });
   }
 
-  /** Runs `attempt` until it meets no conflict: among others first, then alone, so that it gets through. */
+  /** Runs `attempt` until it has no conflict: concurrently at first, then exclusively, so that it cannot starve. */
   async #retry<T>(attempt: (pass: () => Promise<void>, tries?: Tries) => Promise<T>): Promise<T> {
     const tries = { left: TRANSACTION_RETRIES_MAX + 1 };
     const among = await this.#tries(tries, () => attempt(() => this.#gate.pass(), tries));
@@ -628,7 +631,7 @@ class AesGcmBarrier implements BarrierControl {
       const watching = tx.writes.size === 0 ? undefined : this.#watch?.(tx, tx.writes, purpose === 'epoch');
       return { tx, ledgerTx, result, ended: watching && (await watching) };
     } catch (error) {
-      // What failed on a view that was already stale is run again, not believed.
+      // If the work failed on a view that was already stale, it is retried and its error is ignored.
       if (tx.reads > 1) await this.ledger.validate(ledgerTx);
       throw error;
     } finally {
@@ -636,17 +639,21 @@ class AesGcmBarrier implements BarrierControl {
     }
   }
 
-  /** Ends a transaction of a primary that only read. In the queue of commits it would wait for the disk syncs of others. */
+  /**
+   * Validates a read-only transaction on a primary. This bypasses the commit queue, where it would wait for the disk syncs of
+   * others.
+   */
   async #confirm({ ledgerTx }: Attempt<unknown>): Promise<void> {
     this.#open();
     await this.ledger.validate(ledgerTx);
-    // Every head is above this index. A ledger that has failed or was shut out rejects: its cache may be of the past.
+    // Every head is above this index, so this only rejects if the ledger has failed or was fenced off. Its cache may then be
+    // stale.
     await this.ledger.advanced(-1);
   }
 
   /**
-   * Encrypts the replicated entries of a large transaction in turns, and says under which keyring. A seal or a rotation may
-   * come in between, so the commit keeps this work only while that keyring is still the one in use.
+   * Encrypts the replicated entries of a large transaction ahead of its commit, yielding in between, and returns the keyring that
+   * it used. A seal or a rotation may intervene, so the commit uses the result only if that keyring is still current.
    */
   async #sealAhead({ tx, ledgerTx }: Attempt<unknown>, pace: Pace): Promise<OpenKeyring | undefined> {
     await pace();
@@ -704,7 +711,7 @@ class AesGcmBarrier implements BarrierControl {
     }
   }
 
-  /** Memory follows a keyring that this barrier has committed; its active key has sealed `count` entries. */
+  /** Installs in memory a keyring that this barrier has committed. Its active key has encrypted `count` entries. */
   #follow(written: Bytes, keyring: Keyring, count: number): void {
     const roots = this.#sealedHere.get(written);
     this.#sealedHere.delete(written);
@@ -719,7 +726,7 @@ class AesGcmBarrier implements BarrierControl {
     if (before < keyring.active) this.#encryptions = count;
   }
 
-  /** Reads what belongs to the stored `keyring`, and installs it all if that `isWanted` by then. */
+  /** Reads the entries that belong to the stored `keyring`, and installs them all if `isWanted` still returns true. */
   async #load(keyring: Keyring, rootKey: Bytes, isWanted: () => boolean): Promise<void> {
     let roots: RootKeys | undefined;
     try {
@@ -734,7 +741,7 @@ class AesGcmBarrier implements BarrierControl {
     }
   }
 
-  /** Owns `roots` from then on. */
+  /** Takes ownership of `roots`. */
   #install(keyring: Keyring, roots: RootKeys, set: OpenKeyring | undefined): void {
     const next = { ...roots.handlesOf(keyring), set };
     const before = this.#rootKeys;
@@ -773,7 +780,7 @@ class AesGcmBarrier implements BarrierControl {
     return { keyring, roots: roots.copy() };
   }
 
-  /** Writes `keyring` with a new key under `roots`. It wipes the former, and the commit takes the latter. */
+  /** Writes `keyring` with a new key, encrypted under `roots`. Wipes `keyring`; the commit takes ownership of `roots`. */
   #putRotated(tx: Tx, keyring: Keyring, roots: RootKeys, above = 0): void {
     const { crypto, entropy, clock } = this.#env;
     const next = withNewTerm(keyring, entropy, clock.now(), above);
@@ -869,7 +876,7 @@ class AesGcmBarrier implements BarrierControl {
     return due.count;
   }
 
-  /** The count is stored from time to time, ahead of itself, so that after a crash it is too high rather than too low. */
+  /** The count is stored periodically and rounded up, so that after a crash it is too high rather than too low. */
   #dueCount({ active }: OpenKeyring): { readonly count: number; readonly entry: Bytes } | undefined {
     const rotated = active !== this.#keyring?.active;
     if (!rotated && this.#allEncryptions() < this.#encryptionsStored) return undefined;
@@ -877,7 +884,7 @@ class AesGcmBarrier implements BarrierControl {
     return { count, entry: utf8(JSON.stringify({ term: active, count })) };
   }
 
-  /** Takes in those of the request workers. */
+  /** Includes the encryptions of the request workers. */
   #allEncryptions(): number {
     this.#encryptions += this.#takeEncryptions?.() ?? 0;
     return this.#encryptions;

@@ -1,4 +1,4 @@
-/** One attempt at a transaction: logical keys and plaintext above, a ledger transaction below. */
+/** One attempt at a transaction. It presents logical keys and plaintext, on top of a ledger transaction. */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import { detached, textsBytes } from '../../base/footprint.ts';
@@ -11,8 +11,8 @@ import type { LedgerEnv } from '../ledger/env.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
 import { Derived, type DerivedCache, ReadsOf } from './derived-cache.ts';
-import type { Cached, DerivedCaches, EntryCache } from './entry-cache.ts';
-import { openEnvelope, type Place, termOf, USE_ENTRY } from './envelope.ts';
+import type { CachedEntry, DerivedCaches, EntryCache } from './entry-cache.ts';
+import { type EnvelopeContext, openEnvelope, termOf, USE_ENTRY } from './envelope.ts';
 import { keyringFor, type OpenKeyring } from './keyring.ts';
 import { listNames, scanKeys } from './listing.ts';
 import type { Derivation, Parse, ParsedForm, ReadTx, Tx } from './store.ts';
@@ -20,12 +20,15 @@ import type { Derivation, Parse, ParsedForm, ReadTx, Tx } from './store.ts';
 const CLASSED = /^(shared|local|own)\//;
 /** A transaction with more writes uses no derived value, since each write is compared with the value's reads. */
 const COMPARED_WRITES_MAX = 64;
-/** A transaction that needs more of a cache adds no more to it. It would evict what the next one like it needs first. */
+/**
+ * A transaction that uses more than this fraction of a cache stops adding to it. Otherwise it would evict what the next such
+ * transaction needs first.
+ */
 const USED_PART_MAX = 3 / 4;
 
 export type TxParts = {
   readonly ledgerTx: LedgerTransaction;
-  /** The keyring in use now; throws Refusal 503 when there is none any more. */
+  /** Returns the current keyring. Throws Refusal 503 if the barrier has been sealed. */
   readonly keyring: () => OpenKeyring;
   readonly cache: EntryCache;
   readonly writable: boolean;
@@ -35,9 +38,9 @@ export type TxParts = {
 export class BarrierTx implements Tx {
   readonly writes: Map<string, Bytes | undefined> = new Map<string, Bytes | undefined>();
   readonly effects: ((position: Position) => void)[] = [];
-  /** By the written value, so that a later write of the key has none. */
+  /** Parsed forms, keyed by the written value, so that a later write of the same key does not inherit one. */
   forms: Map<Bytes, ParsedForm> | undefined;
-  /** Reads so far: a single one is always of one moment and needs no validation. */
+  /** The number of reads so far. A single read is always consistent, and needs no validation. */
   reads = 0;
   hasDeleted = false;
   readonly #parts: TxParts;
@@ -70,17 +73,17 @@ export class BarrierTx implements Tx {
     const isWritten = this.writes.has(key);
     const cached = isWritten ? undefined : this.#cached(key);
     if (cached !== undefined) return this.#parts.cache.parsed(key, cached, parse);
-    // This very function made it, and the first read stands for both in the validation.
+    // The same parse function produced it, and the first read covers both in the validation.
     if (!isWritten && this.#missed?.key === key && this.#missed.parse === parse)
       return this.#missed.parsed as T | undefined;
-    // Only a second read keeps what it parses: most entries of a large store are read once.
+    // The parsed value is cached only on a second read, because most entries of a large store are read once.
     const value = isWritten ? this.writes.get(key) : await this.#stored(key, reader, isKept);
     const parsed = value === undefined ? undefined : parse(value);
     if (!isWritten) this.#missed = { key, parse, parsed };
     return parsed;
   }
 
-  #cached(key: string): Cached | undefined {
+  #cached(key: string): CachedEntry | undefined {
     const { ledgerTx, cache } = this.#parts;
     const cached = cache.get(key);
     if (cached !== undefined) {
@@ -111,7 +114,7 @@ export class BarrierTx implements Tx {
     this.#parts.env.checkWrite?.(key, value);
     this.writes.set(key, value);
     if (form !== undefined) this.forms = (this.forms ?? new Map()).set(value, form);
-    // Its place among the keys, for list and scan; the ciphertext follows at commit.
+    // A placeholder, so that list and scan see the key. The ciphertext is written at commit.
     this.#parts.ledgerTx.put(key, EMPTY);
   }
 
@@ -143,7 +146,7 @@ export class BarrierTx implements Tx {
     this.#assertPrefix(prefix);
     this.reads += 2;
     const read = () => scanKeys((range) => this.#parts.ledgerTx.range(range), prefix, limit, after);
-    // Later pages belong to a walk over much data.
+    // Only the first page is cached: later pages belong to a scan over much data.
     return after === undefined ? this.#listing(prefix, `scan ${limit}`, reader, read) : read();
   }
 
@@ -171,7 +174,7 @@ export class BarrierTx implements Tx {
     return names;
   }
 
-  /** `whole` is the value that this one is a part of. */
+  /** `whole` is the derived value that is being computed from this one, if any. */
   derived<T>(derivation: Derivation<T>, whole?: Derived): Promise<T> | undefined {
     assert(!this.#ended, 'the transaction has ended');
     const cache = this.#derivedCaches?.values;
@@ -180,7 +183,7 @@ export class BarrierTx implements Tx {
     const derived = known ?? new Derived();
     // Also when it fails, for `whole` may catch the error.
     whole?.parts.push(derived);
-    // The key names its kind.
+    // The cache key includes the kind, so the type matches.
     return known ? Promise.resolve(known.value as T) : this.#compute(cache, derivation, derived);
   }
 
@@ -243,7 +246,10 @@ export class BarrierTx implements Tx {
     return false;
   }
 
-  /** After a standby node's validation, which has followed the storage: the cached listings that it used were not ahead. */
+  /**
+   * Marks the cached listings that it used as not ahead of the WAL. Call it after a standby node's validation, which has caught
+   * up with the storage.
+   */
   confirmListings(): void {
     for (const derived of this.#unconfirmed ?? []) derived.mayBeAhead = false;
   }
@@ -253,7 +259,7 @@ export class BarrierTx implements Tx {
     this.effects.push(effect);
   }
 
-  /** No use of it counts from here on. */
+  /** Ends the attempt. It must not be used afterwards. */
   end(): void {
     if (!this.#ended && this.#cacheHits > 0)
       this.#parts.env.metrics.increment('vault.cache.hit', this.#cacheHits);
@@ -266,11 +272,11 @@ export class BarrierTx implements Tx {
     const term = termOf(stored);
     const own = key.startsWith('own/') ? keyring.own.filter((each) => each.term === term) : undefined;
     const handle = own ? own.shift()?.handle : keyring.handles.get(term ?? -1);
-    // Committed a moment ago by what rotated the key: memory is about to follow.
+    // A key rotation has just committed, and the keyring in memory is about to be updated.
     if (term !== undefined && handle === undefined) throw new Conflict('the entry is under a newer key');
-    const place: Place = { use: USE_ENTRY, barrierId: keyring.id, name: slabUtf8(key) };
+    const place: EnvelopeContext = { use: USE_ENTRY, barrierId: keyring.id, name: slabUtf8(key) };
     let value = handle && openEnvelope(handle, place, stored);
-    // The term of an own entry is part of a root key's ID, so two keys may share it.
+    // The term of an `own/` entry is part of a root key's ID, so two keys may share it.
     if (own) for (const other of own) value ??= openEnvelope(other.handle, place, stored);
     if (value === undefined)
       throw new Fault('a stored entry cannot be decrypted: it is damaged or belongs to another barrier');
@@ -293,7 +299,7 @@ export class BarrierTx implements Tx {
   }
 }
 
-/** Refusal 413 for a value above the limit, which `max_entry_size` has `configured`. */
+/** Throws Refusal 413 for a value above the size limit. `configured` is the `max_entry_size` setting. */
 export function checkEntrySize(key: string, value: Bytes, configured: number | undefined): void {
   const bytesMax = bytesMaxOf(key, configured);
   if (value.length > bytesMax) throw new Refusal(413, `the entry is larger than ${bytesMax} bytes`);

@@ -6,8 +6,8 @@ import type { BarrierCipher } from './cipher.ts';
 import type { Parse, ReadTx, Store, Tx } from './store.ts';
 
 /**
- * Sees a transaction after its work, and may add to it or refuse it. The function that it gives is called when the attempt has
- * ended, committed or not.
+ * A hook that sees each transaction after its work has run, and may add to it or refuse it. The function that it returns is
+ * called when the attempt has ended, committed or not.
  */
 export type CommitWatch = (
   tx: Tx,
@@ -21,7 +21,7 @@ export type StoredWrite = Pick<Op, 'key' | 'value'>;
 /** The active key of a keyring. `installTime` is Unix time in ms. */
 export type ActiveKey = { readonly term: number; readonly installTime: number };
 
-/** Of this cluster's keyring. `encryptions` counts those under the set keyring too, whose writer rotates both together. */
+/** The status of this cluster's keyring. `encryptions` includes those under the set keyring, whose writer rotates both together. */
 export type KeyStatus = ActiveKey & { readonly encryptions: number; readonly set?: ActiveKey };
 
 export type RootKeyInfo = {
@@ -29,13 +29,13 @@ export type RootKeyInfo = {
   readonly id: string;
   /** 1 for a key that has replaced none. Diverged clusters may count to the same number. */
   readonly generation: number;
-  /** Of the rotation, Unix time in ms. */
+  /** When it was rotated in, as Unix time in ms. */
   readonly time: number | undefined;
   /** IDs of the keys that it has replaced, newest first. */
   readonly retired: readonly string[];
 };
 
-/** A root key that a secondary follows its primary to, with the rows of `SealControl.followRootKey`. */
+/** The primary's new root key, which a secondary is switching to, with the rows from `SealControl.followRootKey`. */
 export type NextRootKey = { readonly rootKey: Bytes; readonly rows: readonly Entry[] };
 
 export type Caching = boolean | 'caught-up';
@@ -47,15 +47,15 @@ export interface BarrierControl extends Store {
   initialized(): Promise<boolean>;
   sealed(): boolean;
   /**
-   * Creates the keyring under `rootKey` (32 bytes) with `extra` in the same record, which opens the first
-   * epoch, of `clusterId` (a random one when it is left out). Leaves it unsealed. Refusal 400 when there is one.
+   * Creates the keyring under `rootKey` (32 bytes), and leaves the barrier unsealed. The writes of `extra` are in the same WAL
+   * entry, which opens the first epoch for `clusterId` (random by default). Throws Refusal 400 if a keyring exists.
    */
   initialize(rootKey: Bytes, extra: (tx: Tx) => Promise<void>, clusterId?: string): Promise<void>;
   /**
-   * Opens the next epoch from the head for `clusterId`, with what `work` writes in the same record, and with a
-   * new data key, so that clusters that part here never encrypt under one key (R30). Passes a frozen ledger.
-   * Its counter is also higher than `above`, the counter of an epoch that this cluster has only heard of.
-   * Unless it is `lossless`, the new key's term skips those that lost records may have used.
+   * Opens the next epoch at the head for `clusterId`, even on a frozen ledger. The same WAL entry has the writes of `work` and a
+   * new data key, so that clusters that diverge here never encrypt under the same key (R30). The epoch's counter is also higher
+   * than `above`, the counter of an epoch that this cluster has only learned of. Unless `lossless` is set, the new key's term
+   * skips those that lost WAL entries may have used.
    */
   openEpoch<T>(
     clusterId: string,
@@ -63,9 +63,12 @@ export interface BarrierControl extends Store {
     above?: number,
     lossless?: boolean,
   ): Promise<{ readonly epoch: Epoch; readonly result: T }>;
-  /** A transaction that passes a frozen ledger. Only for a warm standby, which writes the WAL of its converted data itself. */
+  /**
+   * A transaction that commits even on a frozen ledger. Only for a warm standby, which writes the WAL of its converted data
+   * itself.
+   */
   transactFrozen<T>(work: (tx: Tx) => Promise<T>): Promise<T>;
-  /** Opens the keyring; Refusal 400 when the key is not the right one. Copies the key. */
+  /** Opens the keyring with a copy of `rootKey`. Throws Refusal 400 for a wrong key. */
   unseal(rootKey: Bytes): Promise<void>;
   /** Forgets all keys. */
   seal(): void;
@@ -73,26 +76,26 @@ export interface BarrierControl extends Store {
   verifyRootKey(rootKey: Bytes): Promise<boolean>;
   /** A copy of the root key, for the bootstrap of a secondary and for rekeying. Wipe it after use. */
   rootKey(): Bytes;
-  /** Of the root key in memory. Refusal 503 while sealed. */
+  /** Describes the root key in memory. Throws Refusal 503 while sealed. */
   rootKeyInfo(): RootKeyInfo;
-  /** What `cipher` has sealed under a lower term is revoked. 0 if no rotation has revoked anything. */
+  /** The lowest key term that `cipher` still accepts. 0 if no rotation has revoked anything. */
   cipherTermMin(): number;
   /** A copy of the present root key, or of one that this cluster had before. Wipe it after use. */
   heldRootKey(id: string): Bytes | undefined;
-  /** The same for the key that opens the keyring of another ledger, such as an earlier backup. */
+  /** Like `heldRootKey`, for the key that opens the keyring of another ledger, such as an earlier backup. */
   rootKeyOf(ledger: Pick<Ledger, 'begin'>): Promise<Bytes | undefined>;
-  /** The own row that keeps this cluster's root keys readable once it has followed another cluster to `rootKey`. */
+  /** Returns the `own/` row that keeps this cluster's root keys readable after it has switched to another cluster's `rootKey`. */
   keptRootKeys(rootKey: Bytes): Entry;
   /** HMAC-SHA-256 under a key derived from the root key `id`, by default the present one. Undefined if that is not held. */
   rootMac(message: Bytes, id?: string): Bytes | undefined;
-  /** Calls `listener` whenever an unsealed barrier has moved to another root key. The result ends that. */
+  /** Calls `listener` whenever an unsealed barrier has moved to another root key. Returns a function that unsubscribes. */
   onRootKey(listener: () => void): () => void;
   /**
-   * HMAC-SHA-256 of `message` under a key that all clusters of one lineage share and nobody else has, whatever
-   * keys they added since they parted. A retired root key yields it too. Refusal 503 while sealed.
+   * HMAC-SHA-256 of `message` under a key that all clusters of one lineage share and nobody else has, whatever keys they added
+   * since they diverged. A retired root key yields it too. Refusal 503 while sealed.
    */
   lineageMac(message: Bytes): Bytes;
-  /** The same under a key that all clusters of one performance replication set share. */
+  /** Like `lineageMac`, under a key that all clusters of one performance replication set share. */
   setMac(message: Bytes): Bytes;
   /**
    * Adds a key and makes it the active one, within `tx`. Its term is higher than all in the keyring, and than `above`. The writer
@@ -109,8 +112,8 @@ export interface BarrierControl extends Store {
   /** Adds the keys of `other`, a stored set keyring of the same origin, to the one that `tx` sees. */
   mergeSetKeyring(tx: Tx, other: Bytes): Promise<void>;
   /**
-   * The same on a performance primary, which goes on with a new key of its own. It writes nothing if it has all the keys. Fault
-   * for a keyring of another origin.
+   * Like `mergeSetKeyring`, on a performance primary, which continues with a new key of its own. It writes nothing if it has all
+   * the keys. Throws Fault for a keyring of another origin.
    */
   adoptSetKeys(tx: Tx, other: Bytes): Promise<void>;
   /**
@@ -124,8 +127,8 @@ export interface BarrierControl extends Store {
    */
   changeRootKey(tx: Tx, rootKey: Bytes, revokesCipher?: boolean): Promise<void>;
   /**
-   * Moves restored data under the root key of `present`, which holds the one that it has, with a new key above the present terms.
-   * `extra` is part of the commit, and may write entries of the set on any cluster.
+   * Re-encrypts the keyring of restored data under the root key of `present`, which must also hold the data's old root key, and
+   * adds a key above the current terms. `extra` is part of the commit, and may write entries of the set on any cluster.
    */
   takeRootKeyOf(present: BarrierControl, extra: (tx: Tx) => void): Promise<void>;
   /**
@@ -134,37 +137,46 @@ export interface BarrierControl extends Store {
    */
   takeKeysOf(present: BarrierControl): Promise<void>;
   /**
-   * The keyring as `tx` sees it, under a key that this cluster will always hold: what is kept together with it
-   * stays readable whatever root keys come later. Fault when the stored one is under a root key that is not held.
+   * Returns the keyring as `tx` sees it, encrypted under a key that this cluster will always hold. Data that is saved with it
+   * stays readable after any root key rotation. Throws Fault if the stored keyring is under a root key that is not held.
    */
   keyringToKeep(tx: ReadTx): Promise<Bytes>;
   /**
-   * Opens entries that were sealed by a keyring that was kept, or by one as it is stored; undefined when this barrier
-   * cannot open that keyring. A set keyring that was kept alone opens on every cluster of its replication set.
+   * Returns a function that decrypts entries with `keyring`, which is in stored form or from `keyringToKeep`. Undefined if this
+   * barrier cannot open that keyring. A set keyring that was kept alone opens on every cluster of its replication set.
    */
   openerOf(keyring: Bytes): ((key: string, stored: Bytes) => Bytes | undefined) | undefined;
   /** The plaintext of a write in the WAL; undefined when no present key opens it. Refusal 503 while sealed. */
   openEntry(key: string, stored: Bytes): Bytes | undefined;
   /** What the WAL entry `index` wrote to `key`, if the cache still has that value. Later reads share the parsed form. */
   cachedWrite<T>(key: string, index: number, parse: Parse<T>): T | undefined;
-  /** A kept or stored keyring under `rootKey` or the present one, for a cluster that may lack the key that it is under. */
+  /**
+   * Re-encrypts a kept or stored keyring under `rootKey` (by default the current one), for a cluster that may lack the key that
+   * it is under now.
+   */
   resealKeyrings(kept: Bytes, rootKey?: Bytes): Bytes;
   /** The stored form of the entry `key` below `own/`, for a snapshot that takes it to another storage. */
   ownEntry(key: string, plaintext: Bytes): Bytes;
-  /** Follower: reads the stored keyring again, with `rootKey` or the present one. Throws OtherRootKey, and then changes nothing. */
+  /**
+   * Reloads the stored keyring on a node that does not write it, with `rootKey` or the current one. If it throws OtherRootKey,
+   * nothing has changed.
+   */
   reloadKeyring(rootKey?: Bytes): Promise<void>;
   keyStatus(): KeyStatus;
   /** How often `cipher` has encrypted under the active key since the last call. A performance secondary reports it. */
   takeCipherUses(): number;
   /** Counts encryptions that a performance secondary has made under the set keyring. */
   addEncryptions(count: number): void;
-  /** `take` gives the encryptions that request workers have made since its last call. Undefined when they have stopped. */
+  /**
+   * Registers `take`, which returns the encryptions that request workers have made since its last call. Pass undefined when they
+   * have stopped.
+   */
   countEncryptionsOf(take: (() => number) | undefined): void;
   /** Commits what the barrier of a request worker has encrypted. Fails as `Ledger.commit` does. */
   commitEncrypted(transaction: LedgerTransaction): Promise<void>;
   /**
-   * Whether plaintext may be cached: only on a node that serves or is a DR secondary. With 'caught-up' only `readCaughtUp` uses the cache, because
-   * another node writes. Turning it off empties the cache.
+   * Sets whether plaintext may be cached. Only a node that serves or is a DR secondary allows it. With 'caught-up' only
+   * `readCaughtUp` uses the cache, because another node writes. Turning it off empties the cache.
    */
   setCaching(allowed: Caching): void;
   /**
@@ -172,9 +184,9 @@ export interface BarrierControl extends Store {
    * only for what is not cached. `work` must not read below `own/`, whose changes are in no WAL entry.
    */
   readCaughtUp<T>(work: (tx: ReadTx) => Promise<T>): Promise<T>;
-  /** There is one watch: a second call replaces it. */
+  /** Sets the commit watch. There is only one: a second call replaces it. */
   watchCommits(watch: CommitWatch): void;
-  /** A Store over another ledger with another root key: the staged side of an enable. */
+  /** Creates a barrier over another ledger with its own root key, for the data that is staged while a secondary is enabled. */
   over(ledger: Ledger): BarrierControl;
 }
 
@@ -189,7 +201,7 @@ export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
 export const KEYRING_KEY = 'shared/core/keyring';
 /** Written before and after a forced reindex, which adds and removes entries without naming their keys. */
 export const ADOPTION_KEY = 'local/core/adopted-damage';
-/** In its place on a cluster that writes no WAL, until it is promoted. */
+/** Replaces ADOPTION_KEY on a cluster that writes no WAL, until it is promoted. */
 export const PENDING_ADOPTION_KEY = 'own/core/adopted-damage';
 /** The keyring of a performance replication set, under the root key (`set-keys.ts`). */
 export const SET_KEYRING_KEY = 'shared/core/set-keyring';
@@ -211,7 +223,7 @@ export const WRAPPED_ROOT_KEY = 'own/core/wrapped-root-key';
 export const HANDOVER_KEY = 'own/core/key-handover';
 /** Names and addresses of the other clusters of the set, in clear and not replicated: a sealed node points to them. */
 export const PEERS_KEY = 'own/replication/dr/peers';
-/** Of a pending or failed restore (`seal/restore-marker.ts`), in clear and not replicated. */
+/** Marks a pending or failed restore (`seal/restore-marker.ts`). In clear, and not replicated. */
 export const RESTORE_MARKER_KEY = 'own/core/restore-marker';
 /** Read through `Tx` as they are, without encryption. */
 export const UNENCRYPTED_KEYS: ReadonlySet<string> = new Set([

@@ -1,10 +1,10 @@
-/** How a background job works through many entries beside busy clients. */
+/** Helpers for background jobs that process many entries while clients are busy. */
 import { allEnded } from '../../base/scope.ts';
 import type { ReadTx, Store, Tx } from './store.ts';
 
 /**
  * Like `store.read`, but the result may mix several moments. It is for statistics, and for finding work that a transaction checks
- * again. A validated scan among busy writers would be repeated until it runs alone, which stalls them all.
+ * again. A validated scan among busy writers would be repeated until it runs exclusively, which stalls them all.
  */
 export function readUnvalidated<T>(store: Pick<Store, 'read'>, work: (tx: ReadTx) => Promise<T>): Promise<T> {
   let first: { readonly result: T } | undefined;

@@ -1,9 +1,10 @@
 /**
- * Which entries a well-filled cache takes in: those that are missed twice within a short time. Under random reads of a large store,
- * any other entry would displace one that is in use, and cost the garbage collector more than its read did.
+ * The admission policy of a well-filled cache: it admits only entries that are missed twice within a short time. Under random
+ * reads of a large store, any other entry would displace one that is in use, and cost the garbage collector more than its read
+ * did.
  */
 
-/** One in so many is admitted anyway: two keys that share a slot and alternate would otherwise keep each other out. */
+/** One in this many misses is admitted anyway: two keys that share a slot and alternate would otherwise keep each other out. */
 const MISSES_PER_ADMISSION = 61;
 
 export class CacheAdmission {
@@ -15,7 +16,7 @@ export class CacheAdmission {
     this.#missed = new Int32Array(slots);
   }
 
-  /** Notes a miss of `key`. */
+  /** Records a miss of `key`, and returns whether to cache it. */
   admits(key: string): boolean {
     // FNV-1a. A collision only admits an entry early.
     let hash = 0x811c9dc5 | 0;

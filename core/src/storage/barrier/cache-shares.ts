@@ -1,5 +1,6 @@
 /**
- * Who holds how much of the entry cache, and whose entries a full one spares (docs/decisions/0094-shares.md).
+ * Tracks each owner's share of the entry cache, and decides whose entries a full cache does not evict
+ * (docs/decisions/0094-shares.md).
  *
  * SharedCache would cost each hit a second lookup, and thousands of idle mounts would squeeze the busy one, which is the largest.
  */
@@ -7,11 +8,14 @@ import { type Namespace, sameNamespace } from '../../base/namespace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { type Owner, ownerOf, Shares } from '../../base/shares.ts';
 
-/** Up to this part of the cache an owner displaces the entries of any tenant. */
+/** An owner that holds less than this fraction of the cache may evict the entries of any tenant. */
 const FREE_PART = 1 / 16;
-/** Up to this part nobody displaces the system's entries. */
+/** The system's entries are never evicted while they take less than this fraction. */
 const RESERVED_PART = 1 / 4;
-/** An entry goes when it has been the longest unused so many times, so idle tenants do not keep their part. */
+/**
+ * An entry is evicted anyway after it was spared this many times as the least recently used, so idle tenants do not keep their
+ * share.
+ */
 export const SPARED_MAX = 16;
 const OWNERS_MAX = 1024;
 
@@ -23,7 +27,7 @@ const FOLDER = /^\w+\/(?:(?:logical|auth)\/[^/]+|token|lease|cubbyhole|identity)
 
 export class CacheShares extends Shares {
   readonly #bytesMax: number;
-  /** By folder. Entries that share one owner take less memory, and compare at once. */
+  /** Owners by folder. Entries that share one owner object take less memory, and compare by identity. */
   readonly #owners = new RecentlyUsed<{ readonly reader: Namespace | undefined; readonly owner: Owner }>(
     OWNERS_MAX,
   );
@@ -49,7 +53,7 @@ export class CacheShares extends Shares {
     return owner === SYSTEM && reader !== undefined ? ownerOf(reader, '') : owner;
   }
 
-  /** Whether an entry of `holder` stays when `taker` needs room. */
+  /** Whether an entry of `holder` is kept when `taker` needs space. */
   spares(holder: Owner, taker: Owner): boolean {
     if (holder === SYSTEM && this.held(SYSTEM) <= RESERVED_PART * this.#bytesMax) return true;
     return holder !== taker && this.outweighs(taker, holder, FREE_PART * this.#bytesMax);

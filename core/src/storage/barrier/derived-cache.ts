@@ -1,5 +1,6 @@
 /**
- * Values that were computed from stored entries, each with the keys, the folders and the other such values that it was read from.
+ * A cache of values that were computed from stored entries. Each records the keys, folders and other derived values that it
+ * depends on.
  *
  * Invariants:
  * - `get` gives a value only while no commit has changed any of these. The ledger names each key in the step in which it changes.
@@ -13,7 +14,7 @@ import type { ReadSet } from '../ledger/ledger.ts';
 import { CacheAdmission } from './cache-admission.ts';
 import { CacheShares, SPARED_MAX } from './cache-shares.ts';
 
-/** Memory of a value's record with its places in the maps, of a source beside its key, and of a reference. */
+/** Memory overhead of a value with its map slots, of a source besides its key, and of a reference. */
 const DERIVED_BYTES = 360;
 const SOURCE_BYTES = 150;
 const PART_BYTES = 8;
@@ -28,24 +29,24 @@ export class Derived {
   key: string | undefined;
   value: unknown;
   bytes = 0;
-  /** With its parts. */
+  /** Includes its parts. */
   totalBytes = 0;
   sources: Source[] = [];
   parts: Derived[] = [];
   /** Set when it was read from one entry and nothing else. */
   onlyKey: string | undefined;
-  /** It rests on a listing that no validation has confirmed yet: see `ReadSet`. */
+  /** It depends on a listing that no validation has confirmed yet: see `ReadSet`. */
   mayBeAhead = false;
   /** Set while the cache counts it. */
   owner: Owner | undefined;
-  /** Values in the cache that have it as a part. */
+  /** How many cached values have it as a part. */
   users = 0;
   spared = 0;
   /** The cache's count of changes when it was last found current. */
   checkedAt = -1;
 
   readFrom(key: string, isFolder: boolean): void {
-    // A standby node does not learn of changes there.
+    // A standby node does not learn of changes below `own/`.
     assert(!key.startsWith('own/'), 'nothing is derived from own entries');
     const watched = isFolder ? (foldersOf(key).at(-1) ?? key) : key;
     this.sources.push({ key: watched, isFolder, users: 0, hasChanged: false });
@@ -57,7 +58,7 @@ export class Derived {
     this.value = value;
     const [first] = this.sources;
     if (first?.isFolder === false && this.sources.length + this.parts.length === 1) this.onlyKey = first.key;
-    // An array that has grown has spare room.
+    // Copy the array to drop its spare capacity.
     this.parts = this.parts.slice();
     this.bytes = DERIVED_BYTES + 2 * key.length + valueBytes + PART_BYTES * this.parts.length;
     for (const source of this.sources) this.bytes += SOURCE_BYTES + source.key.length;
@@ -76,7 +77,7 @@ export class DerivedCache {
   readonly #folders = new Map<string, Source>();
   readonly #shares: CacheShares;
   #admission: CacheAdmission | undefined;
-  /** Of sources. While it stays the same, a hit looks at none of them. */
+  /** Counts changes of sources. While it stays the same, a hit need not check its sources. */
   #changes = 0;
   #isClosed = false;
 
@@ -98,14 +99,14 @@ export class DerivedCache {
     return undefined;
   }
 
-  /** Notes a miss, and says whether the value is likely to be needed again. */
+  /** Records a miss, and returns whether the value is likely to be needed again. */
   admits(key: string): boolean {
     if (this.bytes < this.#openBytes) return true;
     this.#admission ??= new CacheAdmission(Math.ceil(this.bytesMax / BYTES_PER_MISS));
     return this.#admission.admits(key);
   }
 
-  /** The caller has checked in this very step that nothing it was read from has changed. */
+  /** Caches `derived`. The caller has checked, with no await since, that nothing it depends on has changed. */
   keep(derived: Derived, reader: Namespace | undefined): void {
     const { key } = derived;
     if (key === undefined || this.#isClosed || derived.totalBytes > this.bytesMax) return;
@@ -128,12 +129,15 @@ export class DerivedCache {
     if (this.#folders.size > 0) for (const folder of foldersOf(key)) this.#changed(this.#folders, folder);
   }
 
-  /** As if every folder had changed. */
+  /** Invalidates all listings, as if every folder had changed. */
   forgetListings(): void {
     for (const folder of this.#folders.keys()) this.#changed(this.#folders, folder);
   }
 
-  /** For good: it learns of no more changes, and a transaction that is still under way must neither find nor leave anything. */
+  /**
+   * Closes the cache permanently. It learns of no more changes, so transactions in progress must neither read from it nor add to
+   * it.
+   */
   close(): void {
     this.#isClosed = true;
     for (const map of [this.#byKey, this.#unused, this.#keys, this.#folders]) map.clear();
@@ -207,7 +211,7 @@ export class DerivedCache {
   }
 }
 
-/** What a value was read from, for one transaction. The keys are collected only when a write may be among them. */
+/** The read set of a derived value, for one transaction. The keys are collected only when a write may be among them. */
 export class ReadsOf implements ReadSet {
   readonly #cache: DerivedCache;
   readonly #derived: Derived;

@@ -1,5 +1,6 @@
 /**
- * Plaintext entries read or found missing, with what was parsed from them. Only a node that serves, or is a DR secondary, has one.
+ * A cache of plaintext entries, including missing ones, and of their parsed forms. Only a node that serves, or is a DR secondary,
+ * has one.
  *
  * Invariant: an entry here is the durable one. The ledger names each key that changes, in the step in which it does.
  */
@@ -22,37 +23,40 @@ import type { Parse, ParsedForm } from './store.ts';
 
 /** Memory of an entry beside its key and value: map, list, array and its buffer. */
 const ENTRY_OVERHEAD_BYTES = 400;
-/** Memory of a parsed document for each byte of its JSON, about. */
+/** Approximate memory of a parsed document per byte of its JSON. */
 const PARSED_BYTES_PER_BYTE = 2;
 /** An estimate of what OpenSSL holds for a key in use. RSA adds numbers in proportion to the size of the key. */
 const KEY_BYTES = 3072;
 const KEY_BYTES_PER_BYTE = 4;
 
-/** Until this part of it is used, the cache takes every entry that is read. */
+/** Until this fraction of the cache is used, it admits every entry that is read. */
 const OPEN_PART = 1 / 2;
-/** The same for derived values. Only callers that return make them use the rest. */
+/** The same for derived values. The rest of that cache is only for values that are requested repeatedly. */
 const DERIVED_OPEN_PART = 1 / 5;
 const REMEMBERED_MISSES = 4096;
 
-/** The bytes are the cache's own: nobody may change them. An undefined value says that there is no such entry. */
-export type Cached = {
+/**
+ * A cached entry. The cache owns the bytes, so callers must not change them. An undefined value means that the entry does not
+ * exist.
+ */
+export type CachedEntry = {
   readonly value: Bytes | undefined;
   parse: Parse<unknown> | undefined;
   parsed: unknown;
 };
 
-type Entry = Cached & {
+type Entry = CachedEntry & {
   readonly key: string;
   readonly owner: Owner;
   bytes: number;
   spared: number;
   /** The index of the WAL entry that brought the value, where `through` has seen it. */
   writtenAt: number | undefined;
-  /** It only keeps the place of a key that is about to come back: each deletion leaves a hole in the map that lookups walk over. */
+  /** A placeholder for a key that is about to be cached again. Deleting it would leave a hole in the map, which slows lookups. */
   isStale: boolean;
 };
 
-/** Commits under way that write one key. `events` counts their beginnings and the changes of the key since the first. */
+/** Commits in progress that write one key. `events` counts their starts, and the changes of the key since the first. */
 type Writing = { commits: number; events: number; readonly wanted: boolean };
 
 /** The beginning of one commit, and the change that it makes itself. */
@@ -78,7 +82,7 @@ export class EntryCache {
     return this.#enabled;
   }
 
-  /** They follow the same changes, and `clear` closes them. Undefined while it is not enabled. */
+  /** The caches of derived values. They see the same changes, and `clear` closes them. Undefined while caching is off. */
   derived(): DerivedCaches | undefined {
     if (!this.#enabled) return undefined;
     this.#derived ??= {
@@ -94,23 +98,23 @@ export class EntryCache {
     if (!enabled) this.clear();
   }
 
-  get(key: string): Cached | undefined {
+  get(key: string): CachedEntry | undefined {
     const entry = this.#entries.get(key);
     return entry?.isStale ? undefined : entry;
   }
 
   /** The entry, only if its value is the one that the WAL entry `index` wrote. */
-  writtenAt(key: string, index: number): Cached | undefined {
+  writtenAt(key: string, index: number): CachedEntry | undefined {
     const entry = this.#entries.get(key);
     return entry?.writtenAt === index && !entry.isStale ? entry : undefined;
   }
 
-  /** What `parse` makes of `cached`, which `get` has just given for `key`. */
-  parsed<T>(key: string, cached: Cached, parse: Parse<T>): T | undefined {
+  /** Returns the parsed form of `cached`, which `get` has just returned for `key`. */
+  parsed<T>(key: string, cached: CachedEntry, parse: Parse<T>): T | undefined {
     const { value } = cached;
     if (value === undefined) return undefined;
     if (cached.parse !== parse) this.#setParsed(key, cached, parse, parse(value));
-    // This very function made it.
+    // The same parse function produced it.
     return cached.parsed as T;
   }
 
@@ -123,7 +127,7 @@ export class EntryCache {
     this.set(key, value, reader);
   }
 
-  /** An entry that is here keeps its owner. */
+  /** Caches an entry. One that is already cached keeps its owner. */
   set(key: string, value: Bytes | undefined, reader?: Namespace, writtenAt?: number): void {
     if (!this.#enabled) return;
     const before = this.#entries.get(key);
@@ -143,8 +147,8 @@ export class EntryCache {
   }
 
   /**
-   * Runs the `commit` of `writes`. An entry that was here stays, with its new value. When anything else has touched its key
-   * meanwhile, only the ledger knows which value came last, and the next read asks there.
+   * Runs `commit`, and updates the cached entries among `writes` (write-through). If anything else has touched a key meanwhile,
+   * only the ledger knows which value came last, so the next read goes there.
    */
   async through<T>(
     writes: ReadonlyMap<string, Bytes | undefined>,
@@ -200,7 +204,7 @@ export class EntryCache {
     for (const writing of this.#writing.values()) writing.events = Number.POSITIVE_INFINITY;
   }
 
-  #setParsed(key: string, cached: Cached, parse: Parse<unknown>, parsed: unknown): void {
+  #setParsed(key: string, cached: CachedEntry, parse: Parse<unknown>, parsed: unknown): void {
     const { value } = cached;
     cached.parsed = parsed;
     cached.parse = parse;
@@ -211,7 +215,7 @@ export class EntryCache {
     this.#resize(entry, cost(key, value) + perByte * value.length + KEY_BYTES * keys);
   }
 
-  /** An entry above the bound is not kept, and pushes out no other. */
+  /** An entry above the size limit is not cached, and evicts no other. */
   #resize(entry: Entry, bytes: number): void {
     if (bytes > this.#bytesMax) {
       this.#delete(entry);

@@ -2,11 +2,18 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fromHex, toHex, utf8 } from '../../base/bytes.ts';
 import { testEnv } from '../../base/testing/env.ts';
-import { openEnvelope, type Place, sealEnvelope, termOf, USE_CIPHER, USE_ENTRY } from './envelope.ts';
+import {
+  type EnvelopeContext,
+  openEnvelope,
+  sealEnvelope,
+  termOf,
+  USE_CIPHER,
+  USE_ENTRY,
+} from './envelope.ts';
 
 const { crypto } = testEnv('envelope');
 const KEY = crypto.aeadKey(new Uint8Array(32).fill(1));
-const PLACE: Place = {
+const PLACE: EnvelopeContext = {
   use: USE_ENTRY,
   barrierId: new Uint8Array(16).fill(2),
   name: utf8('shared/a'),
@@ -22,7 +29,7 @@ it('seals the worked example of the format description, and opens it', () => {
 
 it('opens at its own place only: not for another use, in another barrier or under another name', () => {
   const envelope = fromHex(EXAMPLE) ?? new Uint8Array();
-  const others: readonly Partial<Place>[] = [
+  const others: readonly Partial<EnvelopeContext>[] = [
     { use: USE_CIPHER },
     { barrierId: new Uint8Array(16).fill(9) },
     { name: utf8('shared/b') },

@@ -27,27 +27,27 @@ export const USE_CIPHER = 2;
 export const USE_KEYRING = 3;
 export type Use = typeof USE_ENTRY | typeof USE_CIPHER | typeof USE_KEYRING;
 
-/** Where the bytes belong: the barrier's id (empty for its keyring) and a name within its use. */
-export type Place = { readonly use: Use; readonly barrierId: Bytes; readonly name: Bytes };
+/** The context that a ciphertext is bound to: its use, the barrier's ID (empty for the keyring), and a name within that use. */
+export type EnvelopeContext = { readonly use: Use; readonly barrierId: Bytes; readonly name: Bytes };
 
 export function sealEnvelope(
   key: AeadKey,
   term: number,
-  place: Place,
+  context: EnvelopeContext,
   plaintext: Bytes,
   entropy: Entropy,
 ): Bytes {
   const header = Uint8Array.of(term >>> 24, term >>> 16, term >>> 8, term, VERSION);
   const nonce = entropy.bytes(NONCE_BYTES);
   const start = HEADER_BYTES + NONCE_BYTES;
-  // Only ciphertext enters it.
+  // A shared slab is safe here: only ciphertext is written to it.
   const envelope = slabBytes(start + plaintext.length + TAG_BYTES);
   envelope.set(header);
   envelope.set(nonce, HEADER_BYTES);
   key.seal(
     envelope.subarray(HEADER_BYTES, start),
     plaintext,
-    additionalData(header, place),
+    additionalData(header, context),
     envelope.subarray(start),
   );
   return envelope;
@@ -63,15 +63,15 @@ export function termOf(envelope: Bytes): number | undefined {
   return term;
 }
 
-/** The plaintext; undefined when the key is not the one or anything was changed. */
-export function openEnvelope(key: AeadKey, place: Place, envelope: Bytes): Bytes | undefined {
+/** Decrypts `envelope`. Returns undefined if the key is wrong or anything was modified. */
+export function openEnvelope(key: AeadKey, context: EnvelopeContext, envelope: Bytes): Bytes | undefined {
   if (termOf(envelope) === undefined) return undefined;
   const header = envelope.subarray(0, HEADER_BYTES);
   const nonce = envelope.subarray(HEADER_BYTES, HEADER_BYTES + NONCE_BYTES);
-  return key.open(nonce, envelope.subarray(HEADER_BYTES + NONCE_BYTES), additionalData(header, place));
+  return key.open(nonce, envelope.subarray(HEADER_BYTES + NONCE_BYTES), additionalData(header, context));
 }
 
-function additionalData(header: Bytes, { use, barrierId, name }: Place): Bytes {
+function additionalData(header: Bytes, { use, barrierId, name }: EnvelopeContext): Bytes {
   // None of it is secret: the storage has the names in clear.
   const data = slabBytes(1 + HEADER_BYTES + barrierId.length + name.length);
   data[0] = use;

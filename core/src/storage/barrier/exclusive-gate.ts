@@ -1,21 +1,21 @@
 /**
- * Lets everybody pass, until somebody must be alone: then the others wait at the gate. For a transaction that
- * lost to others so often that it would never get through.
+ * A gate that is open to all callers until one needs exclusive access; the others then wait at it. It prevents the starvation of
+ * a transaction that keeps losing conflicts.
  */
 import { Mutex } from '../../base/mutex.ts';
 
 export class ExclusiveGate {
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   #closed: Promise<void> | undefined;
 
-  /** Resolves when nobody is alone. */
+  /** Resolves when no caller has exclusive access. */
   async pass(): Promise<void> {
     while (this.#closed !== undefined) await this.#closed;
   }
 
-  /** Runs `work` while nobody else passes. What has passed before may still be under way. */
+  /** Runs `work` with the gate closed. Callers that passed earlier may still be running. */
   alone<T>(work: () => Promise<T>): Promise<T> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       let open: () => void = () => undefined;
       this.#closed = new Promise<void>((resolve) => {
         open = resolve;

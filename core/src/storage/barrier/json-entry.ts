@@ -1,15 +1,15 @@
 /**
  * Entries that are JSON documents.
  *
- * Every version ignores JSON fields that it does not know. So a document with a restriction that format 2 lacks is stored
- * behind the line `format 3`: an older version cannot parse it, and refuses the request instead of ignoring the restriction.
+ * Every version ignores JSON fields that it does not know. So a document with a restriction that format 2 lacks is stored after
+ * the line `format 3`: an older version cannot parse it, and refuses the request instead of ignoring the restriction.
  */
 import { type Bytes, text, tryText, utf8 } from '../../base/bytes.ts';
 import { tryParseJson } from '../../base/json.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx, Tx } from './store.ts';
 
-/** The oldest data format whose programs obey all of a document. Formats 1 and 2 store plain JSON. */
+/** The oldest data format whose releases honor every field of a document. Formats 1 and 2 store plain JSON. */
 export type DocumentFormat = 2 | 3 | 4;
 
 const FORMAT_NEWEST = 4;
@@ -21,12 +21,12 @@ export async function getJson<T>(tx: Pick<ReadTx, 'get'>, key: string): Promise<
   return bytes === undefined ? undefined : parseJsonEntry<T>(bytes);
 }
 
-/** The same for documents that many requests read: all get one frozen copy, for as long as the entry is cached. */
+/** Like `getJson`, for documents that many requests read: all get one frozen copy, for as long as the entry is cached. */
 export function getFrozenJson<T>(tx: ReadTx, key: string): Promise<T | undefined> {
   return tx.parsed(key, parseFrozen<T>);
 }
 
-/** The same for a document whose `privateKey` and `publicKey` fields stay parsed with it. */
+/** Like `getFrozenJson`, for a document whose `privateKey` and `publicKey` fields stay parsed with it. */
 export function getFrozenKeys<T>(tx: ReadTx, key: string): Promise<T | undefined> {
   return tx.parsed<T>(key, parseKeys);
 }
@@ -68,7 +68,10 @@ export function formatOfEntry(bytes: Bytes): number {
   return Number(FORMAT_LINE.exec(String.fromCharCode(...bytes.subarray(0, 16)))?.[1] ?? 2);
 }
 
-/** For fields whose stored name differs from their name in the code. Keeps the order of the fields. */
+/**
+ * Returns a copy of `document` with its fields renamed. For fields whose stored name differs from their name in the code. Keeps
+ * the order of the fields.
+ */
 export function renamed(document: object, names: ReadonlyMap<string, string>): object {
   return Object.fromEntries(
     Object.entries(document).map(([name, value]) => [names.get(name) ?? name, value]),

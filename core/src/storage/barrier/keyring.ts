@@ -1,6 +1,6 @@
 /**
- * The keys that encrypt entries, by term. Stored encrypted under the root key; in memory only handles of the
- * keys stay, their bytes are wiped at once.
+ * The keys that encrypt entries, by term. Stored encrypted under the root key; memory keeps only handles of the keys, and their
+ * bytes are wiped at once.
  *
  * Plain form (binary, so that it can be wiped):
  *   version 1 | 16 bytes barrier id | active term | count | count x (term, 8 bytes install time ms, 32 bytes key)
@@ -18,14 +18,14 @@ import { isSetKey } from './set-keys.ts';
 const VERSION = 1;
 const ID_BYTES = 16;
 export const KEY_BYTES = 32;
-/** The keyring itself is no work of a term. */
+/** The term in the keyring's own envelope, which is not encrypted under any term's key. */
 const KEYRING_TERM = 0;
 /** In envelopes of `own/` entries: they are under no term's key. */
 const OWN_TERM = 0;
 const OWN_INFO = utf8('holdfast own entries v1');
 const KEPT_INFO = utf8('holdfast kept keyrings v1');
 const LINEAGE_INFO = utf8('holdfast lineage proof v1');
-const PLACE = { use: USE_KEYRING, barrierId: EMPTY, name: utf8(KEYRING_KEY) } as const;
+const ENVELOPE_CONTEXT = { use: USE_KEYRING, barrierId: EMPTY, name: utf8(KEYRING_KEY) } as const;
 
 type Term = { readonly term: number; readonly installTime: number; readonly key: Bytes };
 
@@ -43,7 +43,7 @@ export type OpenKeyring = {
   readonly own: readonly { readonly term: number; readonly handle: AeadKey }[];
   /** For keyrings that are kept with data of another branch, until the root key is rotated. */
   readonly kept: AeadKey;
-  /** By which clusters of one lineage know each other's word; derived from the oldest key, too. */
+  /** A MAC key with which clusters of one lineage authenticate each other's messages. Also derived from the oldest key. */
   readonly lineage: MacKey;
   readonly active: number;
   readonly installTime: number;
@@ -62,14 +62,14 @@ export function createKeyring(entropy: Entropy, now: number): Keyring {
   return { id: entropy.bytes(ID_BYTES), active: 1, terms: [first] };
 }
 
-/** `keyring` with a new key as the active one. */
+/** Returns `keyring` with a new active key. */
 export function withNewTerm(keyring: Keyring, entropy: Entropy, now: number, above = 0): Keyring {
   const term = Math.max(above, ...keyring.terms.map((each) => each.term)) + 1;
   const added = { term, installTime: now, key: entropy.bytes(KEY_BYTES) };
   return { id: keyring.id, active: term, terms: [...keyring.terms, added] };
 }
 
-/** The keys of both, which have one origin. The highest term is active, and `kept` wins where both have a term. */
+/** Merges two keyrings of the same origin. The highest term is active, and `kept` wins where both have a term. */
 export function mergedKeyring(kept: Keyring, other: Keyring): Keyring {
   assert(equalConstantTime(kept.id, other.id), 'merged keyrings have one barrier ID');
   const known = new Set(kept.terms.map(({ term }) => term));
@@ -91,22 +91,22 @@ export function sealKeyringWith(keyring: Keyring, handle: AeadKey, entropy: Entr
   for (const { term, installTime, key } of keyring.terms) out.uint32(term).uint64(installTime).raw(key);
   const plain = out.finish();
   try {
-    return sealEnvelope(handle, KEYRING_TERM, PLACE, plain, entropy);
+    return sealEnvelope(handle, KEYRING_TERM, ENVELOPE_CONTEXT, plain, entropy);
   } finally {
     wipe(plain);
     out.wipe();
   }
 }
 
-/** The keyring in `sealed`; undefined when `rootKey` is not its key. Throws Fault for an unknown version. */
+/** Decrypts the keyring in `sealed`. Returns undefined if `rootKey` is the wrong key. Throws Fault for an unknown version. */
 export function openKeyring(sealed: Bytes, rootKey: Bytes, crypto: Crypto): Keyring | undefined {
   if (rootKey.length !== KEY_BYTES) return undefined;
   return openKeyringWith(sealed, crypto.aeadKey(rootKey));
 }
 
-/** Undefined when it is under another key than that of `handle`. */
+/** Like `openKeyring`, with a key handle. Returns undefined for a wrong key. */
 export function openKeyringWith(sealed: Bytes, handle: AeadKey): Keyring | undefined {
-  const plain = openEnvelope(handle, PLACE, sealed);
+  const plain = openEnvelope(handle, ENVELOPE_CONTEXT, sealed);
   if (plain === undefined) return undefined;
   try {
     const input = new BinaryReader(plain);

@@ -18,7 +18,7 @@ export async function listNames(
   const { after, limit = Number.POSITIVE_INFINITY } = page;
   const names: string[] = [];
   const to = prefixEnd(prefix);
-  let from = after === undefined || after === '' ? prefix : behindName(prefix + after);
+  let from = after === undefined || after === '' ? prefix : keyAfterName(prefix + after);
   let size = PAGE_KEYS_MIN;
   while (names.length < limit) {
     const entries = await read({ from, to, limit: size, keysOnly: true, checksKeys: true });
@@ -31,8 +31,9 @@ export async function listNames(
     }
     if (entries.length < size) return names;
     const folder = nameOf(last.key.slice(prefix.length));
-    from = behindName(prefix + folder);
-    // Inside a folder the next page begins behind it; small pages waste less of what is jumped over.
+    from = keyAfterName(prefix + folder);
+    // If the page ended inside a folder, the next one begins after that folder. Small pages then waste fewer reads on skipped
+    // keys.
     size = folder.endsWith('/') ? PAGE_KEYS_MIN : Math.min(2 * size, PAGE_KEYS_MAX);
   }
   return names;
@@ -59,7 +60,10 @@ export async function scanKeys(
   return keys;
 }
 
-/** The first keys below a prefix that nobody reads again. A scan with a cursor bypasses the cache of listings. */
+/**
+ * Returns the first keys below a prefix that will not be read again. It scans with a cursor, which bypasses the cache of
+ * listings.
+ */
 export function scanOnce(tx: ReadTx, prefix: string, limit: number): Promise<readonly string[]> {
   return tx.scan(prefix, limit, '');
 }
@@ -86,6 +90,6 @@ function nameOf(below: string): string {
 }
 
 /** The first key that belongs to a later name than the entry or folder at `path`. */
-function behindName(path: string): string {
+function keyAfterName(path: string): string {
   return path.endsWith('/') ? prefixEnd(path) : keyAfter(path);
 }

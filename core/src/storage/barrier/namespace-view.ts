@@ -37,11 +37,11 @@ const AREAS: readonly Area[] = [
   { logical: 'shared/import/', root: 'local/logical/', mount: 'system', folder: 'import/' },
 ];
 
-/** All else that a namespace may write. Each key or entry there names its mount or its namespace. */
+/** All other keys that a namespace may write. Each key or entry there names its mount or its namespace. */
 const CLUSTER_WIDE =
   /^(?:shared|local)\/(?:logical\/|auth\/|token\/|lease\/|cubbyhole\/|core\/(?:mounts|auth|mount-deletions\/|tombstones\/|retained\/|synchronous\/|held-mounts$|performance\/filters\/|features\/|namespaces\/|locked-users\/|mended\/|wrapping\/jwtkey$))/;
 
-/** `tx` in `namespace`, whichever one it was in. */
+/** Returns a view of `tx` in `namespace`, regardless of the namespace that it was in. */
 export function inNamespace(tx: Tx, namespace: Namespace | undefined): Tx;
 export function inNamespace(tx: ReadTx, namespace: Namespace | undefined): ReadTx;
 export function inNamespace(tx: ReadTx, namespace: Namespace | undefined): Tx {

@@ -12,7 +12,7 @@ import type { AeadKey, Crypto } from '../../base/crypto.ts';
 import type { Entropy } from '../../base/env.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { KEPT_ROOT_KEYS_KEY, ROOT_KEYS_KEY, type RootKeyInfo } from './barrier.ts';
-import { openEnvelope, type Place, sealEnvelope, USE_KEYRING } from './envelope.ts';
+import { type EnvelopeContext, openEnvelope, sealEnvelope, USE_KEYRING } from './envelope.ts';
 import {
   handlesOf,
   KEY_BYTES,
@@ -51,12 +51,12 @@ export class OtherRootKey extends Refusal {
   }
 }
 
-/** Public: it is a one-way function of 256 random bits. */
+/** Returns the ID of a root key. It is public, being a one-way function of 256 random bits. */
 export function rootKeyId(crypto: Crypto, rootKey: Bytes): string {
   return toHex(crypto.hkdf(rootKey, EMPTY, ID_INFO, ID_BYTES));
 }
 
-/** Of a value of ROOT_KEYS_KEY. It needs no key, so nothing has authenticated the result. */
+/** Parses a value of ROOT_KEYS_KEY. It needs no key, so the result is not authenticated. */
 export function rootKeyInfoIn(stored: Bytes): RootKeyInfo {
   return parseChain(stored).info;
 }
@@ -66,7 +66,7 @@ export class RootKeys {
   readonly info: RootKeyInfo;
   /** The value of ROOT_KEYS_KEY. Undefined before the first rotation. */
   readonly chain: Bytes | undefined;
-  /** What the cipher has sealed under a lower term is revoked. */
+  /** The cipher rejects ciphertexts of a lower term. */
   readonly cipherTermMin: number;
   readonly #crypto: Crypto;
   /** By ID, the present one first. */
@@ -94,13 +94,13 @@ export class RootKeys {
   static open(crypto: Crypto, present: Bytes, { chain, kept }: StoredRootKeys): RootKeys {
     const parsed = chain && parseChain(chain);
     const retired = parsed
-      ? openKeys(crypto, present, placeOf(ROOT_KEYS_KEY, parsed.header), parsed.envelope)
+      ? openKeys(crypto, present, envelopeContextOf(ROOT_KEYS_KEY, parsed.header), parsed.envelope)
       : [];
     if (retired === undefined) throw new OtherRootKey(chain);
     // Kept keys under a retired key are in the chain: the rotation has retired them all.
     const others = [
       ...retired,
-      ...((kept && openKeys(crypto, present, placeOf(KEPT_ROOT_KEYS_KEY), kept)) ?? []),
+      ...((kept && openKeys(crypto, present, envelopeContextOf(KEPT_ROOT_KEYS_KEY), kept)) ?? []),
     ];
     try {
       return new RootKeys(crypto, present, chain, others);
@@ -113,7 +113,7 @@ export class RootKeys {
     return new RootKeys(this.#crypto, this.present, this.chain, this.#held.values());
   }
 
-  /** Retires all of these in favor of `next`. */
+  /** Returns the root keys after a rotation to `next`, which retires all of these. */
   rotatedTo(
     next: Bytes,
     entropy: Entropy,
@@ -135,16 +135,16 @@ export class RootKeys {
       .uint32(this.#held.size);
     for (const id of ids) out.raw(fromHex(id) ?? EMPTY);
     const header = out.finish();
-    const chain = concat(header, this.#sealUnder(next, placeOf(ROOT_KEYS_KEY, header), entropy));
+    const chain = concat(header, this.#sealUnder(next, envelopeContextOf(ROOT_KEYS_KEY, header), entropy));
     return new RootKeys(this.#crypto, next, chain, this.#held.values());
   }
 
-  /** The value of KEPT_ROOT_KEYS_KEY for a cluster that follows another one to `next`. */
+  /** Returns the value of KEPT_ROOT_KEYS_KEY for a cluster that switches to another cluster's root key `next`. */
   keptUnder(next: Bytes, entropy: Entropy): Bytes {
-    return this.#sealUnder(next, placeOf(KEPT_ROOT_KEYS_KEY), entropy);
+    return this.#sealUnder(next, envelopeContextOf(KEPT_ROOT_KEYS_KEY), entropy);
   }
 
-  /** Still owned by this object. */
+  /** Returns the key `id`, which this object still owns. */
   held(id: string): Bytes | undefined {
     return this.#held.get(id);
   }
@@ -158,7 +158,7 @@ export class RootKeys {
     return undefined;
   }
 
-  /** A stored keyring under the root key `target`. One that none of the keys opens stays as it is. */
+  /** Re-encrypts a stored keyring under the root key `target`. One that none of the keys opens is returned unchanged. */
   reseal(sealed: Bytes, entropy: Entropy, target: Bytes = this.present): Bytes {
     const opened = this.openKeyring(sealed);
     if (opened === undefined) return sealed;
@@ -168,7 +168,10 @@ export class RootKeys {
     return resealed;
   }
 
-  /** Of the cluster's own keyring. A leaked root key yields the oldest data key, so own entries leave that at the first rotation. */
+  /**
+   * Returns the handles of this cluster's keyring. A leaked root key yields the oldest data key, so `own/` entries stop using
+   * that key at the first rotation.
+   */
   handlesOf(keyring: Keyring): OpenKeyring {
     const handles = handlesOf(keyring, this.#crypto);
     if (this.#held.size === 1) return handles;
@@ -198,7 +201,7 @@ export class RootKeys {
     }
   }
 
-  #sealUnder(next: Bytes, place: Place, entropy: Entropy): Bytes {
+  #sealUnder(next: Bytes, place: EnvelopeContext, entropy: Entropy): Bytes {
     const plain = concat(EMPTY, ...this.#held.values());
     try {
       return sealEnvelope(this.#crypto.aeadKey(next), 0, place, plain, entropy);
@@ -208,14 +211,14 @@ export class RootKeys {
   }
 }
 
-function placeOf(key: string, header: Bytes = EMPTY): Place {
+function envelopeContextOf(key: string, header: Bytes = EMPTY): EnvelopeContext {
   return { use: USE_KEYRING, barrierId: EMPTY, name: concat(utf8(key), header) };
 }
 
 function openKeys(
   crypto: Crypto,
   rootKey: Bytes,
-  place: Place,
+  place: EnvelopeContext,
   envelope: Bytes,
 ): readonly Bytes[] | undefined {
   const plain = openEnvelope(crypto.aeadKey(rootKey), place, envelope);

@@ -27,7 +27,7 @@ export const MEMBERS_KEY = 'local/replication/performance/members';
 /** The secondaries that a performance primary has no connection to. */
 export const ABSENCES_KEY = 'local/replication/performance/absences';
 
-/** Below `shared/` for the formats' sake, but each cluster has its own. A trailing slash makes a prefix. */
+/** Keys below `shared/` (for format compatibility) of which each cluster has its own. A trailing slash marks a prefix. */
 const OF_EACH_CLUSTER: readonly string[] = [
   EPOCHS_KEY,
   KEYRING_KEY,
@@ -39,6 +39,7 @@ const OF_EACH_CLUSTER: readonly string[] = [
 export const RANGES_OF_EACH_CLUSTER: readonly { readonly from: Key; readonly to: Key }[] =
   OF_EACH_CLUSTER.map((from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }));
 
+/** Whether `key` belongs to the replication set, rather than to one cluster. */
 export function isSetKey(key: Key): boolean {
   return (
     key.startsWith('shared/') &&

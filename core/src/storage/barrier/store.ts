@@ -1,28 +1,28 @@
 /**
  * Plaintext storage for everything above the barrier: transactions over logical keys.
  *
- * `transact` runs the work against a view of the data, encrypts what it wrote and commits it as one record.
- * When something it read was changed meanwhile the work runs again, so the work must have no effect besides
- * its transaction; what must happen after the commit is handed to `tx.afterCommit`.
+ * `transact` runs the work against a view of the data, encrypts what it wrote and commits it as one WAL entry. If something it
+ * read has changed meanwhile, the work runs again, so the work must have no effect besides its transaction; what must happen
+ * after the commit is handed to `tx.afterCommit`.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Position } from '../ledger/ledger.ts';
 
-/** Makes a value of the bytes of an entry, and of nothing else. It leaves the bytes as they are. */
+/** Parses the bytes of an entry. It must depend on nothing else, and must not modify the bytes. */
 export type Parse<T> = {
   (bytes: Bytes): T;
   /** How many asymmetric keys may stay parsed with the value (base/keys.ts). The cache counts their memory. */
   readonly keysIn?: (bytes: Bytes) => number;
 };
 
-/** `build` gives what `parse` would make of a written value, at less cost. It is called after the commit, or never. */
+/** The parsed form of a written value. `build` returns what `parse` would, at less cost. It is called after the commit, or never. */
 export type ParsedForm<T = unknown> = { readonly parse: Parse<T>; readonly build: () => T };
 
 /** A constant for one type of derived values. */
 export type DerivedKind<T> = {
-  /** One word that no other kind has. */
+  /** A unique word that identifies the kind. */
   readonly name: string;
   /** Memory of a value, without the derived values that it refers to. */
   readonly bytesOf: (value: T) => number;
@@ -41,15 +41,15 @@ export type Derivation<T> = {
 
 /** Keys begin with their class: `shared/`, `local/` or `own/` (see ledger.ts). */
 export interface ReadTx {
-  /** True when this cluster has never been in a performance replication set, which spares reads. Anything else says nothing. */
+  /** True if this cluster has never been in a performance replication set, which saves reads. Any other value means unknown. */
   readonly isOutsideSet?: boolean | undefined;
   /** Set by `inNamespace`. */
   readonly namespace?: Namespace | undefined;
   /** `inNamespace` passes `reader`: the namespace in whose share of the cache the entry counts. */
   get(key: string, reader?: Namespace): Promise<Bytes | undefined>;
   /**
-   * What `parse` makes of the entry; undefined when there is none. The barrier keeps the result with the cached entry, and
-   * gives it to every transaction that comes with the same function. So `parse` is a constant, and its result is read-only.
+   * Returns the parsed entry, or undefined if there is none. The barrier caches the result with the entry, and shares it with
+   * every transaction that passes the same function. So `parse` must be a constant, and its result is read-only.
    */
   parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined>;
   /**
@@ -68,7 +68,7 @@ export interface ReadTx {
 }
 
 export interface Tx extends ReadTx {
-  /** `form` spares the readers of a large entry its parsing. */
+  /** `form` saves later readers of a large entry from parsing it. */
   put(key: string, value: Bytes, form?: ParsedForm): void;
   delete(key: string): void;
   /** Runs `effect` once after this transaction is durable; its failure does not undo the commit. */
@@ -77,9 +77,9 @@ export interface Tx extends ReadTx {
 
 export interface Store {
   /**
-   * Runs `work` in a transaction. Throws what the work throws (nothing is written then), Refusal 503 while
-   * sealed or frozen, Refusal 413 for a record over a limit. Work that has written something, or has asked for
-   * `afterCommit`, waits for `beforeEffect` and fails with it.
+   * Runs `work` in a transaction. Throws what the work throws (nothing is written then), Refusal 503 while sealed or frozen,
+   * Refusal 413 for a WAL entry over a limit. Work that has written something, or has asked for `afterCommit`, waits for
+   * `beforeEffect` and fails with it.
    */
   transact<T>(
     work: (tx: Tx) => Promise<T>,
@@ -89,7 +89,10 @@ export interface Store {
   read<T>(work: (tx: ReadTx) => Promise<T>): Promise<T>;
 }
 
-/** For code that is shared with writers, such as a handler's context. A write through it throws AssertionError. */
+/**
+ * Types a read-only transaction as a `Tx`. For code that is shared with writers, such as a handler's context. A write through it
+ * throws AssertionError.
+ */
 export function withoutWrites(tx: ReadTx): Tx {
   // Every store hands its readers a transaction with writing turned off.
   return tx as Tx;

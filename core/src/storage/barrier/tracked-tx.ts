@@ -4,14 +4,17 @@ import type { Namespace } from '../../base/namespace.ts';
 import type { Position } from '../ledger/ledger.ts';
 import type { Derivation, Parse, ParsedForm, Tx } from './store.ts';
 
-/** In the order of use, with repetitions. Listings, deletions and the reads of `derive` are not recorded. */
-export type Touched = { readonly read: string[]; readonly written: string[] };
+/**
+ * The keys that a transaction has read and written. In the order of use, with repetitions. Listings, deletions and the reads of
+ * `derive` are not recorded.
+ */
+export type TouchedKeys = { readonly read: string[]; readonly written: string[] };
 
 export class TrackedTx implements Tx {
   readonly #tx: Tx;
-  readonly #touched: Touched;
+  readonly #touched: TouchedKeys;
 
-  constructor(tx: Tx, touched: Touched) {
+  constructor(tx: Tx, touched: TouchedKeys) {
     this.#tx = tx;
     this.#touched = touched;
   }

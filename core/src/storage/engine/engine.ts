@@ -23,7 +23,7 @@ export type Entry = {
 export type Write = {
   readonly key: Key;
   readonly value: Bytes | undefined;
-  /** A log row of the same commit has this write too, so an engine that knows records need not store it twice. */
+  /** A WAL row of the same commit also has this write, so an engine that understands WAL entries need not store it twice. */
   readonly isInRecord?: boolean;
 };
 
@@ -32,7 +32,7 @@ export type Range = {
   readonly from: Key;
   /** End, exclusive; undefined reads to the last key. */
   readonly to?: Key;
-  /** Most entries returned; 1 .. engine.limits.rangeEntriesMax. */
+  /** The maximum number of entries to return; 1 .. engine.limits.rangeEntriesMax. */
   readonly limit: number;
   readonly reverse?: boolean;
   /** Leaves the values out (they are returned empty): what a LIST needs. */
@@ -40,24 +40,24 @@ export type Range = {
   /** A ledger's transaction checks each key against the Merkle index. Engines ignore it. */
   readonly checksKeys?: boolean;
   /**
-   * The engine may answer from keys that it remembers, and may then show a concurrent commit in part. A transaction allows this,
+   * The engine may answer from its cache of keys, and may then show a concurrent commit in part. A transaction allows this,
    * because it validates its reads. A check for damage must read the files.
    */
   readonly mayRecall?: boolean;
   /**
-   * Stops after the entry with which the values reach this many bytes; so there is one when any is there. Values
-   * that are left out count nothing.
+   * Stops after the entry with which the values reach this many bytes, so a range that is not empty returns at least one. Omitted
+   * values do not count.
    */
   readonly bytesMax?: number;
 };
 
-/** Proof of being the one writer: handed out by `acquire`, checked inside every commit. */
+/** Identifies the single writer. `acquire` returns it, and every commit checks it. */
 export type FencingToken = { readonly token: number };
 
 export type EngineLimits = {
-  /** Most writes in one commit. */
+  /** Maximum writes per commit. */
   readonly batchWritesMax: number;
-  /** Most bytes of keys and values in one commit. */
+  /** Maximum bytes of keys and values per commit. */
   readonly batchBytesMax: number;
   readonly rangeEntriesMax: number;
 };
@@ -68,14 +68,14 @@ export class FencedError extends Error {
 }
 
 /**
- * Which room a commit may take when the disk is nearly full. 'urgent' is for what must be written even then: the role of
- * this cluster, and what makes room. 'deletion' removes at least as many entries as it writes: a storage with a size limit
- * takes it at that limit, and a full disk does not.
+ * The priority of a commit when the disk is nearly full. 'urgent' must be written even then: the role of this cluster, and
+ * whatever frees space. 'deletion' removes at least as many entries as it writes: a storage with a size limit accepts it at that
+ * limit, but a full disk does not.
  */
-export type Need = 'ordinary' | 'deletion' | 'urgent';
+export type SpacePriority = 'ordinary' | 'deletion' | 'urgent';
 
-/** The storage has no room or takes no writes now: nothing was written, reads go on, and a later commit may succeed. */
-export class NoRoom extends Refusal {
+/** The storage is full or temporarily read-only. Nothing was written, reads continue, and a later commit may succeed. */
+export class NoFreeSpace extends Refusal {
   readonly why: string;
 
   constructor(why: string, until = 'the disk is writable again') {
@@ -85,16 +85,19 @@ export class NoRoom extends Refusal {
 }
 
 /** Writes arrive faster than the disks store them. */
-export class Backpressure extends NoRoom {}
+export class Backpressure extends NoFreeSpace {}
 
-/** What is stored is not what was written. Another attempt reads the same. */
+/** The stored data differs from what was written. A retry reads the same. */
 export class DamagedData extends Fault {}
 
 export interface StorageEngine {
   /** Vault's name of the storage type, as `sys/seal-status` reports it ("inmem", "file", "raft"). */
   readonly type: string;
   readonly limits: EngineLimits;
-  /** Only the embedded store has them. It takes no index rows: the ledger keeps its Merkle index there. */
+  /**
+   * The generation folders, which only the embedded store has. It stores no index rows: the ledger keeps its Merkle index in the
+   * folders.
+   */
   readonly folders?: GenerationFolders | undefined;
   /** The value of `key`, or undefined. */
   get(key: Key): Promise<Bytes | undefined>;
@@ -108,17 +111,19 @@ export interface StorageEngine {
   /** Becomes the one writer; earlier fences no longer commit. */
   acquire(): Promise<FencingToken>;
   /**
-   * Writes all or nothing. Resolves only when the batch is durable (R1). Rejects with FencedError for an old
-   * fence, with NoRoom while the disk is full, with Fault when it failed: then the engine refuses all further commits
-   * (fail-stop).
+   * Writes all or nothing. Resolves only when the batch is durable (R1). Rejects with FencedError for an old fence, with
+   * NoFreeSpace while the disk is full, with Fault when it failed: then the engine refuses all further commits (fail-stop).
    */
-  commit(writes: readonly Write[], fence: FencingToken, need?: Need): Promise<void>;
+  commit(writes: readonly Write[], fence: FencingToken, need?: SpacePriority): Promise<void>;
   /**
-   * Gives writing up, where the storage is shared: a commit that waits for it ends now, later ones are refused until the
-   * next `acquire`, and reads show what is there, be it older than what this engine wrote.
+   * Gives up the writer role on a shared storage. A commit that is waiting for the storage ends now, and later ones are refused
+   * until the next `acquire`. Reads return what is stored, even if it is older than what this engine wrote.
    */
   retreat?(): void;
-  /** Rewrites its files. True when none has the key or value of a row that was deleted before; false or absent when that is unknown. */
+  /**
+   * Rewrites the engine's files. Returns true if no file still has the key or value of a previously deleted row; false or absent
+   * if that is unknown.
+   */
   compact?(): Promise<boolean>;
   close(): Promise<void>;
 }
@@ -132,7 +137,7 @@ export interface EmbeddedEngine extends StorageEngine {
   readonly folders: GenerationFolders;
 }
 
-/** An engine in front of another, and of its kind. */
+/** An engine that wraps another, and is of the same kind. */
 export type WrapperOf<Engine extends StorageEngine> = StorageEngine & { readonly folders: Engine['folders'] };
 
 export function isEmbedded(engine: StorageEngine): engine is EmbeddedEngine {
@@ -140,8 +145,8 @@ export function isEmbedded(engine: StorageEngine): engine is EmbeddedEngine {
 }
 
 /**
- * The first key after all keys that begin with `prefix` (not empty), for use as `Range.to`: the last code
- * point moved up by one, so that no key below the prefix is missed, whatever its letters.
+ * The first key after all keys that begin with `prefix` (not empty), for use as `Range.to`: the last code point moved up by one,
+ * so that no key below the prefix is missed, whatever its characters.
  */
 export function prefixEnd(prefix: string): Key {
   assert(prefix !== '', 'prefixEnd of the empty prefix');
@@ -167,8 +172,8 @@ export function isWithin(
   return compareKeys(key, from) >= 0 && (to === undefined || compareKeys(key, to) < 0);
 }
 
-/** `range` without what a page that ended with `last` covered. */
-export function rangeBehind(range: Range, last: Key): Range {
+/** Returns the rest of `range` after a page that ended with `last`. */
+export function rangeAfter(range: Range, last: Key): Range {
   return range.reverse === true ? { ...range, to: last } : { ...range, from: keyAfter(last) };
 }
 

@@ -21,7 +21,7 @@ import {
 } from './engine.ts';
 import { SortedMap } from './sorted-map.ts';
 
-/** What a machine keeps when its process dies. */
+/** A simulated disk: the state that survives when the process dies. */
 export class MemoryDisk {
   readonly rows: SortedMap<Bytes>;
   /** The newest fence handed out by any engine over this disk. */

@@ -1,9 +1,9 @@
 /**
- * The disk of the embedded store: files, and ordered tables. Paths are relative, with "/". What writes rejects with NoRoom
- * while the disk takes nothing, and with Fault after any other failure.
+ * The disk of the embedded store: files, and ordered tables. Paths are relative, with "/". Writing methods reject with
+ * NoFreeSpace while the disk accepts no writes, and with Fault after any other failure.
  */
 import type { Bytes } from '../../base/bytes.ts';
-import { DamagedData, type Need, type StorageEngine, type Write } from './engine.ts';
+import { DamagedData, type SpacePriority, type StorageEngine, type Write } from './engine.ts';
 
 /** A file that the store cannot start without is missing or damaged. */
 export class LostFile extends DamagedData {
@@ -18,18 +18,18 @@ export class LostFile extends DamagedData {
 
 export type FileSize = { readonly name: string; readonly bytes: number };
 
-/** A file of a copy. `link` is the path of a hard link, which is opened when its turn comes. */
+/** A file to be copied. `link` is the path of a hard link, which is opened only when the file is about to be sent. */
 export type FileSource = FileSize & ({ readonly link: string } | { readonly memory: Bytes });
 
-/** It stays readable after its name is removed. One that is never closed is closed by the garbage collector. */
+/** An open file. It stays readable after its name is removed. One that is never closed is closed by the garbage collector. */
 export interface VolumeFile {
-  /** By which the other threads of this process read it. */
+  /** The file descriptor, with which the other threads of this process read it. */
   readonly descriptor: number;
   size(): Promise<number>;
-  /** Fewer bytes at the end of the file. The result may be a view of `room`, which has at least `length` bytes. */
-  read(offset: number, length: number, room?: Bytes): Promise<Bytes>;
-  /** The same on this thread. */
-  readNow(offset: number, length: number, room?: Bytes): Bytes;
+  /** Returns fewer bytes at the end of the file. The result may be a view of `buffer`, which has at least `length` bytes. */
+  read(offset: number, length: number, buffer?: Bytes): Promise<Bytes>;
+  /** Like `read`, but synchronous. */
+  readNow(offset: number, length: number, buffer?: Bytes): Bytes;
   /** After a crash any part of it may be there, until `sync` resolves. */
   write(offset: number, bytes: Bytes): Promise<void>;
   truncate(length: number): Promise<void>;
@@ -38,16 +38,16 @@ export interface VolumeFile {
 }
 
 export interface Table extends Pick<StorageEngine, 'get' | 'range' | 'limits' | 'close'> {
-  /** Whether the disk has room for `bytes` more. They count as written when it has. */
-  takes(bytes: number, need: Need): Promise<boolean>;
+  /** Whether the disk has free space for `bytes` more. If so, they are counted as written. */
+  takes(bytes: number, need: SpacePriority): Promise<boolean>;
   /** After a crash any of these batches may be missing, until `flush` resolves. */
   write(writes: readonly Write[]): Promise<void>;
   flush(): Promise<void>;
   /** Rewrites its files without the deleted rows. */
   compact(): Promise<void>;
   /**
-   * Makes the folder `path` with hard links of its files. Cut to the sizes given, they open as a table with every write so far.
-   * Later writes do not change that part of them.
+   * Creates the folder `path` with hard links of the table's files. Truncated to the returned sizes, they open as a table with
+   * every write so far. Later writes do not change that part of them.
    */
   link(path: string): Promise<readonly FileSize[]>;
 }
@@ -64,7 +64,7 @@ export interface Volume {
   makeFolder(path: string): Promise<void>;
   /** Undefined when it is missing. */
   open(path: string): Promise<VolumeFile | undefined>;
-  /** An empty file, in the place of any other. Its name is durable. */
+  /** Creates an empty file, replacing any other. Its name is durable. */
   create(path: string): Promise<VolumeFile>;
   /** Gives the file this content, durably. A crash leaves the old content or the new one. */
   replace(path: string, parts: readonly Bytes[]): Promise<void>;
@@ -76,27 +76,30 @@ export interface Volume {
   table(path: string, options: { readonly create: boolean; readonly isSmall: boolean }): Promise<Table>;
 }
 
-/** A place in the WAL of one generation, between two commits. */
+/** A position in the WAL of one generation, between two commits. */
 export type WalPosition = { readonly segment: number; readonly offset: number };
 
 /** What the ledger needs of a generation's folder to keep its Merkle index there. */
 export interface GenerationFolder {
   readonly volume: Volume;
   readonly path: string;
-  /** Whether a table of a member is too damaged to take rows. */
+  /** Whether a table of a Raft member is too damaged to accept rows. */
   readonly isDamaged: boolean;
-  /** Behind the last commit. */
+  /** The position after the last commit. */
   position(): WalPosition;
   /** The replicated entries that were written since `from`, commit by commit. Undefined when the WAL no longer reaches back. */
   changesSince(from: WalPosition): AsyncIterable<readonly Write[]> | undefined;
-  /** Precedes whatever stores a result of the commits so far. After NoRoom they are durable, but that must still wait. */
+  /**
+   * Makes the commits so far durable. Call it before storing anything that is derived from them. After NoFreeSpace they are
+   * durable, but the derived data must still wait.
+   */
   sync(): Promise<void>;
   /** The next commit begins a segment. */
   rotate(): Promise<void>;
-  /** Keeps the WAL from there on, in place of an earlier call. */
+  /** Retains the WAL from `from` on. Replaces any earlier call. */
   retain(from: WalPosition): void;
-  /** Whether `bytes` more leave the disk's reserve alone. */
-  hasRoom(bytes: number): Promise<boolean>;
+  /** Whether `bytes` more can be written without using the disk's reserve. */
+  hasFreeSpace(bytes: number): Promise<boolean>;
   /** Between two commits: `Table.link` for the replicated entries. */
   linkData(path: string): Promise<readonly FileSize[]>;
   /** Links both tables and the WAL into the folder `path`, while commits go on. They open with every commit before the call. */
@@ -108,13 +111,13 @@ export interface GenerationFolders {
   /** The open generations. */
   list(): readonly number[];
   isOpen(generation: number): boolean;
-  /** As `GenerationFolder.hasRoom`. True while no generation is open. */
-  hasRoom(bytes: number): Promise<boolean>;
+  /** As `GenerationFolder.hasFreeSpace`. True while no generation is open. */
+  hasFreeSpace(bytes: number): Promise<boolean>;
   /** Rejects as a commit of `bytes` would before it writes. */
-  checkRoom(generation: number, bytes: number, need: Need): Promise<void>;
+  checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
   /** As `GenerationFolder.sync`. */
   sync(generation: number): Promise<void>;
-  /** Of a generation that has had a commit. */
+  /** Returns the folder of a generation that has had a commit. */
   of(generation: number): GenerationFolder;
   /** Opens a new generation whose folder has the table of a file copy. */
   openReceived(generation: number): Promise<void>;

@@ -10,7 +10,7 @@ import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, fromHex } from '../../base/bytes.ts';
 import type { Steps } from '../../base/pace.ts';
 import { slabUtf8 } from '../../base/slab.ts';
-import type { Key, Need, StorageEngine, Write } from '../engine/engine.ts';
+import type { Key, SpacePriority, StorageEngine, Write } from '../engine/engine.ts';
 import { type Content, headRow, rootsOf } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { featuresAfter } from './features.ts';
@@ -132,7 +132,7 @@ export class Draft<B extends Backing = Backing> extends IndexDraft<B> {
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   readonly indexChanges: IndexChanges = new IndexChanges();
   /** Set where its writes alone do not say which room it may take, as for WAL entries that were acknowledged. */
-  need: Need | undefined;
+  need: SpacePriority | undefined;
   /** Of the rows so far. */
   bytes = 0;
   readonly #index: IndexWriter;

@@ -246,7 +246,7 @@ export interface Committing {
   /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
   idleSequence(): number | undefined;
   /** Whether this node's own disk, if it has one, has room for `bytes` more, or else for a client's write. */
-  hasRoom(bytes?: number): Promise<boolean>;
+  hasFreeSpace(bytes?: number): Promise<boolean>;
   /** As `StateMachine.wasRefused`. */
   wasRefused(): boolean;
   /** As `StateMachine.diskWait`. */

@@ -14,8 +14,8 @@ import { LOG_TAIL_BYTES_MAX, LOG_TAIL_SINGLE_NODE_BYTES_MAX } from '../../base/l
 import { Mutex } from '../../base/mutex.ts';
 import { paceOf, runPaced } from '../../base/pace.ts';
 import { Fault, NotActive } from '../../base/refusal.ts';
-import type { FencingToken, Key, Need, StorageEngine, Write } from '../engine/engine.ts';
-import { FencedError, NoRoom } from '../engine/engine.ts';
+import type { FencingToken, Key, SpacePriority, StorageEngine, Write } from '../engine/engine.ts';
+import { FencedError, NoFreeSpace } from '../engine/engine.ts';
 import { IndexedKeys } from './commit/indexed-keys.ts';
 import { OwnMemory } from './commit/own-memory.ts';
 import { RecentWrites } from './commit/recent-writes.ts';
@@ -45,7 +45,7 @@ type Waiter = {
 };
 
 /** Makes the rows of a draft durable, which lead to `content`. */
-export type Persist = (writes: readonly Write[], content: Content, need: Need) => Promise<void>;
+export type Persist = (writes: readonly Write[], content: Content, need: SpacePriority) => Promise<void>;
 
 /** Of the current generation on a member of a Raft cluster, which writes its own store also while it follows. */
 export type Membership = {
@@ -186,7 +186,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
       try {
         return await work();
       } catch (error) {
-        if (error instanceof NoRoom) this.wasRefused = true;
+        if (error instanceof NoFreeSpace) this.wasRefused = true;
         throw error;
       } finally {
         // Nothing is under way now: numbers that were noted for work that came to nothing count no longer.
@@ -266,7 +266,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   }
 
   /** What only this cluster keeps (its role above all), and a promotion, must get through on a disk that is nearly full. */
-  #needOf(draft: Draft): Need {
+  #needOf(draft: Draft): SpacePriority {
     const bulk =
       draft.records.length > 0 ||
       this.#content.repairing ||
@@ -276,13 +276,13 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   }
 
   /** Commits rows that belong to no draft, and that no other member gets. A failure ends all writing. */
-  async commit(writes: readonly Write[], need: Need = 'ordinary'): Promise<void> {
+  async commit(writes: readonly Write[], need: SpacePriority = 'ordinary'): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const { fence } = this.membership ?? this;
     try {
       await this.onDisk(this.engine.commit(writes, fence, need));
     } catch (error) {
-      if (error instanceof NoRoom) throw error;
+      if (error instanceof NoFreeSpace) throw error;
       throw this.fail(error);
     }
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { FencedError, NoRoom } from '@holdfast/core/storage/engine/engine';
+import { FencedError, NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import type { Request } from '../../storage/etcd/api.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { openEtcdEngine } from '../../storage/etcd/open.ts';
@@ -107,7 +107,7 @@ test('an unfinished commit is invisible, and the next append or writer discards 
   const { world, log, append, keys } = await writing();
   const refused = async (sequence: number) => {
     world.behavior = at(partKey(sequence, 20), REFUSED);
-    await assert.rejects(append(sequence, LARGE), NoRoom);
+    await assert.rejects(append(sequence, LARGE), NoFreeSpace);
     assert.deepEqual((await log.read(sequence, ALL, 'latest')).commits, []);
   };
   await refused(1);
@@ -122,7 +122,7 @@ test('full disks refuse an append by its need, and no trim', async () => {
   const { log, fence, append, keys } = await writing({
     noRoom: (need) => (need === 'urgent' ? undefined : 'full'),
   });
-  await assert.rejects(append(1), NoRoom);
+  await assert.rejects(append(1), NoFreeSpace);
   await log.append(1, SMALL, fence, 'urgent');
   await log.trim(2, fence);
   assert.equal(keys(), 0);

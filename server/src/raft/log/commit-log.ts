@@ -10,7 +10,7 @@ import type { Log } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { CommitLog, LogConsistency, LogPage } from '@holdfast/core/cluster/replica/commit-log';
-import { FencedError, type FencingToken, type Need } from '@holdfast/core/storage/engine/engine';
+import { FencedError, type FencingToken, type SpacePriority } from '@holdfast/core/storage/engine/engine';
 import type { Operation } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
@@ -32,7 +32,7 @@ const PARTS_MAX = 8;
 export type LogOptions = {
   readonly log?: Log;
   /** Why the disks of the members have no room for a commit, if they have none. */
-  readonly noRoom?: (need: Need) => string | undefined;
+  readonly noRoom?: (need: SpacePriority) => string | undefined;
   /** As `CommitLog.compact`. */
   readonly erase?: () => Promise<boolean>;
   /** Rejects unless the member that this node writes through agrees with the others. */
@@ -88,7 +88,7 @@ class EtcdLog implements EtcdCommitLog {
     });
   }
 
-  append(sequence: number, commit: Bytes, fence: FencingToken, need: Need): Promise<void> {
+  append(sequence: number, commit: Bytes, fence: FencingToken, need: SpacePriority): Promise<void> {
     return this.#writes.run(async () => {
       const { last } = boundsIn(this.#turnOf(fence));
       if (sequence !== last + 1)
@@ -183,7 +183,7 @@ class EtcdLog implements EtcdCommitLog {
     return this.#turn;
   }
 
-  #requireRoom(need: Need): void {
+  #requireRoom(need: SpacePriority): void {
     const diskFull = this.#options.noRoom?.(need);
     if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
   }

@@ -1,6 +1,6 @@
 /** etcd exits when its disk is full, so the cluster refuses writes while a quorum of its voters still has a reserve. */
 import { statfs } from 'node:fs/promises';
-import type { Need } from '@holdfast/core/storage/engine/engine';
+import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
 import { sizesFor } from '../../storage/room.ts';
 import { quorumOf } from './registry.ts';
 
@@ -50,7 +50,7 @@ export function lackingSpace(
 /** `room` is undefined for a voter that does not answer. */
 export function noRoomAmong(
   voters: readonly { readonly id: string; readonly room: Room | undefined }[],
-  need: Need,
+  need: SpacePriority,
 ): string | undefined {
   const short = voters.filter(({ room }) => room === 'none' || (room === 'reserve' && need !== 'urgent'));
   const able = voters.filter((voter) => voter.room !== undefined && !short.includes(voter));

@@ -3,7 +3,7 @@ import type { Env } from '@holdfast/core/base/env';
 import type { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import type { Peers } from '@holdfast/core/cluster/replica/peers';
 import type { RaftCandidate, RaftCluster, RaftRoom } from '@holdfast/core/model/ha/raft';
-import type { Need, StorageEngine } from '@holdfast/core/storage/engine/engine';
+import type { SpacePriority, StorageEngine } from '@holdfast/core/storage/engine/engine';
 import type { ClusterPort } from '../../cluster/port.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdProgram } from './find-etcd.ts';
@@ -45,7 +45,7 @@ export interface RaftMember {
   /** etcd's leadership follows the active node. */
   setActive(active: boolean): void;
   /** Why the cluster should take no writes now: too few voters have disk space. */
-  noRoom(need: Need): string | undefined;
+  noRoom(need: SpacePriority): string | undefined;
   /** Whether a node's disk can take `bytes` more, as defragmentation needs. */
   hasDiskRoom(nodeId: string, bytes: number): boolean;
   /** Resolves when this node has been removed from the cluster, also after every later start. */

@@ -5,7 +5,7 @@ import { createScope, orAborted } from '@holdfast/core/base/scope';
 import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import type { RaftRoom } from '@holdfast/core/model/ha/raft';
 import type { Listener } from '@holdfast/core/replication/link/network';
-import type { Need } from '@holdfast/core/storage/engine/engine';
+import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
 import { TOUCH_MS, touchSockets } from '../../process/socket-folder.ts';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
@@ -244,7 +244,7 @@ export class RunningMember implements RaftMember {
     this.#jobs.wake();
   }
 
-  noRoom(need: Need): string | undefined {
+  noRoom(need: SpacePriority): string | undefined {
     const voters = this.roster.registry.nodes.filter(votes);
     return noRoomAmong(
       voters.map(({ id, pin }) => ({ id, room: this.#diskOf(pin)?.room })),

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { FencedError, keyAfter, NoRoom, type Write } from '@holdfast/core/storage/engine/engine';
+import { FencedError, keyAfter, NoFreeSpace, type Write } from '@holdfast/core/storage/engine/engine';
 import { engineConformance } from '@holdfast/core/storage/engine/testing/conformance';
 import { type Request, withPrefix } from './api.ts';
 import { openEtcdEngine } from './open.ts';
@@ -65,7 +65,7 @@ test('a commit whose outcome stays unknown is a fault, and ends all writing', as
 test('a commit that no member took is refused, and the next one succeeds', async () => {
   const { world, engine, fence } = await writer();
   world.behavior = () => Promise.reject(statusProblem(14, 'etcdserver: no leader'));
-  await assert.rejects(world.run(engine.commit([put('refused')], fence)), NoRoom);
+  await assert.rejects(world.run(engine.commit([put('refused')], fence)), NoFreeSpace);
   world.behavior = HEALTHY;
   await world.run(engine.commit([put('k')], fence));
   assert.equal(await engine.get('refused'), undefined);
@@ -75,7 +75,7 @@ test("the commit that crosses etcd's quota is stored despite its error, and the 
   const { world, engine, fence } = await writer();
   world.model.space = 'exhausted';
   await engine.commit([put('stored')], fence);
-  await assert.rejects(engine.commit([put('refused')], fence), NoRoom);
+  await assert.rejects(engine.commit([put('refused')], fence), NoFreeSpace);
   assert.deepEqual(
     (await engine.range({ from: '', limit: 9 })).map(({ key }) => key),
     ['stored'],

@@ -9,8 +9,8 @@ import {
   FencedError,
   type FencingToken,
   type Key,
-  type Need,
   type Range,
+  type SpacePriority,
 } from '@holdfast/core/storage/engine/engine';
 import {
   AWAY_MS_MAX,
@@ -41,7 +41,7 @@ export type EngineOptions = {
   readonly timeoutMs?: number;
   readonly log?: Log;
   /** Why the disks of the members have no room for a commit, if they have none. */
-  readonly noRoom?: (need: Need) => string | undefined;
+  readonly noRoom?: (need: SpacePriority) => string | undefined;
   /** Told when etcd lacks what this engine has seen. Commits are refused until the next `acquire`. */
   readonly lost?: (reason: string) => void;
   /** As `StorageEngine.compact`. Absent where the members are someone else's. */
@@ -135,11 +135,11 @@ export class EtcdEngine extends RemoteEngine {
     return turn;
   }
 
-  protected prepare(changes: Changes, fence: FencingToken, need: Need): () => Promise<void> {
+  protected prepare(changes: Changes, fence: FencingToken, need: SpacePriority): () => Promise<void> {
     return () => this.#commit(changes, fence, need);
   }
 
-  async #commit(writes: Changes, fence: FencingToken, need: Need): Promise<void> {
+  async #commit(writes: Changes, fence: FencingToken, need: SpacePriority): Promise<void> {
     const writing = this.#writing;
     if (writing?.turn.fence !== fence.token)
       throw new FencedError('another writer has taken over the storage');

@@ -1,6 +1,6 @@
 /** Whether writes are being refused. The log hears once when that begins, and once when it ends. */
 import type { Log } from '@holdfast/core/base/env';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 
 export class WriteStop {
   readonly #log: Log | undefined;
@@ -14,11 +14,11 @@ export class WriteStop {
     return this.#until !== undefined;
   }
 
-  refuse(reason: string, until: string): NoRoom {
+  refuse(reason: string, until: string): NoFreeSpace {
     if (this.#until !== until)
       this.#log?.write('error', `the storage is read-only until ${until}`, { reason });
     this.#until = until;
-    return new NoRoom(reason, until);
+    return new NoFreeSpace(reason, until);
   }
 
   end(): void {

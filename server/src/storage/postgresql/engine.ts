@@ -15,7 +15,7 @@ import {
   FencedError,
   type FencingToken,
   type Key,
-  NoRoom,
+  NoFreeSpace,
   type Range,
 } from '@holdfast/core/storage/engine/engine';
 import {
@@ -219,13 +219,13 @@ export class PostgresqlEngine extends RemoteEngine {
   }
 
   /** Says that no write is taken now, in the log only once. */
-  #stop(problem: DatabaseProblem): NoRoom {
+  #stop(problem: DatabaseProblem): NoFreeSpace {
     const reason = passing(problem) ?? problem.message;
     if (this.#stopped !== reason) {
       this.#log?.write('error', 'the storage is read-only until the database is writable again', { reason });
     }
     this.#stopped = reason;
-    return new NoRoom(reason, 'the database is writable again');
+    return new NoFreeSpace(reason, 'the database is writable again');
   }
 
   #goesOn(): void {

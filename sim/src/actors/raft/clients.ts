@@ -3,7 +3,7 @@
  * history is linearizable: each call must fit a commit between its start and its end.
  */
 import { type Bytes, text, utf8 } from '@holdfast/core/base/bytes';
-import { FencedError, NoRoom } from '@holdfast/core/storage/engine/engine';
+import { FencedError, NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { Conflict } from '@holdfast/core/storage/ledger/ledger';
 import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
@@ -51,7 +51,7 @@ export class LedgerClients {
       const before = nameOf(await tx.get(key));
       tx.put(key, value);
       await ledger.commit(tx).catch((error: unknown) => {
-        if ([NoRoom, Conflict, FencedError].some((kind) => error instanceof kind))
+        if ([NoFreeSpace, Conflict, FencedError].some((kind) => error instanceof kind))
           this.#refused.add(nameOf(value));
         this.#checkRefused(from);
         throw error;

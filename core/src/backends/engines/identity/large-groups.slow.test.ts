@@ -7,7 +7,7 @@ import { shardOf } from '../../../model/identity/member-shards.ts';
 import { childNamespace } from '../../../model/namespaces/registry.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import { type TouchedKeys, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { Regions } from '../../../testing/regions.ts';
@@ -60,7 +60,7 @@ test('a large group changes as a whole or not at all, and a member reads one sha
   await a.write(STAFF, { metadata: { memberEntityIds: ',"memberGroupIds":[]' } });
   assert.equal(await status(), 403);
   // A view has no derived values, so it shows the reads of a miss.
-  const touched: Touched = { read: [], written: [] };
+  const touched: TouchedKeys = { read: [], written: [] };
   const { direct } = await a.vault.core.store.transact((tx) =>
     groupsOfEntity(viewOf(new TrackedTx(tx, touched), ''), ann),
   );

@@ -6,7 +6,7 @@ import { FailureLog } from '../../../base/failure-log.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { ConversionReport } from '../../../model/ha/nodes.ts';
-import { NoRoom, type StorageEngine } from '../../../storage/engine/engine.ts';
+import { NoFreeSpace, type StorageEngine } from '../../../storage/engine/engine.ts';
 import { readHead } from '../../../storage/ledger/layout/generations.ts';
 import type { RowKeys } from '../../../storage/ledger/layout/rows.ts';
 import { Divergence } from '../../../storage/ledger/ledger.ts';
@@ -66,7 +66,7 @@ export class Preparation {
         else await this.#giveUp({ state: 'damaged', detail: DAMAGED });
       } catch (error) {
         if (this.#signal.aborted) throw this.#signal.reason;
-        if (error instanceof NoRoom)
+        if (error instanceof NoFreeSpace)
           return this.#giveUp({
             state: 'blocked',
             detail: 'its disk has no room for a second copy of the data',
@@ -97,9 +97,9 @@ export class Preparation {
         await this.#copy?.close();
         return COPY_GENERATION;
       } catch (error) {
-        if (!(error instanceof Divergence || error instanceof NoRoom)) throw error;
+        if (!(error instanceof Divergence || error instanceof NoFreeSpace)) throw error;
         await this.#copy?.discard();
-        if (error instanceof NoRoom && !hasSource()) {
+        if (error instanceof NoFreeSpace && !hasSource()) {
           await this.#deps.env.timers.sleep(RETRY_MS_MIN, this.#signal);
           throw error;
         }
@@ -134,7 +134,7 @@ export class Preparation {
     let [resumed, logged] = [clock.monotonic(), Number.NEGATIVE_INFINITY];
     const step = async (rows: number) => {
       if (!(await host.hasRoom(RESERVE_BYTES + rows * INDEX_BYTES)))
-        throw new NoRoom('no space left on device');
+        throw new NoFreeSpace('no space left on device');
       this.report = { state: 'copying', detail: `it is copying the data (${rows} rows so far)` };
       if (clock.monotonic() - logged >= PROGRESS_LOG_MS) {
         logged = clock.monotonic();

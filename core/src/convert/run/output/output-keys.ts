@@ -8,7 +8,12 @@ import type { AeadKey } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { slabUtf8 } from '../../../base/slab.ts';
-import { openEnvelope, type Place, sealEnvelope, USE_ENTRY } from '../../../storage/barrier/envelope.ts';
+import {
+  type EnvelopeContext,
+  openEnvelope,
+  sealEnvelope,
+  USE_ENTRY,
+} from '../../../storage/barrier/envelope.ts';
 import {
   createKeyring,
   handlesOf,
@@ -65,7 +70,7 @@ export class OutputKeys {
     return handle;
   }
 
-  #place(key: string): Place {
+  #place(key: string): EnvelopeContext {
     return { use: USE_ENTRY, barrierId: this.#keyring.id, name: slabUtf8(key) };
   }
 }

@@ -5,7 +5,7 @@ import {
   type FencingToken,
   prefixEnd,
   type Range,
-  rangeBehind,
+  rangeAfter,
   type StorageEngine,
   type Write,
 } from '../../../storage/engine/engine.ts';
@@ -52,7 +52,7 @@ export class ScratchRows {
       const last = page.at(-1);
       if (last === undefined) return;
       yield page;
-      range = rangeBehind(range, last.key);
+      range = rangeAfter(range, last.key);
     }
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NoRoom } from '../../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../../storage/engine/engine.ts';
 import { memoryEngine } from '../../../storage/engine/memory.ts';
 import { pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import { restore, snapshotOf } from '../../testing/snapshot.ts';
@@ -361,7 +361,7 @@ test('a restore whose swap is refused leaves neither staged data nor a stranded 
       const commit = engine.commit.bind(engine);
       engine.commit = (writes, ...rest) =>
         isRefusing && writes.some(({ key }) => key === 'current')
-          ? Promise.reject(new NoRoom('no room'))
+          ? Promise.reject(new NoFreeSpace('no room'))
           : commit(writes, ...rest);
       return engine;
     },

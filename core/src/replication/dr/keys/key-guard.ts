@@ -17,7 +17,7 @@ import {
   SEALED_ROOT_KEY,
 } from '../../../storage/barrier/barrier.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
-import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import { type TouchedKeys, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
@@ -243,7 +243,7 @@ export class KeyGuard {
     return {
       read: (work) => store.read(work),
       transact: async (work, beforeEffect) => {
-        const touched: Touched = { read: [], written: [] };
+        const touched: TouchedKeys = { read: [], written: [] };
         const result = await store.transact((tx) => {
           if (hasActed?.()) this.#admitted.add(tx);
           return work(new TrackedTx(tx, touched));

@@ -94,7 +94,7 @@ test('a primary that cannot commit keeps its lease until its secondary returns a
 test('a restart of the secondary does not restart the delay of an unfit primary', async () => {
   const { a, b, pass, restart } = await witnessedPair({ delayMs: 40_000, ttlMs: TTL_MS });
   const { ledger } = a.vault.core.barrier;
-  ledger.hasRoom = async () => false;
+  ledger.hasFreeSpace = async () => false;
   await pass(30_000);
   await restart(b);
   await pass(8000);
@@ -109,7 +109,7 @@ test('a primary that cannot commit arms a restarted secondary again, once that h
   assert.equal(await write(a), 200);
   await pass(DELAY_MS);
   await restart(b);
-  a.vault.core.barrier.ledger.hasRoom = async () => false;
+  a.vault.core.barrier.ledger.hasFreeSpace = async () => false;
   a.volume.isFull = true;
   sites.network.heal(a.address, b.address);
   await sites.until('promoted', () => isPrimary(b));

@@ -9,7 +9,7 @@ import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import { NoRoom } from '../../../storage/engine/engine.ts';
+import { NoFreeSpace } from '../../../storage/engine/engine.ts';
 import type { TlsMaterial } from '../network.ts';
 import { createNodeCa } from './ca.ts';
 import { loadBytes, loadCertificate, type StoredCertificate, storeCertificate } from './credentials.ts';
@@ -55,7 +55,7 @@ export async function ensureMaterial(barrier: BarrierControl, env: Env): Promise
     await barrier.transact(async (tx) => putJson(tx, MATERIAL_KEY, stored));
     return made;
   } catch (error) {
-    if (known !== undefined && error instanceof NoRoom) return known;
+    if (known !== undefined && error instanceof NoFreeSpace) return known;
     throw error;
   }
 }

@@ -8,7 +8,7 @@ import { KEY_TEXT } from '../../../replication/dr/keys/texts.ts';
 import { KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
-import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import { type TouchedKeys, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { envelope } from '../response/envelope.ts';
 import { demandOfMount } from './mount-demands.ts';
@@ -47,7 +47,7 @@ export function trackedWorld(
   };
 }
 
-async function cover(pass: Pass, { read, written }: Touched): Promise<void> {
+async function cover(pass: Pass, { read, written }: TouchedKeys): Promise<void> {
   const { keys } = pass.core.replication;
   if (written.length > 0) {
     const warning = await keys.afterWrite(written);

@@ -18,7 +18,7 @@ import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
-import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import { type TouchedKeys, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import type { Attempt } from '../bulkheads/stalls.ts';
 import type { ReadSource } from '../consistency/standby-read.ts';
 import type { Core, SystemContext } from '../core.ts';
@@ -120,7 +120,7 @@ export type Pass = Site & {
   admitted: readonly Demand[] | undefined;
   durability: string | undefined;
   /** The entries that its transactions have used; undefined unless this cluster is a DR primary, or it may change a paths filter. */
-  readonly touched: Touched | undefined;
+  readonly touched: TouchedKeys | undefined;
   response: Response | undefined;
   auth: AuthBlock | undefined;
   leaseId: string;

@@ -28,7 +28,7 @@ export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
     mayWrite: () => guard.mayAct(),
     apiAddress: core.config.apiAddress,
     admits: async (mount) =>
-      (await core.barrier.ledger.hasRoom()) &&
+      (await core.barrier.ledger.hasFreeSpace()) &&
       guard.shortage([demandOfMount(core, mount)]) === undefined &&
       // A stop pauses the job between its steps, and this step may have waited for the plugin's start since.
       !calls.isStopping,

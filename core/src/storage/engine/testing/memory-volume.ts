@@ -4,7 +4,7 @@ import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, concat, EMPTY } from '../../../base/bytes.ts';
 import { crcOf } from '../../../base/crc.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { NoRoom, type Write } from '../engine.ts';
+import { NoFreeSpace, type Write } from '../engine.ts';
 import { entriesIn, MemoryDisk, memoryEngine } from '../memory.ts';
 import { LostFile, type Table, type Volume, type VolumeFile } from '../volume.ts';
 
@@ -82,7 +82,7 @@ export function memoryVolume(
   const grow = async () => {
     await beforeEffect();
     if (disk.hang !== undefined) await disk.hang;
-    if (disk.isFull) throw new NoRoom('no space left on device');
+    if (disk.isFull) throw new NoFreeSpace('no space left on device');
   };
   const assertFolder = (path: string) => {
     if (!disk.folders.has(path.slice(0, path.lastIndexOf('/'))))

@@ -21,7 +21,10 @@ import { EPOCHS_KEY, extendsHistory } from '../epochs.ts';
 import { Divergence, type LogRecord, type Position } from '../ledger.ts';
 import type { WalEntry } from '../wal/record.ts';
 
-/** A WAL entry moves the head. A bare write does not: it is of `own/`, of a repair, or replayed below a head that is stored. */
+/**
+ * A change to apply. A WAL entry moves the head. A bare write does not: it is below `own/`, part of a repair, or replayed below a
+ * head that is already stored.
+ */
 export type Change = WalEntry | Write;
 
 export type OnMismatch = (mismatch: Divergence) => void;
@@ -30,7 +33,10 @@ export type IncomingCommit = {
   readonly batches: Iterable<Iterable<Change>> | AsyncIterable<Iterable<Change>>;
   /** The writer's Merkle root: at the WAL entry `index`, or else after the last change. */
   readonly expected?: { readonly root: string | undefined; readonly index?: number } | undefined;
-  /** Another cluster wrote it, so its epochs are checked too. `onMismatch` hears of each old value that is not ours, and may throw. */
+  /**
+   * Set if another cluster wrote it, so that its epochs are checked too. `onMismatch` is called for each old value that differs
+   * from ours, and may throw.
+   */
   readonly foreign?: { readonly onMismatch: OnMismatch };
 };
 
@@ -96,7 +102,7 @@ export function assertInEpoch(record: LogRecord, epoch: Position['epoch'] | unde
     throw new Divergence(`WAL entry ${record.index} belongs to another epoch`);
 }
 
-/** Says after each write whether others should get a turn. */
+/** Returns a function that says after each write whether it is time to yield. */
 function stepCounter(): (write: Write) => boolean {
   let [writes, bytes] = [0, 0];
   return ({ key, value }) => {

@@ -7,7 +7,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { NoRoom } from '../../engine/engine.ts';
+import { NoFreeSpace } from '../../engine/engine.ts';
 import { type Content, emptyContent, rootsOf } from '../content.ts';
 import { IndexDraft } from '../draft.ts';
 import type { LedgerEnv } from '../env.ts';
@@ -19,13 +19,13 @@ import { type PagedIndex, triesOf } from '../pages/paged-index.ts';
 import { type Span, storedBatches, unlessDivergence } from '../wal/stored-entries.ts';
 import { applyCommit } from './apply-commit.ts';
 
-/** Where the trie of a class came from. A `damaged` one describes the data as it is, and does not fit the head. */
+/** The trie of a key class, and where it came from. A `damaged` one describes the data as it is, and does not match the head. */
 export type ReadTrie = { readonly trie: Trie<'memory'>; readonly kind: 'current' | 'stale' | 'damaged' };
 
 const REBUILT = 'the Merkle tree is being rebuilt because it does not match the data; the data is intact';
 const DAMAGED = 'the stored data is damaged: it does not match the latest WAL entry';
 
-/** From the last checkpoint and the WAL behind it when they fit the head, else from the data. */
+/** Loads the paged index from the last checkpoint and the WAL after it if they match the head, and otherwise from the data. */
 export async function readPages(
   engine: Readable,
   content: Content,
@@ -51,7 +51,7 @@ export async function readPages(
       return triesOf(classes);
     })
     .catch((error: unknown) => {
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof NoFreeSpace)) throw error;
       throw new Fault(
         `could not build the Merkle tree: ${error.why}; free a third of the size of the data, and start again`,
       );
@@ -61,7 +61,7 @@ export async function readPages(
   return tries;
 }
 
-/** A checkpoint names a place in the segments and no WAL entry, so what follows it counts as bare writes. */
+/** A checkpoint names a position in the segments, not a WAL entry, so what follows it is applied as bare writes. */
 async function replayedPages(
   content: Content,
   pages: PagedIndex,
@@ -77,8 +77,8 @@ async function replayedPages(
 }
 
 /**
- * The trie of a class that `fitsHead`: from its index rows, or else from the data. If both are wrong, the WAL may still have
- * the right hashes for one of them.
+ * Loads the trie of a class that `fitsHead`: from its index rows, or else from the data. If both are wrong, the WAL may still
+ * have the right hashes for one of them.
  */
 export async function readTrie(
   engine: Readable,
@@ -103,7 +103,10 @@ export async function readTrie(
   return { trie: ofData, kind: 'damaged' };
 }
 
-/** `trie`, which is at no known position, with the writes of these WAL entries. Undefined if one is missing or damaged. */
+/**
+ * Applies the writes of the WAL entries in `span` to `trie`, which is at no known position. Returns undefined if one is missing
+ * or damaged.
+ */
 export function replayedTrie(
   engine: Readable,
   rows: RowKeys,

@@ -37,8 +37,8 @@ export async function applyWalEntries(
 }
 
 /**
- * The primary counts on these, so they are stored even on a disk that is nearly full, and even over other values than they
- * expect: the chain proves that they are the primary's, so the fault is in our data.
+ * Applies WAL entries that were already acknowledged to the primary. They are stored even on a nearly full disk, and even if the
+ * old values differ: the hash chain proves that they are the primary's, so the fault is in our data.
  */
 export function applyAcknowledged(
   machine: StateMachine,
@@ -49,13 +49,14 @@ export function applyAcknowledged(
   return store(machine, entries, { acknowledged: how });
 }
 
+/** Stores bare writes of a repair or Merkle sync, without a WAL entry. */
 export function patch(machine: StateMachine, writes: readonly Write[]): Promise<void> {
   assert(machine.content.repairing, 'patch: no repair is under way');
   for (const { key } of writes) assertReplicated(key);
   return store(machine, writes.values());
 }
 
-/** Partially synced data is at no position, so only the writes of these WAL entries count. */
+/** Stores only the writes of these WAL entries, because partially synced data is at no WAL position. */
 export function patchFromWal(machine: StateMachine, records: readonly EncodedRecord[]): Promise<void> {
   assert(machine.content.repairing, 'patchFromWal: no repair is under way');
   function* writes() {
@@ -64,7 +65,7 @@ export function patchFromWal(machine: StateMachine, records: readonly EncodedRec
   return store(machine, writes());
 }
 
-/** Throws Divergence when the bytes do not have their hash, and Fault when they are no WAL entry. */
+/** Decodes a WAL entry. Throws Divergence if its hash does not match, and Fault if the bytes are malformed. */
 export function verified({ sha256 }: StateMachine, encoded: EncodedRecord): WalEntry {
   if (toHex(sha256(encoded.bytes)) !== encoded.hash)
     throw new Divergence(`WAL entry ${encoded.index} does not match its hash`);
@@ -130,7 +131,10 @@ function refuse(mismatch: Divergence): never {
   throw mismatch;
 }
 
-/** A WAL entry that came again must be the one we have. Nothing can be said of a truncated or damaged one, and it is old. */
+/**
+ * Checks that a WAL entry that was sent again equals the one we have. A truncated or damaged one cannot be compared, and is old
+ * anyway.
+ */
 async function assertOurs(machine: StateMachine, encoded: EncodedRecord): Promise<void> {
   const { head, oldest, rows } = machine.content;
   const { index, hash } = verified(machine, encoded).encoded;

@@ -17,7 +17,7 @@ import {
   keyAfter,
   prefixEnd,
   type Range,
-  rangeBehind,
+  rangeAfter,
 } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
 import { keyClassOf } from '../layout/rows.ts';
@@ -179,7 +179,7 @@ export class Transaction implements LedgerTransaction {
       this.writes.size === 0
         ? stored
         : this.#merge(stored, own, covered, range.reverse === true).slice(0, range.limit);
-    return { entries, rest: last === undefined ? undefined : rangeBehind(range, last) };
+    return { entries, rest: last === undefined ? undefined : rangeAfter(range, last) };
   }
 
   /** A stored key that the index lacks is damaged, unless it was written since commit number `sequence`. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
-import { NoRoom, type StorageEngine } from '../../engine/engine.ts';
+import { NoFreeSpace, type StorageEngine } from '../../engine/engine.ts';
 import { Divergence, type Filling, type Ledger } from '../ledger.ts';
 import { open, rowsOf, wrapped, write } from '../testing/world.ts';
 
@@ -58,12 +58,12 @@ it('a filling goes on after a full disk, whichever commit met it', async () => {
       wrapped(engine, {
         limits: { ...engine.limits, batchWritesMax: 64 },
         commit: (writes, fence) =>
-          --left === 0 ? Promise.reject(new NoRoom('full')) : engine.commit(writes, fence),
+          --left === 0 ? Promise.reject(new NoFreeSpace('full')) : engine.commit(writes, fence),
       }),
     );
     left = full;
     await fill(source.ledger, filling).catch((error: unknown) => {
-      assert.ok(error instanceof NoRoom);
+      assert.ok(error instanceof NoFreeSpace);
       refused += 1;
       return fill(source.ledger, filling);
     });

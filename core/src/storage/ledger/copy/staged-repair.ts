@@ -19,8 +19,8 @@ import {
   type Entry,
   type Key,
   keyAfter,
-  type Need,
   prefixEnd,
+  type SpacePriority,
   type Write,
 } from '../../engine/engine.ts';
 import { applyCommit } from '../apply/apply-commit.ts';
@@ -108,7 +108,7 @@ export class Differences implements StagedRepair {
     for (const batch of batchesOf(writes)) {
       await this.#note(batch);
       const { folders } = machine.engine;
-      if (folders !== undefined && !(await folders.hasRoom(this.#bytes + bytesOf(batch))))
+      if (folders !== undefined && !(await folders.hasFreeSpace(this.#bytes + bytesOf(batch))))
         throw new Fault(
           `the sync needs at least ${Math.ceil(this.#bytes / MIB)} MiB more, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
         );
@@ -190,7 +190,7 @@ export async function dropDifferences(machine: StateMachine): Promise<void> {
 async function write(
   machine: StateMachine,
   writes: readonly Write[],
-  need: Need,
+  need: SpacePriority,
   repairing = true,
 ): Promise<void> {
   const draft = machine.draft();

@@ -1,7 +1,7 @@
 /** A table with the rows that are in the WAL and not yet in it. They are written behind the commits, many at once. */
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { type Entry, type Key, type Range, rangeBehind, type Write } from '../../engine/engine.ts';
+import { type Entry, type Key, type Range, rangeAfter, type Write } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
 import type { Table } from '../../engine/volume.ts';
 import { BufferedRows } from './buffered-rows.ts';
@@ -116,7 +116,7 @@ export class BufferedTable {
       yield merged;
       const isCut = page.length === limit || bytes >= (range.bytesMax ?? Number.POSITIVE_INFINITY);
       const last = page.at(-1);
-      rest = isCut && last !== undefined ? rangeBehind(rest, last.key) : undefined;
+      rest = isCut && last !== undefined ? rangeAfter(rest, last.key) : undefined;
     }
     yield added.reverse();
   }

@@ -13,7 +13,7 @@ import {
   type FencingToken,
   type Key,
   keyAfter,
-  NoRoom,
+  NoFreeSpace,
   prefixEnd,
   type StorageEngine,
   type Write,
@@ -89,7 +89,7 @@ class Conversion {
     try {
       await this.#convert(document);
     } catch (error) {
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof NoFreeSpace)) throw error;
       await this.#volume.remove(pathOf(this.#rows.generation));
       throw new Fault(
         `could not convert the storage to format 3: ${error.why}. The conversion needs as much free space as the ` +

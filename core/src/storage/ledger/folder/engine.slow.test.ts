@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text, toHex, utf8 } from '../../../base/bytes.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { NoRoom } from '../../engine/engine.ts';
+import { NoFreeSpace } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
 import { copyStorage } from '../copy/migration.ts';
@@ -290,7 +290,7 @@ test('a rebuild that meets a full disk leaves no file behind, and is tried again
   const { ledger, disk, env } = await start(first.disk);
   disk.isFull = true;
   await assert.rejects(valueAt(ledger, 'shared/key-1'), /a page of the Merkle tree is damaged/);
-  await assert.rejects(ledger.compact(), NoRoom);
+  await assert.rejects(ledger.compact(), NoFreeSpace);
   await env.clock.advance(10_000);
   assert.deepEqual(names(disk, 'pages-'), before);
   disk.isFull = false;
@@ -315,7 +315,7 @@ test('a full disk refuses commits, serves reads, and takes commits again', async
   const { ledger, disk } = await start();
   await fill(ledger, 300);
   disk.isFull = true;
-  await assert.rejects(write(ledger, { 'shared/late': '1' }), NoRoom);
+  await assert.rejects(write(ledger, { 'shared/late': '1' }), NoFreeSpace);
   assert.equal(await valueAt(ledger, 'shared/key-299'), 'v of shared/key-299');
   assert.deepEqual(
     (await start(Object.assign(disk.crashed(), { isFull: true }))).ledger.head(),

@@ -17,10 +17,10 @@ import {
   FencedError,
   type FencingToken,
   type Key,
-  type Need,
-  NoRoom,
+  NoFreeSpace,
   prefixEnd,
   type Range,
+  type SpacePriority,
   type StorageEngine,
   type Write,
 } from '../../engine/engine.ts';
@@ -75,7 +75,7 @@ export class FolderEngine implements StorageEngine {
       of: (generation) => this.storeOf(generation),
       list: () => [...this.#stores.keys()],
       isOpen: (generation) => this.#stores.has(generation),
-      hasRoom: async (bytes) => (await [...this.#stores.values()][0]?.hasRoom(bytes)) ?? true,
+      hasFreeSpace: async (bytes) => (await [...this.#stores.values()][0]?.hasFreeSpace(bytes)) ?? true,
       checkRoom: (generation, bytes, need) => this.#checkRoom(generation, bytes, need),
       sync: (generation) => this.storeOf(generation).sync(),
       openReceived: async (generation) => {
@@ -193,7 +193,11 @@ export class FolderEngine implements StorageEngine {
     return this.#fence;
   }
 
-  async commit(writes: readonly Write[], fence: FencingToken, need: Need = 'ordinary'): Promise<void> {
+  async commit(
+    writes: readonly Write[],
+    fence: FencingToken,
+    need: SpacePriority = 'ordinary',
+  ): Promise<void> {
     assertBatch(writes, this.limits);
     const ofGeneration = writes.filter(({ key }) => key.startsWith(GENERATIONS));
     const others =
@@ -218,7 +222,7 @@ export class FolderEngine implements StorageEngine {
     await this.#closeStores(this.#failure === undefined).finally(() => this.#root.close());
   }
 
-  async #commitToRoot(writes: readonly Write[], fence: FencingToken, need: Need): Promise<void> {
+  async #commitToRoot(writes: readonly Write[], fence: FencingToken, need: SpacePriority): Promise<void> {
     const written = (row: Key) => writes.findLast(({ key }) => key === row);
     const rows: Write[] = writes.map(({ key, value }) => ({ key: rootRow(key), value }));
     const isMember = written(MEMBER_ROW) ? written(MEMBER_ROW)?.value !== undefined : this.isMember;
@@ -245,7 +249,7 @@ export class FolderEngine implements StorageEngine {
     if (aside !== undefined) await this.#drop(aside.generation).catch(unlessNoRoom);
   }
 
-  async #commitToGeneration(writes: readonly Write[], need: Need): Promise<void> {
+  async #commitToGeneration(writes: readonly Write[], need: SpacePriority): Promise<void> {
     const generation = generationOf((writes[0] as Write).key);
     assert(generation !== undefined, 'a row below g/ is of a generation');
     try {
@@ -253,7 +257,7 @@ export class FolderEngine implements StorageEngine {
       this.#stores.set(generation, store);
       await store.commit(writes, need);
     } catch (error) {
-      if (error instanceof NoRoom) this.#stop(error);
+      if (error instanceof NoFreeSpace) this.#stop(error);
       else this.#failure = error;
       throw error;
     }
@@ -261,17 +265,17 @@ export class FolderEngine implements StorageEngine {
     this.#stopped = undefined;
   }
 
-  async #checkRoom(generation: number, bytes: number, need: Need): Promise<void> {
+  async #checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       await this.storeOf(generation).checkRoom(bytes, need);
     } catch (error) {
-      if (error instanceof NoRoom) this.#stop(error);
+      if (error instanceof NoFreeSpace) this.#stop(error);
       throw error;
     }
   }
 
-  #stop({ why }: NoRoom): void {
+  #stop({ why }: NoFreeSpace): void {
     if (this.#stopped === why) return;
     this.#stopped = why;
     this.#env.log.write('error', 'the storage is read-only until the disk is writable again', {

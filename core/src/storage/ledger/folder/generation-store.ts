@@ -15,10 +15,10 @@ import {
   type Entry,
   isWithin,
   type Key,
-  type Need,
-  NoRoom,
+  NoFreeSpace,
   prefixEnd,
   type Range,
+  type SpacePriority,
   type Write,
 } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
@@ -283,7 +283,7 @@ export class GenerationStore implements GenerationFolder {
   }
 
   /** As `StorageEngine.commit`. The store keeps the values. */
-  commit(writes: readonly Write[], need: Need): Promise<void> {
+  commit(writes: readonly Write[], need: SpacePriority): Promise<void> {
     return this.#commits.run(async () => {
       const { log } = this.#rows;
       const logWrites: LogWrite[] = [];
@@ -308,12 +308,12 @@ export class GenerationStore implements GenerationFolder {
     });
   }
 
-  async checkRoom(bytes: number, need: Need): Promise<void> {
+  async checkRoom(bytes: number, need: SpacePriority): Promise<void> {
     this.#segments.checkWritable();
     const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
     if (this.#trouble !== undefined || this.#isOverfull())
       await this.#drain().catch(mayBuffer ? unlessNoRoom : undefined);
-    if (!(await this.#data.table.takes(2 * bytes, need))) throw new NoRoom('no space left on device');
+    if (!(await this.#data.table.takes(2 * bytes, need))) throw new NoFreeSpace('no space left on device');
   }
 
   async sync(): Promise<void> {
@@ -351,7 +351,7 @@ export class GenerationStore implements GenerationFolder {
     this.#retained = from.segment;
   }
 
-  hasRoom(bytes: number): Promise<boolean> {
+  hasFreeSpace(bytes: number): Promise<boolean> {
     return this.#data.table.takes(bytes, 'ordinary');
   }
 
@@ -362,7 +362,7 @@ export class GenerationStore implements GenerationFolder {
 
   async linkAll(path: string): Promise<readonly FileSource[]> {
     // The receiver then replays little, and no damage to an older frame stops it. On a full disk a flush would fail the table.
-    if (!this.#isClosed && (await this.hasRoom(0))) await this.checkpoint().catch(unlessNoRoom);
+    if (!this.#isClosed && (await this.hasFreeSpace(0))) await this.checkpoint().catch(unlessNoRoom);
     return this.#checkpoints.run(async () => {
       if (this.#isClosed) throw new Fault('the storage is closed');
       const sources: FileSource[] = [];
@@ -469,21 +469,21 @@ export class GenerationStore implements GenerationFolder {
   #troubleOf(error: unknown): unknown {
     if (!(this.#isMember && error instanceof DamagedData)) return error;
     this.#isTableDamaged = true;
-    return new NoRoom('a table is damaged', 'a copy from another node has replaced it');
+    return new NoFreeSpace('a table is damaged', 'a copy from another node has replaced it');
   }
 
   #checkpointFailed(cause: unknown): void {
     if (this.#isClosed) return;
     const error = this.#troubleOf(cause);
-    const level = error instanceof NoRoom ? 'debug' : 'warn';
+    const level = error instanceof NoFreeSpace ? 'debug' : 'warn';
     this.#logger.write(level, 'could not write a checkpoint; the next start takes longer', {
       error: String(error),
     });
-    if (!(error instanceof NoRoom)) this.#trouble = error;
+    if (!(error instanceof NoFreeSpace)) this.#trouble = error;
   }
 
   async #drain(): Promise<void> {
-    if (this.#trouble !== undefined && !(this.#trouble instanceof NoRoom)) throw this.#trouble;
+    if (this.#trouble !== undefined && !(this.#trouble instanceof NoFreeSpace)) throw this.#trouble;
     try {
       if (this.#isClosed) throw new Fault('the storage is closed');
       await Promise.all([this.#data.drain(), this.#own.drain()]);
@@ -612,5 +612,5 @@ function checkpointMark(number: number): Key {
 }
 
 export function unlessNoRoom(error: unknown): void {
-  if (!(error instanceof NoRoom)) throw error;
+  if (!(error instanceof NoFreeSpace)) throw error;
 }

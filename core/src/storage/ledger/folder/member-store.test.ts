@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY } from '../../../base/bytes.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { DamagedData, NoRoom } from '../../engine/engine.ts';
+import { DamagedData, NoFreeSpace } from '../../engine/engine.ts';
 import { memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
 import type { HeldFiles } from '../copy/by-files.ts';
@@ -96,7 +96,7 @@ test('a hole behind the sync mark cuts the WAL quietly, and one before it loses 
 test('after a failed sync nothing counts as durable, and no commit is taken', async () => {
   let failures = 0;
   const beforeEffect = async () => {
-    if (failures-- > 0) throw new NoRoom('no space left on device');
+    if (failures-- > 0) throw new NoFreeSpace('no space left on device');
   };
   const { node } = await member(1, { beforeEffect });
   failures = 1;
@@ -189,7 +189,7 @@ test('a table that is too damaged to be written refuses new writes, and those of
   const store = await node.store();
   await node.sync();
   failures = 1;
-  await assert.rejects(async () => node.engine.folders?.of(1).linkData('generations/links'), NoRoom);
+  await assert.rejects(async () => node.engine.folders?.of(1).linkData('generations/links'), NoFreeSpace);
   assert.equal(store.isDamaged(1), true);
   await assert.rejects(store.checkRoom(1, 1, 'ordinary'), /a table is damaged/);
   await store.checkRoom(1, 1, 'urgent');
@@ -204,7 +204,7 @@ test('a failure that may pass stops a start at any step, and is not taken for da
     const image = disk.crashed();
     let left = step;
     const beforeEffect = async () => {
-      if (left-- === 0) throw new NoRoom('too many open files');
+      if (left-- === 0) throw new NoFreeSpace('too many open files');
     };
     await assert.rejects(openFolderEngine(image, testEnv(), { beforeEffect }), /too many open files/);
     assert.equal(await (await start(image.crashed())).node.verified(), 3);

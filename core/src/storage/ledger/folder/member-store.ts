@@ -1,7 +1,13 @@
 /** The embedded store as a member of a Raft cluster has it. `engine` may be a wrapper of the store's own. */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
-import type { EmbeddedEngine, FencingToken, Need, StorageEngine, Write } from '../../engine/engine.ts';
+import type {
+  EmbeddedEngine,
+  FencingToken,
+  SpacePriority,
+  StorageEngine,
+  Write,
+} from '../../engine/engine.ts';
 import { isEmbedded } from '../../engine/engine.ts';
 import type { GenerationFolders } from '../../engine/volume.ts';
 import type { LedgerEnv } from '../env.ts';
@@ -84,7 +90,7 @@ class FolderMemberStore implements MemberStore {
     if (this.#folders.isOpen(generation)) await this.#folders.sync(generation).catch(unlessNoRoom);
   }
 
-  checkRoom(generation: number, bytes: number, need: Need): Promise<void> {
+  checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void> {
     return this.#folders.checkRoom(generation, bytes, need);
   }
 

@@ -14,7 +14,7 @@ import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { slabBytes } from '../../../base/slab.ts';
-import { NoRoom } from '../../engine/engine.ts';
+import { NoFreeSpace } from '../../engine/engine.ts';
 import { LostFile, type Volume, type VolumeFile, type WalPosition } from '../../engine/volume.ts';
 import { SyncMark } from './sync-mark.ts';
 
@@ -259,10 +259,10 @@ export class Segments {
       if (end > this.#size) await this.#writeAhead(file, end, frame.length);
       await file.sync();
     } catch (error) {
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof NoFreeSpace)) throw error;
       await this.#cut(file).catch((cause: unknown) => {
         // No start replays a part of a frame, so it can stay until the disk is writable again.
-        if (this.#isTorn && cause instanceof NoRoom) return;
+        if (this.#isTorn && cause instanceof NoFreeSpace) return;
         throw new Fault('a failed write could not be removed from the WAL, restart is needed', cause);
       });
       throw error;
@@ -273,7 +273,7 @@ export class Segments {
   async #syncDeferred(file: VolumeFile | undefined): Promise<void> {
     this.checkWritable();
     await file?.sync().catch((error: unknown) => {
-      const why = error instanceof NoRoom ? error.why : String(error);
+      const why = error instanceof NoFreeSpace ? error.why : String(error);
       this.#failure =
         error instanceof Fault
           ? error
@@ -290,7 +290,7 @@ export class Segments {
       await file.write(end, new Uint8Array(ahead));
       this.#size += ahead;
     } catch (error) {
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof NoFreeSpace)) throw error;
     }
   }
 

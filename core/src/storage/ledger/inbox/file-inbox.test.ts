@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { toHex } from '../../../base/bytes.ts';
 import { INBOX_OPS_MAX } from '../../../base/limits.ts';
 import { testEnv, untilIdle } from '../../../base/testing/env.ts';
-import { NoRoom } from '../../engine/engine.ts';
+import { NoFreeSpace } from '../../engine/engine.ts';
 import { memoryEngine } from '../../engine/memory.ts';
 import { VolumeDisk } from '../../engine/testing/memory-volume.ts';
 import { copyStorage } from '../copy/migration.ts';
@@ -207,7 +207,7 @@ test('a file of a newer format stops the start', async () => {
 test('on a full disk nothing more is acknowledged, and what waits is applied when there is room', async () => {
   const { between, env, disk, ledger, inbox } = await withBacklog();
   disk.isFull = true;
-  await assert.rejects(inbox.receive(between(21, 30), undefined), NoRoom);
+  await assert.rejects(inbox.receive(between(21, 30), undefined), NoFreeSpace);
   await env.clock.advance(3000);
   assert.deepEqual([ledger.head().index, durableIndex(ledger)], [1, 20]);
   assert.match(inbox.failure ?? '', /no space/);

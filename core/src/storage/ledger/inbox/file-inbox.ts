@@ -137,7 +137,7 @@ export class FileInbox implements Inbox {
     try {
       if (records[0]?.index !== this.#tip().index + 1) return false;
       const run = await runPaced(this.#check(records), paceOf(env));
-      if (run === undefined || !(await this.#folder().hasRoom(COPIES * (this.#total('bytes') + bytes))))
+      if (run === undefined || !(await this.#folder().hasFreeSpace(COPIES * (this.#total('bytes') + bytes))))
         return false;
       await this.#files.append(records, { ...run, head: head?.index === run.last.index ? head : undefined });
       return true;

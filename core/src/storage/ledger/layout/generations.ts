@@ -10,9 +10,9 @@ import {
   DamagedData,
   type FencingToken,
   type Key,
-  type Need,
-  NoRoom,
+  NoFreeSpace,
   prefixEnd,
+  type SpacePriority,
   type StorageEngine,
   type Write,
 } from '../../engine/engine.ts';
@@ -106,7 +106,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
   /** A new generation with only its head row. `content` is what `reserve` gave. */
   async create(content: Content<'memory'> = this.reserve()): Promise<Generation<Index>> {
     await this.#commit([headRow(content, this.#sha256)]).catch(async (error: unknown) => {
-      if (error instanceof NoRoom) await this.#engine.folders?.drop(content.rows.generation);
+      if (error instanceof NoFreeSpace) await this.#engine.folders?.drop(content.rows.generation);
       throw error;
     });
     return { content, index: this.layout.indexOf(content.rows, this.#env) };
@@ -139,7 +139,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
     return false;
   }
 
-  async #commit(writes: readonly Write[], need?: Need): Promise<void> {
+  async #commit(writes: readonly Write[], need?: SpacePriority): Promise<void> {
     assert(this.#fence !== undefined, 'only the writer changes generations');
     await this.#engine.commit(writes, this.#fence, need);
   }

@@ -1,6 +1,6 @@
 /** The embedded store of a member of a Raft cluster, as its replica uses it. */
 
-import type { EmbeddedEngine, FencingToken, Need } from '../../engine/engine.ts';
+import type { EmbeddedEngine, FencingToken, SpacePriority } from '../../engine/engine.ts';
 
 /** A generation that waits for the swap `id`, which the commit `sequence` has announced. */
 export type Prepared = { readonly id: string; readonly sequence: number; readonly generation: number };
@@ -17,7 +17,7 @@ export interface MemberStore {
   /** Makes the commits durable that had resolved before the call. It holds up no commit, and costs nothing without one. */
   sync(generation: number): Promise<void>;
   /** Throws NoRoom unless the disk takes a commit of `bytes`. */
-  checkRoom(generation: number, bytes: number, need: Need): Promise<void>;
+  checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
   /** As `GenerationFolder.isDamaged`. */
   isDamaged(generation: number): boolean;
   /** A start opens this generation beside the current one. */

@@ -6,7 +6,7 @@ import { toHex, utf8 } from '../../../base/bytes.ts';
 import { type Pace, paceOf, runPaced } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
-import { NoRoom } from '../../engine/engine.ts';
+import { NoFreeSpace } from '../../engine/engine.ts';
 import { pagesOfData, scanOnline, storedHash } from '../integrity/scan.ts';
 import type { IndexPages } from '../pages/index-pages.ts';
 import type { PagedClasses, PagedIndex } from '../pages/paged-index.ts';
@@ -241,7 +241,8 @@ export class Checkpointer {
     // A checkpoint that has found damage is followed by the rebuild at once.
     if (wasRebuild || this.#damaged?.kind !== 'rebuilding') this.#retryAt = env.clock.monotonic() + RETRY_MS;
     if (pages.isClosed || index.pages !== pages || failure !== undefined) return;
-    const isExpected = (error instanceof NoRoom && !wasRebuild) || env.clock.monotonic() >= this.#deadline;
+    const isExpected =
+      (error instanceof NoFreeSpace && !wasRebuild) || env.clock.monotonic() >= this.#deadline;
     env.log.write(isExpected ? 'debug' : 'error', 'could not write the pages of the Merkle tree', {
       error: String(error),
     });

@@ -2,7 +2,7 @@ import { type Bytes, text, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import type { Pace } from '../../../base/pace.ts';
 import { Spread } from '../../../base/spread.ts';
-import { type Key, NoRoom, type Write } from '../../engine/engine.ts';
+import { type Key, NoFreeSpace, type Write } from '../../engine/engine.ts';
 import type { GenerationFolder, WalPosition } from '../../engine/volume.ts';
 import type { LedgerEnv } from '../env.ts';
 import { readChecked, writeChecked } from '../folder/checked-file.ts';
@@ -282,7 +282,8 @@ export class PagedIndex {
   }
 
   async #needRoom(bytes: number): Promise<void> {
-    if (bytes > 0 && !(await this.#folder.hasRoom(bytes))) throw new NoRoom('no space left on device');
+    if (bytes > 0 && !(await this.#folder.hasFreeSpace(bytes)))
+      throw new NoFreeSpace('no space left on device');
   }
 
   #beginPeriod(): void {
@@ -325,7 +326,7 @@ export class PagedIndex {
     const wanted = Directory.depthFor(trie.count, pages.depth);
     const isWorthIt =
       wanted !== pages.depth || file.size - liveBytes > Math.max(liveBytes, GARBAGE_BYTES_MIN);
-    const rewrites = changes === 'all' || (isWorthIt && (await this.#folder.hasRoom(liveBytes)));
+    const rewrites = changes === 'all' || (isWorthIt && (await this.#folder.hasFreeSpace(liveBytes)));
     if (changes === 'all') await this.#needRoom(liveBytes);
     else if (!rewrites) await this.#needRoom(liveBytes * Math.min(1, changes / slots));
     const target = rewrites ? await this.#newFile(keyClass) : file;

@@ -22,7 +22,8 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
       committer.clock = clock;
     },
     idleSequence: () => machine.idleSequence(),
-    hasRoom: async (bytes = 4 * WRITE_TEST_BYTES) => (await machine.engine.folders?.hasRoom(bytes)) ?? true,
+    hasFreeSpace: async (bytes = 4 * WRITE_TEST_BYTES) =>
+      (await machine.engine.folders?.hasFreeSpace(bytes)) ?? true,
     wasRefused: () => machine.wasRefused,
     diskWait: () => machine.diskWait(),
     writerAccess: () => writerAccess(machine, committer),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../../tools/need.ts';
 import { systemClock } from '../../../process/world.ts';
@@ -31,7 +31,7 @@ function rowsOf(name: string): readonly string[] {
 function isStored(commit: Promise<unknown>): Promise<boolean> {
   return commit.then(
     () => true,
-    (error: unknown) => (error instanceof NoRoom ? false : Promise.reject(error)),
+    (error: unknown) => (error instanceof NoFreeSpace ? false : Promise.reject(error)),
   );
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
-import { FencedError, type FencingToken, NoRoom } from '@holdfast/core/storage/engine/engine';
+import { FencedError, type FencingToken, NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { CuttingProxy } from '../../testing/cutting-proxy.ts';
 import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
@@ -146,7 +146,7 @@ test('a database that is read-only is read, and written as soon as it may be', a
   };
   await readOnly(true);
   await assert.rejects(put('b'), (error: unknown) => {
-    assert.ok(error instanceof NoRoom);
+    assert.ok(error instanceof NoFreeSpace);
     return error.message.startsWith('the database is read-only: the storage is read-only until the database');
   });
   assert.deepEqual(await keys(), ['a']);

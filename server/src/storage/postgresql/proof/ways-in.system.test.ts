@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
-import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
 import { must, needPrograms, needRoot } from '../../../../../tools/need.ts';
 import { systemClock, systemEntropy } from '../../../process/world.ts';
@@ -376,7 +376,7 @@ test('a full disk of the database stops writing, not reading, until there is roo
         for (; ; count++) await put(`big/${count}`);
       },
       (error: unknown) =>
-        error instanceof NoRoom && error.message.startsWith('no space left on the disk of the'),
+        error instanceof NoFreeSpace && error.message.startsWith('no space left on the disk of the'),
     );
     assert.equal(
       (await engine.range({ from: 'big/', to: 'big0', limit: 100, keysOnly: true })).length,

@@ -75,7 +75,7 @@ async function accept<Opened>(folders: GenerationFolders, stream: FileStream, se
   if (stream.files.some(({ bytes }) => !Number.isSafeInteger(bytes) || bytes < 0))
     refuse('a size is not allowed');
   // Before the plan, which may allocate memory in proportion to the sizes.
-  if (!(await folders.hasRoom(bytesOf(stream))))
+  if (!(await folders.hasFreeSpace(bytesOf(stream))))
     throw new Fault(
       `${set.whose} files need ${Math.ceil(bytesOf(stream) / MIB)} MiB, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
     );

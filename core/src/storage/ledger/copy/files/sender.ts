@@ -88,7 +88,7 @@ function readerOf(folder: GenerationFolder, path: string, links: Links): Resumab
   return {
     files: sources.map(({ name, bytes }) => ({ name, bytes })),
     async next(bytesMax: number = PIECE_BYTES_MAX) {
-      if (endsOnFullDisk && current < held.length && !(await folder.hasRoom(0)))
+      if (endsOnFullDisk && current < held.length && !(await folder.hasFreeSpace(0)))
         throw new Fault('the disk is too full to keep a checkpoint');
       const { source, start = 0, end = 0 } = held[current] ?? {};
       if (source === undefined) return EMPTY;
