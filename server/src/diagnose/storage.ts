@@ -34,9 +34,9 @@ import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { hasMember } from '../raft/member/directory.ts';
 import { openStore } from '../raft/open.ts';
 import { openDiskVolume } from '../storage/disk-volume.ts';
-import { DATABASE_FOLDER, isSwapUnfinished, openLoneStore } from '../storage/embedded.ts';
+import { DATABASE_FOLDER, isSwapUnfinished, openStandaloneStore } from '../storage/embedded.ts';
 import { ALARMS } from '../storage/etcd/api.ts';
-import { openExternal } from '../storage/etcd/external.ts';
+import { openExternalEtcd } from '../storage/etcd/external.ts';
 import { openLevelView } from '../storage/level-view.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { openPostgresqlEngine } from '../storage/postgresql/open.ts';
@@ -89,7 +89,7 @@ async function readPostgresql(check: Check, storage: PostgresqlConfig): Promise<
 }
 
 async function readEtcd(check: Check, storage: EtcdConfig): Promise<SealEntries | undefined> {
-  const { client, engine, close } = await openExternal(storage, { log: check.log });
+  const { client, engine, close } = await openExternalEtcd(storage, { log: check.log });
   try {
     // With authentication, some versions of etcd list alarms only for its root user.
     const alarms = await client.alarms().catch(() => check.note('the alarms of etcd are unknown'));
@@ -134,7 +134,7 @@ async function openAsStart(
   const options = { type, log: env.log };
   const engine = await (type === 'raft'
     ? openStore(copy, options, memberFolder)
-    : openLoneStore(copy, options));
+    : openStandaloneStore(copy, options));
   try {
     const store = await EmbeddedStore.open(env, engine);
     const host = { hasMember: () => hasMember(memberFolder), discardMember: async () => undefined };

@@ -8,7 +8,7 @@ import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { hasMember } from '../raft/member/directory.ts';
 import { openUnconverted } from '../storage/embedded.ts';
-import { isInUse, openExternal } from '../storage/etcd/external.ts';
+import { isInUse, openExternalEtcd } from '../storage/etcd/external.ts';
 import { MEMBER_FOLDER, openStorage } from '../storage/open-storage.ts';
 import { openRaftSource } from './raft-source.ts';
 
@@ -38,7 +38,7 @@ export async function openSide(
 }
 
 async function openEtcd(storage: EtcdConfig, { log }: Env): Promise<Side> {
-  const external = await openExternal(storage, { log });
+  const external = await openExternalEtcd(storage, { log });
   try {
     if (await isInUse(external))
       throw new Fault(`a server is using the etcd path "${storage.path}": ${STOP_ALL}`);

@@ -10,7 +10,7 @@ import { cutLog, foundLog } from '../raft/log/format.ts';
 import { findEtcd } from '../raft/member/find-etcd.ts';
 import { testNodes } from '../raft/member/testing/nodes.ts';
 import { BEHIND, CURRENT, writeStores } from '../raft/member/testing/stores.ts';
-import { openLoneStore, STORE_FOLDERS } from '../storage/embedded.ts';
+import { openStandaloneStore, STORE_FOLDERS } from '../storage/embedded.ts';
 import { migrate } from './migrate.ts';
 
 test('a Raft member as the source of a migration', async (t) => {
@@ -37,7 +37,7 @@ test('a Raft member as the source of a migration', async (t) => {
       logLevel: 'error',
       environment: {},
     });
-    const engine = await openLoneStore(path, { type: 'raft', log: env.log });
+    const engine = await openStandaloneStore(path, { type: 'raft', log: env.log });
     const ledger = await openLedger(engine, await engine.acquire(), env);
     return contents(ledger).finally(() => ledger.close().then(() => engine.close()));
   }

@@ -10,16 +10,17 @@ import type { VolumeFile } from '@holdfast/core/storage/engine/volume';
 import type { DirectReads } from './direct-reads.ts';
 import { passingProblem } from './room.ts';
 
-/** So much is copied to or from the kernel's cache sooner than a trip to the thread pool takes. */
+/** Up to this size, a direct copy to or from the page cache is faster than a round trip to the thread pool. */
 const DIRECT_BYTES_MAX: number = 64 * 1024;
 
+/** Closes the descriptor of a file that is garbage-collected without `close`. */
 const abandoned = new FinalizationRegistry<number>((descriptor) => close(descriptor, () => undefined));
 
 export class DiskFile implements VolumeFile {
   readonly descriptor: number;
   readonly #path: string;
   readonly #direct: DirectReads;
-  /** The descriptor must not be given to another file while the thread pool uses it. */
+  /** Operations in the thread pool. `close` waits for them, so that the descriptor is not reused while they run. */
   readonly #running = new Set<Promise<unknown>>();
   #isClosed = false;
 
@@ -31,26 +32,26 @@ export class DiskFile implements VolumeFile {
   }
 
   async size(): Promise<number> {
-    return (await this.#pooled(() => promisify(fstat)(this.descriptor), unreadable)).size;
+    return (await this.#pooled(() => promisify(fstat)(this.descriptor), readError)).size;
   }
 
-  read(offset: number, length: number, room?: Bytes): Promise<Bytes> {
-    const pooled = () => this.#pooled(() => this.#readAll(offset, length, room), unreadable);
+  read(offset: number, length: number, buffer?: Bytes): Promise<Bytes> {
+    const pooled = () => this.#pooled(() => this.#readAll(offset, length, buffer), readError);
     return length > DIRECT_BYTES_MAX
       ? pooled()
-      : this.#direct.read(() => this.readNow(offset, length, room), pooled);
+      : this.#direct.read(() => this.readNow(offset, length, buffer), pooled);
   }
 
-  readNow(offset: number, length: number, room?: Bytes): Bytes {
+  readNow(offset: number, length: number, buffer?: Bytes): Bytes {
     this.#assertOpen();
-    return readNow(this.descriptor, this.#path, offset, length, room);
+    return readNow(this.descriptor, this.#path, offset, length, buffer);
   }
 
   async write(offset: number, bytes: Bytes): Promise<void> {
     const pooled = (at: number) =>
       this.#pooled(
         () => promisify(write)(this.descriptor, bytes, at, bytes.length - at, offset + at),
-        unwritable,
+        writeError,
       );
     for (let at = 0; at < bytes.length; )
       at +=
@@ -60,11 +61,11 @@ export class DiskFile implements VolumeFile {
   }
 
   truncate(length: number): Promise<void> {
-    return this.#pooled(() => promisify(ftruncate)(this.descriptor, length), unwritable);
+    return this.#pooled(() => promisify(ftruncate)(this.descriptor, length), writeError);
   }
 
   sync(): Promise<void> {
-    return this.#pooled(() => syncData(this.descriptor), unwritable);
+    return this.#pooled(() => syncData(this.descriptor), writeError);
   }
 
   async close(): Promise<void> {
@@ -72,12 +73,12 @@ export class DiskFile implements VolumeFile {
     this.#isClosed = true;
     abandoned.unregister(this);
     await Promise.allSettled(this.#running);
-    // What must be durable was synced.
+    // An error is harmless: everything that must be durable has been synced.
     await promisify(close)(this.descriptor).catch(() => undefined);
   }
 
-  async #readAll(offset: number, length: number, room: Bytes | undefined): Promise<Bytes> {
-    const bytes = room?.subarray(0, length) ?? new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  async #readAll(offset: number, length: number, buffer: Bytes | undefined): Promise<Bytes> {
+    const bytes = buffer?.subarray(0, length) ?? new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
     for (let at = 0; at < length; ) {
       const { bytesRead } = await readPart(this.descriptor, bytes, at, length - at, offset + at);
       if (bytesRead === 0) return bytes.subarray(0, at);
@@ -91,18 +92,18 @@ export class DiskFile implements VolumeFile {
       this.#assertOpen();
       return writeSync(this.descriptor, bytes, 0, bytes.length, offset);
     } catch (error) {
-      throw unwritable(error, this.#path);
+      throw writeError(error, this.#path);
     }
   }
 
-  async #pooled<T>(call: () => Promise<T>, explain: (error: unknown, path: string) => Error): Promise<T> {
+  async #pooled<T>(call: () => Promise<T>, toError: (error: unknown, path: string) => Error): Promise<T> {
     this.#assertOpen();
     const running = call();
     this.#running.add(running);
     try {
       return await running;
     } catch (error) {
-      throw explain(error, this.#path);
+      throw toError(error, this.#path);
     } finally {
       this.#running.delete(running);
     }
@@ -113,15 +114,15 @@ export class DiskFile implements VolumeFile {
   }
 }
 
-/** For a request worker, which may wait for the disk itself. The descriptor stays the writer's. */
+/** Wraps one of the writer's descriptors for a request worker, which may block on the disk. The writer still owns the descriptor. */
 export function borrowedFile(descriptor: number): Pick<VolumeFile, 'read' | 'readNow'> {
   const read = (offset: number, length: number) =>
     readNow(descriptor, 'a file of the writer', offset, length);
   return { readNow: read, read: async (offset, length) => read(offset, length) };
 }
 
-function readNow(descriptor: number, path: string, offset: number, length: number, room?: Bytes): Bytes {
-  const bytes = room?.subarray(0, length) ?? slabBytes(length);
+function readNow(descriptor: number, path: string, offset: number, length: number, buffer?: Bytes): Bytes {
+  const bytes = buffer?.subarray(0, length) ?? slabBytes(length);
   try {
     for (let at = 0, count = -1; at < length; at += count) {
       count = readSync(descriptor, bytes, at, length - at, offset + at);
@@ -129,21 +130,25 @@ function readNow(descriptor: number, path: string, offset: number, length: numbe
     }
     return bytes;
   } catch (error) {
-    throw unreadable(error, path);
+    throw readError(error, path);
   }
 }
 
 const syncData = promisify(fdatasync);
 const readPart = promisify(read);
 
-/** The disk may take the next write, or nobody knows what is on it. */
-export function unwritable(error: unknown, path: string): Error {
+/**
+ * Converts a write error: to a refusal if the disk may accept a later write, and otherwise to Fault, because the file's content
+ * is unknown.
+ */
+export function writeError(error: unknown, path: string): Error {
   if (error instanceof NoFreeSpace || error instanceof Fault) return error;
   const reason = passingProblem(error);
   if (reason !== undefined) return new NoFreeSpace(reason);
   return new Fault(`writing the storage failed, restart is needed: ${messageOf(error)} (${path})`, error);
 }
 
-export function unreadable(error: unknown, path: string): Fault {
+/** Converts a read error to Fault. */
+export function readError(error: unknown, path: string): Fault {
   return new Fault(`reading the storage failed: ${messageOf(error)} (${path})`, error);
 }

@@ -1,4 +1,4 @@
-/** The volume of the embedded store: a folder of this machine, with LevelDB for the tables. */
+/** The volume of the embedded store: a local folder, with LevelDB for the tables. */
 import { open as openDescriptor } from 'node:fs';
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { LostFile, type Table, type Volume, type VolumeFile } from '@holdfast/core/storage/engine/volume';
 import { crc32 } from '../crypto/symmetric.ts';
 import { DirectReads } from './direct-reads.ts';
-import { DiskFile, unreadable, unwritable } from './disk-file.ts';
+import { DiskFile, readError, writeError } from './disk-file.ts';
 import { openLevelTable } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';
 import { codeOf, syncPath } from './level-files.ts';
@@ -38,8 +38,8 @@ class DiskVolume implements Volume {
   makeFolder(folder: string): Promise<void> {
     return this.#change(folder, async (path) => {
       if ((await mkdir(path, { recursive: true, mode: 0o700 })) === undefined) return;
-      for (let made = folder; made !== '.'; made = dirname(made))
-        await syncPath(join(this.location, dirname(made)));
+      for (let parent = folder; parent !== '.'; parent = dirname(parent))
+        await syncPath(join(this.location, dirname(parent)));
     });
   }
 
@@ -49,7 +49,7 @@ class DiskVolume implements Volume {
 
   create(file: string): Promise<VolumeFile> {
     return this.#change(file, async (path) => {
-      // Somebody may still read the earlier one.
+      // Unlink rather than truncate: a reader may still have the earlier file open.
       await rm(path, { force: true });
       const created = await this.#open(path, 'wx+');
       await syncPath(dirname(path)).catch(async (error: unknown) => {
@@ -110,7 +110,7 @@ class DiskVolume implements Volume {
       return await work(path);
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return undefined;
-      throw unreadable(error, path);
+      throw readError(error, path);
     }
   }
 
@@ -119,7 +119,7 @@ class DiskVolume implements Volume {
     try {
       return await work(path);
     } catch (error) {
-      throw unwritable(error, path);
+      throw writeError(error, path);
     }
   }
 }

@@ -20,7 +20,7 @@ import { write } from '@holdfast/core/storage/ledger/testing/world';
 import { ROOT } from '../../../tools/layers.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { systemEnv } from '../testing/system-env.ts';
-import { openEmbeddedStore, openLoneStore } from './embedded.ts';
+import { openEmbeddedStore, openStandaloneStore } from './embedded.ts';
 import { openLevelEngine } from './level.ts';
 
 const scratch = () => mkdtempDisposableSync(join(tmpdir(), 'holdfast-embedded-'));
@@ -113,12 +113,12 @@ test("a member's store is refused as a single node's until it is reset, which ke
   await ledger.close();
   await becomeMemberStore(engine, await engine.acquire(), env);
   await engine.close();
-  await assert.rejects(openLoneStore(folder.path, options), /belongs to a member of a Raft cluster/);
+  await assert.rejects(openStandaloneStore(folder.path, options), /belongs to a member of a Raft cluster/);
   const member = await openEmbeddedStore(folder.path, options);
   await resetMemberStore(member, await member.acquire());
   await member.close();
   assert.deepEqual(readdirSync(other.path), []);
-  await (await openLoneStore(folder.path, options)).close();
+  await (await openStandaloneStore(folder.path, options)).close();
   assert.equal((await verifiedHead(folder.path)).index, 0);
   assert.deepEqual(readdirSync(other.path), ['1']);
 });

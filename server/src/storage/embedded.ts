@@ -1,4 +1,4 @@
-/** Opens the embedded store in a folder of this machine, and converts one that an earlier version wrote. */
+/** Opens the embedded store in a local folder, and converts a store that an earlier version wrote. */
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -16,7 +16,10 @@ import { openLevelEngine } from './level.ts';
 import { syncPath } from './level-files.ts';
 import { Spare } from './room.ts';
 
-/** The root of the store, whose lock keeps other processes out. The folder has room for other files of this node. */
+/**
+ * The store's root database, whose lock keeps other processes out. It is a subfolder, so that the node can keep other files
+ * beside it.
+ */
 export const DATABASE_FOLDER = 'db';
 export const STORE_FOLDERS: readonly string[] = [DATABASE_FOLDER, GENERATIONS_FOLDER];
 
@@ -24,11 +27,11 @@ export type EmbeddedOptions = {
   /** The name that the engine reports. */
   readonly type: string;
   readonly log: Log;
-  /** Told when the start has to wait for a conversion. */
+  /** Called when startup has to wait for a conversion. */
   readonly waiting?: (() => void) | undefined;
 };
 
-/** Makes what is missing. Throws Fault when another process has the store open, or it cannot be read. */
+/** Opens the store, and creates it if it is missing. Throws Fault if another process has it open or it cannot be read. */
 export async function openEmbeddedStore(path: string, options: EmbeddedOptions): Promise<FolderEngine> {
   const env = { log: options.log, crypto: nodeCrypto(), clock: systemClock() };
   const folder = join(path, DATABASE_FOLDER);
@@ -42,7 +45,7 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
     if (isOld) options.waiting?.();
     await convertStore(root, volume, env);
     if (isOld) {
-      // LevelDB would take minutes to delete millions of rows, so a new root takes the place of this one.
+      // LevelDB would take minutes to delete millions of rows, so a new root replaces this one.
       await spare.use();
       await rm(old, { recursive: true, force: true });
       await copyRoot(root, next, env.crypto.sha256);
@@ -59,8 +62,8 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   }
 }
 
-/** The same for whoever knows nothing of a commit log. */
-export async function openLoneStore(path: string, options: EmbeddedOptions): Promise<FolderEngine> {
+/** Like `openEmbeddedStore`, for callers without a commit log. Throws Fault for the store of a Raft member. */
+export async function openStandaloneStore(path: string, options: EmbeddedOptions): Promise<FolderEngine> {
   const engine = await openEmbeddedStore(path, options);
   if (!engine.isMember) return engine;
   await engine.close();
@@ -69,7 +72,10 @@ export async function openLoneStore(path: string, options: EmbeddedOptions): Pro
   );
 }
 
-/** The rows of a store of an earlier version, which are those of any engine of rows. Undefined for other folders. */
+/**
+ * Opens a store in an earlier version's format as a plain row engine, without converting it. Returns undefined for any other
+ * folder.
+ */
 export async function openUnconverted(path: string, type: string): Promise<StorageEngine | undefined> {
   const folder = join(path, DATABASE_FOLDER);
   if (!existsSync(folder) || existsSync(`${folder}.next`)) return undefined;
@@ -89,11 +95,11 @@ export async function openUnconverted(path: string, type: string): Promise<Stora
  */
 export function isSwapUnfinished(folder: string): boolean {
   if (!existsSync(`${folder}.next`) || !existsSync(`${folder}.old`)) return false;
-  mustBeVacant(folder);
+  requireAbsent(folder);
   return true;
 }
 
-function mustBeVacant(folder: string): void {
+function requireAbsent(folder: string): void {
   if (existsSync(folder))
     throw new Fault(
       `an earlier version created ${folder} while the conversion of the storage was interrupted: move it away, and start again`,
@@ -101,7 +107,7 @@ function mustBeVacant(folder: string): void {
 }
 
 async function finishSwap(next: string, folder: string): Promise<void> {
-  mustBeVacant(folder);
+  requireAbsent(folder);
   await rename(next, folder);
   await syncPath(dirname(folder));
 }

@@ -203,7 +203,7 @@ class LevelEngine implements StorageEngine {
     assertRange(range, this.limits);
     const entries = await this.#read((database) => rangeOf(database, this.#known, range));
     // A loop over remembered keys never waits for the thread pool.
-    await this.#direct.turnEnd();
+    await this.#direct.sliceEnd();
     return entries;
   }
 

@@ -6,7 +6,7 @@ import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import type { SharedStorage } from '../open-node.ts';
-import { openLoneStore } from './embedded.ts';
+import { openStandaloneStore } from './embedded.ts';
 
 /** The files of a Raft member, beside those of the embedded store. */
 export const MEMBER_FOLDER = 'raft';
@@ -27,7 +27,7 @@ export async function openStorage(
     case 'memory':
       return memoryEngine(storage.type);
     case 'embedded':
-      return openLoneStore(storage.path, { ...options, type: storage.type });
+      return openStandaloneStore(storage.path, { ...options, type: storage.type });
     case 'postgresql': {
       // Not a static import: other servers start without loading the driver.
       const { openPostgresqlEngine } = await import('./postgresql/open.ts');
@@ -43,7 +43,7 @@ export async function openSharedStorage(
   options: StorageOptions,
 ): Promise<SharedStorage> {
   if (storage.kind === 'etcd')
-    return (await import('./etcd/external.ts')).shareExternal(storage, env, options);
+    return (await import('./etcd/external.ts')).openSharedEtcd(storage, env, options);
   const { openPostgresqlEngine, sharePostgresql } = await import('./postgresql/open.ts');
   return sharePostgresql(storage, await openPostgresqlEngine(storage, options), env);
 }

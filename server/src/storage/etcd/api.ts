@@ -22,7 +22,7 @@ const RANGE_RESPONSE = {
   header,
   kvs: [2, () => KEY_VALUE, 'repeated'],
   more: [3, 'bool'],
-  /** Of all keys in the range, whatever the limit. */
+  /** Number of keys in the range, regardless of the limit. */
   count: [4, 'int'],
 } as const;
 
@@ -74,7 +74,7 @@ const STATUS = {
   header,
   version: [2, 'string'],
   dbSize: [3, 'int'],
-  /** '0' while there is none. */
+  /** The leader's ID, or '0' while there is none. */
   leader: [4, 'id'],
   raftIndex: [5, 'int'],
   raftTerm: [6, 'int'],
@@ -136,24 +136,27 @@ export type EtcdMember = Decoded<typeof MEMBER>;
 export type EtcdStatus = Decoded<typeof STATUS>;
 export type EtcdAlarm = Decoded<typeof ALARM>;
 
-/** Holds if `key` was last written at `modRevision`; 0 stands for a key that does not exist. */
+/** A comparison that holds if `key` was last written at `modRevision`. 0 means that the key does not exist. */
 export function hasRevision(key: Uint8Array, modRevision: number): Compare {
   return { target: TARGETS.modRevision, key, modRevision };
 }
 
-/** Holds if `key` exists with this value. */
+/** A comparison that holds if `key` exists with this value. */
 export function hasValue(key: Uint8Array, value: Uint8Array): Compare {
   return { target: TARGETS.value, key, value };
 }
 
-/** The range of all keys that begin with `prefix`, which is not empty. UTF-8 has no byte 0xff, so the last one can grow. */
+/**
+ * The range of all keys that begin with `prefix`, which is not empty. UTF-8 has no byte 0xff, so the last byte can be
+ * incremented.
+ */
 export function withPrefix(prefix: string): { readonly key: Buffer; readonly rangeEnd: Buffer } {
   const rangeEnd = Buffer.from(prefix);
   rangeEnd.writeUInt8((rangeEnd.at(-1) as number) + 1, rangeEnd.length - 1);
   return { key: Buffer.from(prefix), rangeEnd };
 }
 
-/** The revision of the store when the member answered. */
+/** The store's revision at the time of the response. */
 export function revisionOf(response: Decoded<typeof ONLY_HEADER>): number {
   return response.header?.revision ?? 0;
 }

@@ -1,6 +1,6 @@
 /**
- * One call to the cluster, tried on member after member until its deadline. A stalled attempt is not cancelled when the next
- * begins: the first answer counts, so a slow cluster still makes progress.
+ * One call to the cluster, tried on one member after another until its deadline. A stalled attempt is not cancelled when the next
+ * begins. The first response wins, so a slow cluster still makes progress.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -11,39 +11,40 @@ import { EtcdProblem } from './problem.ts';
 import type { EtcdTime } from './time.ts';
 
 const TIMEOUT_MS = 5000;
-/** Pause after every member was tried, ms: doubled from the first to the last. */
+/** Backoff after every member has been tried, ms. It doubles from the minimum to the maximum. */
 const PAUSE_MS_MIN = 5;
 const PAUSE_MS_MAX = 50;
 
 export type CallOptions = {
-  /** For all attempts together. 5 s by default. */
+  /** Deadline for all attempts together. 5 s by default. */
   readonly timeoutMs?: number;
   readonly signal?: Signal;
   /**
-   * The call may be sent again while the outcome of an earlier attempt is unknown. Reads always are. A transaction is if its
+   * Whether the call may be resent while the outcome of an earlier attempt is unknown. Reads always may. A transaction may if its
    * comparison fails once it has been applied; its caller then has to recognize its own write.
    */
   readonly repeatable?: boolean;
-  /** Repeats it after this long without any sign of trouble, then after twice as long: Raft may drop a proposal silently. */
+  /** Resends the call after this long even without a sign of failure, then after twice as long: Raft may drop a proposal silently. */
   readonly repeatAfterMs?: number;
-  /** Answers of members that have not reached this revision are discarded. */
+  /** Responses from members that have not reached this revision are discarded. */
   readonly revisionMin?: number;
-  /** Told when an attempt is left without an answer: it may have been applied before the attempt that is answered. */
+  /** Called when an attempt is left without a response. It may have been applied before the attempt that got one. */
   readonly onUnsure?: () => void;
 };
 
-export type Plan<M extends Method> = CallOptions & {
+/** A request with its options, and the members to send it to. */
+export type CallPlan<M extends Method> = CallOptions & {
   readonly method: M;
   readonly request: Request<M>;
   /** Whether a member without a leader can answer. */
   readonly isLocalRead: boolean;
-  /** One attempt at one member, with or without a leader. */
+  /** Makes a single attempt at one member, whether or not it has a leader. */
   readonly once?: boolean;
   /** The members to try, best first. */
   links(): readonly Link[];
 };
 
-type Running = {
+type RunningAttempt = {
   readonly link: Link;
   readonly pending: Pending;
   state: 'awaited' | 'stalled' | 'superseded';
@@ -51,15 +52,15 @@ type Running = {
 
 export class Call<M extends Method> {
   readonly response: Promise<Response<M>>;
-  readonly #plan: Plan<M>;
+  readonly #plan: CallPlan<M>;
   readonly #time: EtcdTime;
   readonly #settle = Promise.withResolvers<Response<M>>();
-  readonly #running = new Set<Running>();
+  readonly #running = new Set<RunningAttempt>();
   /** The members that were tried since the last pause. */
   readonly #tried = new Set<Link>();
   readonly #stopDeadline: () => void;
   readonly #abort = () => this.fail('the request was cancelled');
-  /** Of the pause, or of the wait before a repetition. */
+  /** Cancels the backoff timer or the resend timer. */
   #stopTimer: (() => void) | undefined;
   #retries = 0;
   #repeats = 0;
@@ -67,7 +68,7 @@ export class Call<M extends Method> {
   #unsure = false;
   #lastProblem: EtcdProblem | undefined;
 
-  constructor(plan: Plan<M>, time: EtcdTime) {
+  constructor(plan: CallPlan<M>, time: EtcdTime) {
     this.response = this.#settle.promise;
     this.#plan = plan;
     this.#time = time;
@@ -78,7 +79,7 @@ export class Call<M extends Method> {
     else this.#next();
   }
 
-  /** Ends the call now. */
+  /** Rejects the call now. */
   fail(why: string = this.#lastProblem?.message ?? 'etcd did not respond in time'): void {
     const isLost = this.#end();
     this.#settle.reject(new EtcdProblem(isLost ? 'lost' : 'unavailable', why, this.#lastProblem?.reason));
@@ -112,7 +113,7 @@ export class Call<M extends Method> {
       failed: (problem) => this.#failed(running, problem),
       stalled: (why) => this.#stalled(running, why),
     });
-    const running: Running = { link, pending, state: 'awaited' };
+    const running: RunningAttempt = { link, pending, state: 'awaited' };
     this.#running.add(running);
     this.#tried.add(link);
     if (this.#repeatAfterMs === undefined) return;
@@ -123,7 +124,7 @@ export class Call<M extends Method> {
     });
   }
 
-  #answered(running: Running, response: Response<M>): void {
+  #answered(running: RunningAttempt, response: Response<M>): void {
     if (revisionOf(response) < (this.#plan.revisionMin ?? 0)) {
       const message = 'the member has not yet applied the latest writes';
       this.#failed(running, new EtcdProblem('unavailable', message, 'future-revision'));
@@ -134,36 +135,36 @@ export class Call<M extends Method> {
     this.#settle.resolve(response);
   }
 
-  #failed(running: Running, problem: EtcdProblem): void {
+  #failed(running: RunningAttempt, problem: EtcdProblem): void {
     this.#running.delete(running);
     const { name } = running.link.endpoint;
-    // What a member said explains more than a failed connection to another. A learner's refusal explains nothing.
-    const explains = problem.reason !== undefined || this.#lastProblem?.reason === undefined;
-    if (explains && problem.reason !== 'learner') {
+    // An error from a member is more informative than a failed connection to another. A learner's refusal is never informative.
+    const isInformative = problem.reason !== undefined || this.#lastProblem?.reason === undefined;
+    if (isInformative && problem.reason !== 'learner') {
       this.#lastProblem = new EtcdProblem(problem.kind, `${name}: ${problem.message}`, problem.reason);
     }
     this.#unsure ||= problem.kind === 'lost';
     if (problem.kind === 'refused') {
-      // The refusal says nothing about an earlier attempt, whose own answer may still settle the outcome.
+      // The refusal says nothing about an earlier attempt, whose own response may still settle the outcome.
       if (this.#plan.onUnsure !== undefined && [...this.#running].some(({ pending }) => pending.wasSent())) {
         this.#stopTimer?.();
         return;
       }
       if (this.#end()) this.#plan.onUnsure?.();
       this.#settle.reject(problem);
-    } else if (this.#mayGoOn(problem)) this.#next();
+    } else if (this.#mayRetry(problem)) this.#next();
     else this.fail(`${name}: ${problem.message}`);
   }
 
-  #mayGoOn(problem: EtcdProblem): boolean {
+  #mayRetry(problem: EtcdProblem): boolean {
     if (problem.reason === 'stale-token') return true;
     return this.#plan.once !== true && (problem.kind !== 'lost' || this.#plan.repeatable === true);
   }
 
-  #stalled(running: Running, why: Stall): void {
+  #stalled(running: RunningAttempt, why: Stall): void {
     if (this.#plan.once === true) return;
     if (!running.pending.wasSent() && this.#plan.repeatable !== true) {
-      // Only one attempt of such a call may ever be sent. The connection goes on opening.
+      // Only one attempt of such a call may ever be sent. The connection attempt continues.
       running.pending.cancel();
       this.#failed(running, new EtcdProblem('unavailable', 'the member does not respond'));
     } else if (this.#plan.repeatable === true && running.state !== 'superseded') {
@@ -173,7 +174,7 @@ export class Call<M extends Method> {
     }
   }
 
-  /** Stops everything. Returns whether an attempt without an answer may have taken effect. */
+  /** Cancels all timers and attempts. Returns whether an unanswered attempt may have taken effect. */
   #end(): boolean {
     this.#stopDeadline();
     this.#stopTimer?.();

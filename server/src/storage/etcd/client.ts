@@ -1,5 +1,5 @@
 /**
- * A client of an etcd cluster, over a list of endpoints that may change. It prefers the local member, and moves on from one
+ * A client of an etcd cluster, over a list of endpoints that may change. It prefers the local member, and fails over from one
  * that is down, paused, without a leader, behind, or a learner. Every method rejects with EtcdProblem.
  */
 import {
@@ -11,7 +11,7 @@ import {
   type Request,
   type Response,
 } from './api.ts';
-import { Call, type CallOptions, type Plan } from './call.ts';
+import { Call, type CallOptions, type CallPlan } from './call.ts';
 import { type Endpoint, type Health, Link, type LinkOptions, type Login } from './link.ts';
 import { EtcdProblem, hasReason } from './problem.ts';
 import { type EtcdTime, REAL_TIME, stretched } from './time.ts';
@@ -31,7 +31,7 @@ export type ClientOptions = {
   readonly time?: EtcdTime;
   /** Multiplies the deadlines, repetitions and probes of every call. */
   readonly multiplier?: number;
-  /** Told of each call of `txn` that was answered. */
+  /** Called for each `txn` that got a response. */
   readonly onTransaction?: (request: Request<'txn'>) => void;
 };
 
@@ -63,7 +63,7 @@ export class EtcdClient {
     return this.#closed;
   }
 
-  /** An endpoint whose name is in the list already keeps its connection and its `open`. */
+  /** Replaces the endpoints. An endpoint whose name is in the list already keeps its connection and its `open`. */
   setEndpoints(endpoints: readonly Endpoint[]): void {
     if (this.#closed) return;
     const before = this.#links;
@@ -74,12 +74,12 @@ export class EtcdClient {
     for (const link of before) if (!this.#links.includes(link)) link.close();
   }
 
-  /** From now on only the calls that name one of these endpoints reach it. */
+  /** Excludes these endpoints from all calls except those that name them explicitly. */
   avoid(names: readonly string[]): void {
     this.#avoided = names;
   }
 
-  /** Serializable, at the member behind one endpoint. */
+  /** Reads a range serializably from the member at one endpoint. */
   rangeAt(
     endpoint: string,
     request: Request<'range'>,
@@ -88,35 +88,35 @@ export class EtcdClient {
     return this.#at(endpoint, 'range', { ...request, serializable: true }, options);
   }
 
-  /** Linearizable unless the request says `serializable`. */
+  /** Reads a range. The read is linearizable unless the request sets `serializable`. */
   range(request: Request<'range'>, options: CallOptions = {}): Promise<Response<'range'>> {
     const isLocalRead = request.serializable === true;
     const links = () => this.#ranked(isLocalRead);
     return this.#call({ ...options, method: 'range', request, repeatable: true, isLocalRead, links });
   }
 
-  /** Rejects as 'lost' if its outcome is unknown. See `CallOptions.repeatable`. */
+  /** Runs a transaction. Rejects as 'lost' if its outcome is unknown. See `CallOptions.repeatable`. */
   async txn(request: Request<'txn'>, options: CallOptions = {}): Promise<Response<'txn'>> {
     const response = await this.#atVoter('txn', request, options);
     this.#onTransaction?.(request);
     return response;
   }
 
-  /** Serializable reads, at one revision of one member. */
+  /** Reads several ranges serializably, at one revision of one member. */
   ranges(ranges: readonly Request<'range'>[], options: CallOptions = {}): Promise<Response<'txn'>> {
     const request = { success: ranges.map((range) => ({ range: { ...range, serializable: true } })) };
     const links = () => this.#ranked(false);
     return this.#call({ ...options, method: 'txn', request, repeatable: true, isLocalRead: true, links });
   }
 
-  /** As the answering member knows them: this works without a quorum. */
+  /** Lists the members as the responding member knows them. Works without a quorum. */
   async members(options: CallOptions = {}): Promise<readonly EtcdMember[]> {
     const links = () => this.#ranked(false);
     const plan = { ...options, request: {}, repeatable: true, isLocalRead: true, links };
     return (await this.#call({ ...plan, method: 'memberList' })).members;
   }
 
-  /** Returns the new member, and all members with it. */
+  /** Adds a member. Returns it, and the member list that includes it. */
   async addMember(
     peerUrl: string,
     role: 'learner' | 'voter',
@@ -128,7 +128,7 @@ export class EtcdClient {
     return { member, members };
   }
 
-  /** Refused until the learner has caught up. */
+  /** Promotes a learner to voter. etcd refuses until the learner has caught up. */
   async promoteMember(id: string, options: CallOptions = {}): Promise<void> {
     await this.#atVoter('memberPromote', { id }, options);
   }
@@ -137,18 +137,18 @@ export class EtcdClient {
     await this.#atVoter('memberRemove', { id }, options);
   }
 
-  /** Of the member behind one endpoint. Its ID is `header.memberId`. */
+  /** Returns the status of the member at one endpoint. Its ID is `header.memberId`. */
   status(endpoint: string, options: CallOptions = {}): Promise<EtcdStatus> {
     return this.#at(endpoint, 'status', {}, options);
   }
 
-  /** Asks the leader, which is behind `endpoint`, to hand over to the member `id`. */
+  /** Asks the leader at `endpoint` to transfer leadership to the member `id`. */
   async moveLeader(endpoint: string, id: string, options: CallOptions = {}): Promise<void> {
     await this.#at(endpoint, 'moveLeader', { id }, options);
   }
 
   /**
-   * Discards the history before `revision`. Resolves when the answering member has freed the space, also if an earlier call
+   * Discards the history before `revision`. Resolves when the responding member has freed the space, also if an earlier call
    * began that compaction. The other members may take longer.
    */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
@@ -159,7 +159,7 @@ export class EtcdClient {
     ).catch(unlessCompacted);
   }
 
-  /** The same at the member behind one endpoint. */
+  /** Like `compact`, but waits for the member at one endpoint. */
   async compactAt(endpoint: string, revision: number, options: CallOptions = {}): Promise<void> {
     await this.#at(
       endpoint,
@@ -169,7 +169,7 @@ export class EtcdClient {
     ).catch(unlessCompacted);
   }
 
-  /** The member answers nothing else meanwhile. */
+  /** Defragments one member, which serves no other request meanwhile. */
   async defragment(endpoint: string, options: CallOptions = {}): Promise<void> {
     await this.#at(endpoint, 'defragment', {}, { timeoutMs: MAINTENANCE_MS_MAX, ...options });
   }
@@ -187,7 +187,7 @@ export class EtcdClient {
     );
   }
 
-  /** Calls under way fail, and so do later ones. */
+  /** Closes all connections. Calls in progress fail, and so do later ones. */
   close(): void {
     this.#closed = true;
     for (const call of this.#calls) call.fail('the etcd client is closed');
@@ -199,14 +199,14 @@ export class EtcdClient {
     return this.#call({ ...options, method, request, isLocalRead: false, links: () => this.#ranked(false) });
   }
 
-  /** One attempt at one member. */
+  /** Makes a single attempt at the named endpoint. */
   async #at<M extends Method>(name: string, method: M, request: Request<M>, options: CallOptions) {
     const link = this.#links.find(({ endpoint }) => endpoint.name === name);
     if (link === undefined) throw new EtcdProblem('unavailable', `${name} is not an endpoint of the cluster`);
     return this.#call({ ...options, method, request, isLocalRead: true, once: true, links: () => [link] });
   }
 
-  async #call<M extends Method>(plan: Plan<M>): Promise<Response<M>> {
+  async #call<M extends Method>(plan: CallPlan<M>): Promise<Response<M>> {
     if (this.#closed) throw new EtcdProblem('unavailable', 'the etcd client is closed');
     const call = new Call(plan, this.#options.time);
     this.#calls.add(call);
@@ -217,7 +217,7 @@ export class EtcdClient {
     }
   }
 
-  /** A learner serves single serializable ranges and its status, and nothing else. */
+  /** Orders the links, best first. A learner serves only single serializable ranges and its status. */
   #ranked(learnerServes: boolean): readonly Link[] {
     const rank = (link: Link) =>
       RANKS[link.health] +

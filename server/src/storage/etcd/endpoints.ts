@@ -11,7 +11,10 @@ import { tlsOptions } from '../../outside/trust.ts';
 import type { EtcdMember } from './api.ts';
 import type { Endpoint } from './link.ts';
 
-/** The files are read for each connection, so that renewed certificates are used without a restart. */
+/**
+ * Builds the endpoint for an address. The TLS files are read for each connection, so that renewed certificates are used without a
+ * restart.
+ */
 export function endpointOf(address: EtcdAddress, files: EtcdAccess['tls']): Endpoint {
   const open = async (signal: AbortSignal): Promise<Socket> => {
     if (address.kind === 'unix' || !address.tls) return dial(address, { signal });
@@ -21,7 +24,7 @@ export function endpointOf(address: EtcdAddress, files: EtcdAccess['tls']): Endp
   return { name: `${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${address.port}`, open };
 }
 
-/** For `sync`: the endpoints of `addresses`, and those that the members of the cluster advertise. */
+/** Returns the endpoints of `addresses` and those that the cluster's members advertise, for the `sync` setting. */
 export function withAdvertised(
   addresses: readonly EtcdAddress[],
   files: EtcdAccess['tls'],
@@ -38,7 +41,7 @@ export function withAdvertised(
   return [...new Map([...configured, ...advertised].map((each) => [each.name, each])).values()];
 }
 
-/** Rejects with Fault if a file is missing or holds no certificate or key. */
+/** Reads the TLS files. Rejects with Fault if a file is missing or holds no certificate or key. */
 export async function loadTls({ caFile, certFile, keyFile }: EtcdAccess['tls']): Promise<TlsOptions> {
   try {
     const [ca, cert, key] = await Promise.all(
@@ -50,7 +53,10 @@ export async function loadTls({ caFile, certFile, keyFile }: EtcdAccess['tls']):
   }
 }
 
-/** etcd's service names are `etcd-client-ssl` and `etcd-client`. With TLS files, only the first is looked up. */
+/**
+ * Returns the configured addresses, or looks them up in SRV records. etcd's service names are `etcd-client-ssl` and
+ * `etcd-client`. With TLS files, only the first is looked up.
+ */
 export async function addressesOf(
   { members, tls }: Pick<EtcdAccess, 'members' | 'tls'>,
   resolver: Pick<Resolver, 'resolveSrv'> = new Resolver(),
@@ -63,8 +69,8 @@ export async function addressesOf(
     );
     return records.map(({ name, port }) => ({ kind: 'tcp', host: name, port, tls: secure }));
   };
-  const answers = await Promise.allSettled(
+  const results = await Promise.allSettled(
     (tls.caFile + tls.certFile === '' ? [true, false] : [true]).map(lookUp),
   );
-  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+  return results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
 }

@@ -30,7 +30,7 @@ import { Views } from './views.ts';
 import { WriteStop } from './write-stop.ts';
 import { takeOver, type Waiting, write } from './writer.ts';
 
-/** The database grows by about this many bytes for each that is written: pages are not full. */
+/** Estimated database growth per byte written, because pages are not full. */
 const GROWTH = 2;
 
 export type EngineOptions = {
@@ -40,18 +40,18 @@ export type EngineOptions = {
   readonly requestLimits: RequestLimits;
   readonly timeoutMs?: number;
   readonly log?: Log;
-  /** Why the disks of the members have no room for a commit, if they have none. */
+  /** Returns the reason if the members' disks have no space for a commit. */
   readonly noRoom?: (need: SpacePriority) => string | undefined;
-  /** Told when etcd lacks what this engine has seen. Commits are refused until the next `acquire`. */
+  /** Called when etcd has lost a revision that this engine has seen. Commits are refused until the next `acquire`. */
   readonly lost?: (reason: string) => void;
-  /** As `StorageEngine.compact`. Absent where the members are someone else's. */
+  /** Implements `StorageEngine.compact`. Absent for an externally managed cluster. */
   readonly erase?: () => Promise<boolean>;
 };
 
-/** What exists while this engine may write. */
-type Writing = {
+/** The state that exists only while this engine is the writer. */
+type WriterState = {
   turn: Turn;
-  /** The rows whose values have parts, which a write to them has to delete. */
+  /** The rows whose values are stored in parts. A write to such a row has to delete the parts. */
   readonly large: Set<Key>;
 };
 
@@ -64,13 +64,13 @@ export class EtcdEngine extends RemoteEngine {
   readonly #ranges: RangeReader;
   readonly #stop: WriteStop;
   readonly #erasures = new Mutex();
-  #writing: Writing | undefined;
-  /** What ordinary commits may still add, bytes, and why not more. */
-  #room = { bytes: Number.POSITIVE_INFINITY, why: '' };
-  /** What commits have added since the last `limitGrowth`, bytes. */
+  #writing: WriterState | undefined;
+  /** How many bytes ordinary commits may still add, and the reason to report beyond that. */
+  #allowance = { bytes: Number.POSITIVE_INFINITY, why: '' };
+  /** Bytes that commits have added since the last `limitGrowth`. */
   #added = 0;
 
-  /** The client stays the caller's, and stays open. */
+  /** The caller owns the client. Closing the engine leaves it open. */
   constructor(client: EtcdClient, options: EngineOptions) {
     super();
     this.type = options.type;
@@ -89,10 +89,10 @@ export class EtcdEngine extends RemoteEngine {
     return this.#writing !== undefined;
   }
 
-  /** Ordinary commits are refused with `why` once they have added `bytes` to the database. Deletions go on. */
+  /** Ordinary commits are refused with `why` once they have added `bytes` to the database. Deletions are still accepted. */
   limitGrowth(bytes: number, why: string): void {
     // The caller's measurement may lack the latest commits: etcd writes its database in batches.
-    this.#room = { bytes: bytes - this.#added, why };
+    this.#allowance = { bytes: bytes - this.#added, why };
     this.#added = 0;
   }
 
@@ -125,7 +125,7 @@ export class EtcdEngine extends RemoteEngine {
   }
 
   protected async takeOver(retreated: Signal): Promise<Turn> {
-    const waiting = { ...this.#waiting(), signal: retreated };
+    const waiting = { ...this.#waitOptions(), signal: retreated };
     this.#writing = undefined;
     const { turn } = await takeOver(this.#client, this.#layout.writer, waiting);
     this.#views.saw(await applyStaged(this.#client, this.#layout, waiting));
@@ -146,16 +146,18 @@ export class EtcdEngine extends RemoteEngine {
     const operations: Operation[] = [];
     for (const [key, value] of writes) this.#layout.write(operations, key, value, writing.large.has(key));
     const added = GROWTH * operations.reduce((sum, each) => sum + (each.put ? sizeOf(each) : 0), 0);
-    const needsRoom = need === 'ordinary' && added > 0;
-    if (needsRoom && added > this.#room.bytes) throw this.#stop.refuse(this.#room.why, 'space is freed');
+    const needsSpace = need === 'ordinary' && added > 0;
+    if (needsSpace && added > this.#allowance.bytes)
+      throw this.#stop.refuse(this.#allowance.why, 'space is freed');
     const diskFull = added > 0 ? this.#options.noRoom?.(need) : undefined;
     if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
-    this.#room.bytes -= added;
+    this.#allowance.bytes -= added;
     this.#added += added;
     try {
       await this.#write(writing, operations);
     } catch (error) {
-      if (error instanceof EtcdProblem) throw this.#stop.refuse(explained(error), 'etcd is writable again');
+      if (error instanceof EtcdProblem)
+        throw this.#stop.refuse(describeProblem(error), 'etcd is writable again');
       this.#writing = undefined;
       throw error;
     }
@@ -163,14 +165,14 @@ export class EtcdEngine extends RemoteEngine {
       if (isLarge(value)) writing.large.add(key);
       else writing.large.delete(key);
     }
-    if (needsRoom) this.#stop.end();
+    if (needsSpace) this.#stop.end();
   }
 
-  /** Rejects with EtcdProblem only if nothing was committed. */
-  async #write(writing: Writing, operations: readonly Operation[]): Promise<void> {
+  /** Commits the operations, staged if they exceed one transaction. Rejects with EtcdProblem only if nothing was committed. */
+  async #write(writing: WriterState, operations: readonly Operation[]): Promise<void> {
     const { requestLimits } = this.#options;
     const layout = this.#layout;
-    const waiting = this.#waiting();
+    const waiting = this.#waitOptions();
     const step = async (some: readonly Operation[]) => {
       const { turn, revision } = await write(this.#client, layout.writer, writing.turn, some, waiting);
       writing.turn = turn;
@@ -194,14 +196,14 @@ export class EtcdEngine extends RemoteEngine {
     }
   }
 
-  #waiting(): Waiting {
+  #waitOptions(): Waiting {
     const { timeoutMs = AWAY_MS_MAX } = this.#options;
     const signal = this.retreated;
     return { timeoutMs: this.#stop.isStopped ? STILL_AWAY_MS_MAX : timeoutMs, signal };
   }
 }
 
-function explained({ reason, message }: EtcdProblem): string {
+function describeProblem({ reason, message }: EtcdProblem): string {
   if (reason !== 'too-large' && reason !== 'too-many-operations') return message;
   return `${message} (etcd needs at least its default --max-request-bytes and --max-txn-ops)`;
 }

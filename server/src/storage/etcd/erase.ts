@@ -19,7 +19,7 @@ import { EtcdProblem } from './problem.ts';
 
 export type EraseOptions = {
   readonly log: Log;
-  /** False once another node has to do the work. */
+  /** Returns false once this node is no longer responsible for the work. */
   readonly isWanted: () => boolean;
   readonly hasDiskRoom: (endpoint: string, bytes: number) => boolean;
 };
@@ -30,7 +30,7 @@ type Member = EtcdStatus & { readonly name: string };
 const FILLER_BYTES: number = WAL_FILES * 68_000_000;
 /** A client's commit waits for at most one piece. */
 const PIECE_BYTES: number = 256 * 1024;
-const ENTRIES_AT_ONCE = 16;
+const ENTRIES_IN_FLIGHT = 16;
 const FILLER_KEY = Buffer.from('filler');
 /** etcd deletes old WAL files every 30 s (`purgeFileInterval`). */
 const FILE_PURGE_MS = 35_000;
@@ -40,9 +40,12 @@ const POLL_MS = 500;
 const CATCH_UP_MS = 20;
 const CALL = { timeoutMs: 10_000, repeatable: true } as const;
 
-/** Waits until every member takes part. False when one of them cannot be defragmented. */
+/**
+ * Erases deleted rows from every member's files, retrying until all members are reachable. Returns false if one of them cannot be
+ * defragmented.
+ */
 export async function eraseDeleted(client: EtcdClient, options: EraseOptions): Promise<boolean> {
-  const ids = async () => idsOf(await retried(client, options, () => membersOf(client)));
+  const ids = async () => idsOf(await withRetries(client, options, () => membersOf(client)));
   for (;;) {
     const before = await ids();
     const isComplete = await rewriteFiles(client, options);
@@ -52,18 +55,21 @@ export async function eraseDeleted(client: EtcdClient, options: EraseOptions): P
   }
 }
 
-/** Afterwards only WAL files that etcd is about to delete have deleted rows. */
+/**
+ * Replaces the WAL files and defragments each member. Afterwards, deleted rows remain only in WAL files that etcd is about to
+ * delete.
+ */
 export async function rewriteFiles(client: EtcdClient, options: EraseOptions): Promise<boolean> {
-  const revision = await retried(client, options, () => replaceWal(client, options));
+  const revision = await withRetries(client, options, () => replaceWal(client, options));
   let isComplete = true;
   for (const { name } of client.endpoints) {
-    if (!(await retried(client, options, () => defragment(client, options, name, revision))))
+    if (!(await withRetries(client, options, () => defragment(client, options, name, revision))))
       isComplete = false;
   }
   return isComplete;
 }
 
-/** Gives a revision that follows all deletions. */
+/** Fills the WAL until etcd starts new files and takes a snapshot. Returns a revision that follows all deletions. */
 async function replaceWal(client: EtcdClient, options: EraseOptions): Promise<number> {
   const { log, hasDiskRoom } = options;
   const members = await membersOf(client);
@@ -74,11 +80,11 @@ async function replaceWal(client: EtcdClient, options: EraseOptions): Promise<nu
   const revision = revisionOf(await client.txn({ success: [{ delete: { key: FILLER_KEY } }] }, CALL));
   log.write('info', 'replacing the WAL files of etcd for a purge');
   await fill(client, options, { entries: FILLER_BYTES / PIECE_BYTES, bytes: PIECE_BYTES, atOnce: 1 });
-  await fill(client, options, { entries: SNAPSHOT_ENTRIES + 1, bytes: 0, atOnce: ENTRIES_AT_ONCE });
+  await fill(client, options, { entries: SNAPSHOT_ENTRIES + 1, bytes: 0, atOnce: ENTRIES_IN_FLIGHT });
   return revision;
 }
 
-/** It pauses the member, so all others must be up and have applied their backlog. */
+/** Compacts and defragments one member. That pauses it, so all others must be up and have applied their backlog. */
 async function defragment(
   client: EtcdClient,
   options: EraseOptions,
@@ -96,7 +102,7 @@ async function defragment(
   return true;
 }
 
-async function retried<T>(client: EtcdClient, options: EraseOptions, step: () => Promise<T>): Promise<T> {
+async function withRetries<T>(client: EtcdClient, options: EraseOptions, step: () => Promise<T>): Promise<T> {
   for (let retry = 0; ; retry++) {
     try {
       return await step();
@@ -108,7 +114,7 @@ async function retried<T>(client: EtcdClient, options: EraseOptions, step: () =>
   }
 }
 
-/** No member may fall behind meanwhile: it would get a snapshot in place of these entries. */
+/** Appends filler entries to the WAL. No member may fall behind meanwhile: it would get a snapshot instead of these entries. */
 async function fill(
   client: EtcdClient,
   options: EraseOptions,
@@ -117,7 +123,7 @@ async function fill(
   // Without a comparison, the failure branch never runs.
   const request = { failure: [{ put: { key: FILLER_KEY, value: Buffer.alloc(bytes) } }] };
   for (let sent = 0; sent < entries; sent += atOnce) {
-    if (sent % (ENTRIES_AT_ONCE * atOnce) === 0) await awaitMembers(client, options);
+    if (sent % (ENTRIES_IN_FLIGHT * atOnce) === 0) await awaitMembers(client, options);
     await Promise.all(Array.from({ length: atOnce }, () => client.txn(request, CALL)));
   }
   await awaitMembers(client, options);

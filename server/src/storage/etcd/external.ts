@@ -1,4 +1,4 @@
-/** `storage "etcd"`: the engine on a cluster that someone else runs. Waits for a cluster that is not there yet. */
+/** `storage "etcd"`: the engine on an externally managed cluster. Startup waits for a cluster that is not reachable yet. */
 import type { Env, Log } from '@holdfast/core/base/env';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -19,20 +19,23 @@ import { pause } from './time.ts';
 /** Vault writes this key at its initialization. */
 const VAULTS_KEY = 'core/keyring';
 const RETRY_MS = 1000;
-/** How often the log says that the start is waiting, ms. */
-const SAY_MS = 30_000;
-/** More history than this is taken for a cluster that nobody compacts: about two days of an idle node. */
+/** How often to log that startup is waiting, ms. */
+const LOG_INTERVAL_MS = 30_000;
+/** A longer history means that the cluster is never compacted. An idle node writes this many revisions in about two days. */
 const REVISIONS_KEPT_MAX = 500_000;
 
-export type External = {
+export type ExternalEtcd = {
   readonly client: EtcdClient;
   readonly engine: EtcdEngine;
   readonly prefix: string;
   close(): Promise<void>;
 };
 
-/** Rejects with a Fault for the operator when waiting would not help, or after the first failure without `waiting`. */
-export async function openExternal(storage: EtcdConfig, options: StorageOptions): Promise<External> {
+/**
+ * Connects to the cluster and opens the engine. Rejects with a Fault for the operator if waiting would not help, or after the
+ * first failure if `waiting` is absent.
+ */
+export async function openExternalEtcd(storage: EtcdConfig, options: StorageOptions): Promise<ExternalEtcd> {
   await loadTls(storage.tls);
   const prefix = `${storage.path}holdfast/`;
   const client = new EtcdClient([], {
@@ -40,7 +43,7 @@ export async function openExternal(storage: EtcdConfig, options: StorageOptions)
     ...(storage.login && { login: storage.login }),
   });
   try {
-    await whenThere(client, options, () => prepare(client, storage, prefix, options.log));
+    await retryUntilReachable(client, options, () => prepare(client, storage, prefix, options.log));
   } catch (error) {
     client.close();
     throw error;
@@ -54,13 +57,13 @@ export async function openExternal(storage: EtcdConfig, options: StorageOptions)
   return { client, engine, prefix, close: () => engine.close().finally(() => client.close()) };
 }
 
-/** The same with a leaser and maintenance, for a server. */
-export async function shareExternal(
+/** Like `openExternalEtcd`, and adds the leaser and the maintenance that a server needs. */
+export async function openSharedEtcd(
   storage: EtcdConfig,
   env: Env,
   options: StorageOptions,
 ): Promise<SharedStorage> {
-  const { client, engine, prefix, close } = await openExternal(storage, options);
+  const { client, engine, prefix, close } = await openExternalEtcd(storage, options);
   const maintenance = startMaintenance(client, {
     engine,
     env: { log: options.log, metrics: env.metrics },
@@ -79,8 +82,8 @@ export async function shareExternal(
   };
 }
 
-/** Whether a server uses this path: each writes a heartbeat more often than once in a lease. */
-export async function isInUse({ client, prefix }: External): Promise<boolean> {
+/** Whether a running server uses this path. Each server writes a heartbeat more than once per lease period. */
+export async function isInUse({ client, prefix }: ExternalEtcd): Promise<boolean> {
   const newest = async () => {
     const { kvs } = await client.range({ ...new Layout(prefix).nodes, keysOnly: true });
     return Math.max(0, ...kvs.map(({ modRevision }) => modRevision));
@@ -130,20 +133,20 @@ async function isCompacted(client: EtcdClient, key: Buffer, revision: number): P
   }
 }
 
-async function whenThere(
+async function retryUntilReachable(
   client: EtcdClient,
   { log, waiting }: StorageOptions,
   work: () => Promise<void>,
 ): Promise<void> {
-  for (let said = Number.NEGATIVE_INFINITY; ; await pause(client.time, RETRY_MS)) {
+  for (let loggedAt = Number.NEGATIVE_INFINITY; ; await pause(client.time, RETRY_MS)) {
     try {
       return await work();
     } catch (error) {
       if (!(error instanceof EtcdProblem)) throw error;
       if (error.kind === 'refused' || waiting === undefined)
         throw new Fault(`cannot open the storage: ${error.message}`, error);
-      if (client.time.now() - said < SAY_MS) continue;
-      said = client.time.now();
+      if (client.time.now() - loggedAt < LOG_INTERVAL_MS) continue;
+      loggedAt = client.time.now();
       waiting();
       log.write('warn', 'waiting for etcd', { reason: error.message });
     }

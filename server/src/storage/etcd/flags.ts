@@ -1,4 +1,4 @@
-/** What the engine and its maintenance expect of the members that Holdfast runs itself. */
+/** The flags and limits of the etcd members that Holdfast runs itself. The engine and its maintenance rely on them. */
 
 const MIB = 1024 * 1024;
 
@@ -17,8 +17,9 @@ export function memberFlags(quotaBytes: number = OWN_QUOTA_BYTES): readonly stri
     `--quota-backend-bytes=${quotaBytes}`,
     `--max-request-bytes=${OWN_REQUEST_BYTES}`,
     `--max-txn-ops=${OWN_OPERATIONS_MAX}`,
-    // A follower calls an election after one to two timeouts, which has to end with the leader lease of a dead node.
-    // A member sends nothing during an fsync, so the timeout is also the longest fsync with which writes go on.
+    // A follower calls an election after one to two timeouts, and the election has to finish by the time a dead node's leader
+    // lease expires. A member sends nothing during an fsync, so the timeout is also the longest fsync that does not interrupt
+    // writes.
     '--heartbeat-interval=280',
     '--election-timeout=1400',
     '--pre-vote=true',

@@ -16,6 +16,7 @@ const SESSION_MEGABYTES_MAX = 1024;
 
 export type Metadata = { readonly token?: string; readonly hasleader?: 'true' };
 
+/** A request in flight. */
 export type Sent<T> = {
   /** Rejects with EtcdProblem. */
   readonly response: Promise<T>;
@@ -27,11 +28,11 @@ export type Sent<T> = {
 export interface Channel {
   readonly isOpen: boolean;
   send<M extends Method>(method: M, request: Request<M>, metadata: Metadata): Sent<Response<M>>;
-  /** Calls under way fail as 'lost'. */
+  /** Closes the connection. Calls in progress fail as 'lost'. */
   close(): void;
 }
 
-/** Resolves when the member has answered HTTP/2's greeting, so that a failure until then has sent no request. */
+/** Opens a channel. Resolves when the member's HTTP/2 settings arrive, so no request has been sent if it fails. */
 export function openChannel(stream: Duplex, signal: AbortSignal): Promise<Channel> {
   return new Promise((resolve, reject) => {
     const session = connect('http://etcd', {
@@ -43,7 +44,7 @@ export function openChannel(stream: Duplex, signal: AbortSignal): Promise<Channe
     const abort = () => channel.close();
     if (signal.aborted) abort();
     signal.addEventListener('abort', abort, { once: true });
-    // A later error reaches the calls under way through their streams.
+    // A later error reaches the calls in progress through their streams.
     session.on('error', reject);
     session.once('close', () => reject(new Error('the connection was closed')));
     session.once('remoteSettings', () => {
@@ -112,7 +113,10 @@ class GrpcChannel implements Channel {
   }
 }
 
-/** Copied even if it is one chunk: that is a view of a whole read from the socket, which values in a cache would keep alive. */
+/**
+ * Extracts the gRPC message. Even a single chunk is copied: it is a view of a whole socket read, which cached values would keep
+ * alive.
+ */
 function messageOf(chunks: readonly Buffer[]): Buffer {
   const body = Buffer.concat(chunks);
   if (body.length < PREFIX_BYTES || body[0] !== 0 || body.readUInt32BE(1) !== body.length - PREFIX_BYTES) {

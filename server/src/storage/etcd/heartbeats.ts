@@ -1,5 +1,5 @@
 /**
- * The heartbeats of the nodes: each keeps rewriting its own key. A heartbeat is as old as the time since this node saw the key
+ * The heartbeats of the nodes: each keeps rewriting its own key. A heartbeat's age is the time since this node saw the key
  * change, so another node is listed only after its first change.
  */
 import type { Clock } from '@holdfast/core/base/env';
@@ -8,15 +8,18 @@ import { hasRevision, type Operation } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import type { Layout } from './layout.ts';
 
-/** How long a node that says nothing is still listed, ms. */
+/** How long a node stays listed after its last heartbeat, ms. */
 const MEMBER_MS = 60_000;
-const ASK_MS_MAX = 2000;
-/** A standby polls for the leader lease in the same loop, which an election or a lost quorum must not hold up, ms. */
+const REQUEST_MS_MAX = 2000;
+/**
+ * How long `send` waits, ms. A standby node polls for the leader lease in the same loop, which an election or a lost quorum must
+ * not delay.
+ */
 const SEND_WAIT_MS = 100;
 /** Keys of departed nodes that one heartbeat deletes. */
 const DELETIONS_MAX = 16;
 
-type Sighting = {
+type Observation = {
   readonly key: Buffer;
   readonly revision: number;
   readonly since: number;
@@ -28,7 +31,7 @@ export class Heartbeats {
   readonly #layout: Layout;
   readonly #clock: Clock;
   /** By node ID. Undefined before the first read. */
-  #sightings: ReadonlyMap<string, Sighting> | undefined;
+  #observations: ReadonlyMap<string, Observation> | undefined;
   #self: string | undefined;
 
   constructor(client: EtcdClient, layout: Layout, clock: Clock) {
@@ -37,13 +40,13 @@ export class Heartbeats {
     this.#clock = clock;
   }
 
-  /** Never rejects: the other nodes see a heartbeat that failed as one that is missing. */
+  /** Writes this node's heartbeat. Never rejects: to the other nodes, a failed heartbeat is a missing one. */
   send(info: Echo): Promise<void> {
     this.#self = info.id;
     const put = { key: this.#layout.node(info.id), value: Buffer.from(JSON.stringify(info)) };
     const sent = this.#client.txn(
       { success: [{ put }, ...this.#deletions(info.id)] },
-      { timeoutMs: ASK_MS_MAX, repeatable: true },
+      { timeoutMs: REQUEST_MS_MAX, repeatable: true },
     );
     return new Promise((resolve) => {
       const stop = this.#client.time.after(SEND_WAIT_MS, resolve);
@@ -58,30 +61,30 @@ export class Heartbeats {
   async members(activeId: string | undefined): Promise<readonly Member[]> {
     const { kvs } = await this.#client.range(
       { ...this.#layout.nodes, serializable: true },
-      { timeoutMs: ASK_MS_MAX },
+      { timeoutMs: REQUEST_MS_MAX },
     );
     const now = this.#clock.monotonic();
-    const sightings = new Map<string, Sighting>();
+    const observations = new Map<string, Observation>();
     const members: Member[] = [];
     for (const { key, value, modRevision: revision } of kvs) {
       const info = JSON.parse(Buffer.from(value).toString()) as Echo;
-      const before = this.#sightings?.get(info.id);
+      const before = this.#observations?.get(info.id);
       const active = info.id === activeId;
-      const isLive = this.#sightings !== undefined || info.id === this.#self;
+      const isLive = this.#observations !== undefined || info.id === this.#self;
       const isNew = before === undefined || revision > before.revision;
-      const sighting = isNew ? { key: Buffer.from(key), revision, since: now, isLive } : before;
-      sightings.set(info.id, sighting);
-      const lastEchoAgoMs = Math.round(now - sighting.since);
-      if (active || (sighting.isLive && lastEchoAgoMs < MEMBER_MS))
+      const observation = isNew ? { key: Buffer.from(key), revision, since: now, isLive } : before;
+      observations.set(info.id, observation);
+      const lastEchoAgoMs = Math.round(now - observation.since);
+      if (active || (observation.isLive && lastEchoAgoMs < MEMBER_MS))
         members.push({ ...info, active, lastEchoAgoMs });
     }
-    this.#sightings = sightings;
+    this.#observations = observations;
     return members;
   }
 
   #deletions(self: string): readonly Operation[] {
     const now = this.#clock.monotonic();
-    return [...(this.#sightings ?? [])]
+    return [...(this.#observations ?? [])]
       .filter(([id, { since }]) => id !== self && now - since >= MEMBER_MS)
       .slice(0, DELETIONS_MAX)
       .map(([, { key, revision }]) => ({

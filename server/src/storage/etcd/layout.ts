@@ -50,13 +50,16 @@ export class Layout {
     return Buffer.from(`${this.#prefix}node/${id}`);
   }
 
-  /** The parts of a value, from the one numbered `first`. */
+  /** The key range of a value's parts, starting at part number `first`. */
   parts(key: Key, first = 0): Span {
     const prefix = `${this.#prefix}part/${createHash('sha256').update(key).digest('hex')}/`;
     return { key: Buffer.from(prefix + sortable(first)), rangeEnd: withPrefix(prefix).rangeEnd };
   }
 
-  /** Appends what writes one row. `wasLarge` says whether it has parts now. The value is copied. */
+  /**
+   * Appends the operations that write or delete one row. `wasLarge` says whether the row currently has parts. The value is
+   * copied.
+   */
   write(operations: Operation[], key: Key, value: Bytes | undefined, wasLarge: boolean): void {
     const row = this.row(key);
     const parts = isLarge(value) ? Math.ceil(value.length / PART_BYTES) : 0;
@@ -76,7 +79,7 @@ export function isLarge(value: Bytes | undefined): value is Bytes {
   return value !== undefined && value.length > PART_BYTES;
 }
 
-/** What follows the prefix of `span` in a stored key. */
+/** Returns a stored key without the prefix of `span`. */
 export function keyIn(span: Span, stored: Bytes): Key {
   return Buffer.from(stored.buffer, stored.byteOffset, stored.length).toString('utf8', span.key.length);
 }

@@ -14,10 +14,10 @@ import { Heartbeats } from './heartbeats.ts';
 import { Layout, RAFT_PREFIX } from './layout.ts';
 import { EtcdProblem } from './problem.ts';
 
-const ASK = { timeoutMs: LEASE_MS, repeatable: true, repeatAfterMs: 300 } as const;
+const CALL_OPTIONS = { timeoutMs: LEASE_MS, repeatable: true, repeatAfterMs: 300 } as const;
 /**
- * How long a renewal keeps trying, ms. With etcd's default settings an election takes up to 2 s. Requests wait meanwhile, and
- * the lease goes on unless another node has taken it.
+ * How long a renewal keeps trying, ms. With etcd's default settings an election takes up to 2 s. Requests wait meanwhile, and the
+ * lease continues unless another node has taken it.
  */
 const RENEW_MS_MAX = 3000;
 /** After an election the holder has this long to renew before others take the lease, ms. */
@@ -25,18 +25,25 @@ const GRACE_MS = 250;
 
 export type LeaserOptions = {
   readonly clock: Clock;
-  /** That of a Raft cluster by default. */
+  /** The key prefix. Defaults to that of a Raft cluster. */
   readonly prefix?: string;
-  /** Any other holder is not reported. Its lease still has to expire. */
+  /** Filters the reported holder. The lease of an unknown holder still has to expire. */
   readonly isKnown?: (node: NodeInfo) => boolean;
 };
 
-type Stored = { readonly holder: string; readonly node: NodeInfo };
+type StoredLease = { readonly holder: string; readonly node: NodeInfo };
 
-/** One revision of the lease, and since when this node has seen it. */
-type Sighting = { readonly revision: number; readonly since: number; readonly stored: Stored | undefined };
+/** One revision of the lease, and when this node first saw it. */
+type Observation = {
+  readonly revision: number;
+  readonly since: number;
+  readonly stored: StoredLease | undefined;
+};
 
-/** Its methods reject with Fault when etcd does not answer; `renew` gives false then. The client stays the caller's. */
+/**
+ * Creates the leaser. Its methods reject with Fault when etcd does not respond, except `renew`, which returns false. The caller
+ * owns the client.
+ */
 export function etcdLeaser(client: EtcdClient, options: LeaserOptions): Leaser {
   return new EtcdLeaser(client, options);
 }
@@ -49,8 +56,8 @@ class EtcdLeaser implements Leaser {
   readonly #heartbeats: Heartbeats;
   readonly #process = `${randomBytes(16).toString('hex')}/`;
   #leases = 0;
-  #sighting: Sighting = { revision: 0, since: 0, stored: undefined };
-  /** The revision of the store at that sighting. */
+  #observation: Observation = { revision: 0, since: 0, stored: undefined };
+  /** The store's revision at that observation. */
   #storeRevision = 0;
   #term = { number: 0, since: Number.NEGATIVE_INFINITY };
 
@@ -66,31 +73,31 @@ class EtcdLeaser implements Leaser {
   async acquire(info: NodeInfo): Promise<Lease | undefined> {
     const key = this.#key;
     const seenBefore = this.#storeRevision;
-    const newest = await this.#client.range({ key }, ASK);
+    const newest = await this.#client.range({ key }, CALL_OPTIONS);
     // A linearizable read is behind only if etcd was restored from a backup.
     if (revisionOf(newest) < seenBefore) this.#storeRevision = 0;
-    this.#note(newest, newest.kvs[0]);
+    this.#observe(newest, newest.kvs[0]);
     if (!this.#isFree()) return undefined;
     this.#leases += 1;
-    const stored: Stored = { holder: `${this.#process}${this.#leases}`, node: info };
+    const stored: StoredLease = { holder: `${this.#process}${this.#leases}`, node: info };
     const value = Buffer.from(JSON.stringify(stored));
-    const compare = [hasRevision(key, this.#sighting.revision)];
+    const compare = [hasRevision(key, this.#observation.revision)];
     const read = { range: { key } };
-    const asked = this.#clock.monotonic();
+    const sentAt = this.#clock.monotonic();
     const response = await this.#client.txn(
       { compare, success: [{ put: { key, value } }, read], failure: [read] },
-      ASK,
+      CALL_OPTIONS,
     );
     const found = response.responses.at(-1)?.range?.kvs[0];
-    this.#note(response, found);
+    this.#observe(response, found);
     // An earlier attempt of the same call may have won it.
-    return found !== undefined && value.equals(found.value) ? this.#lease(value, asked) : undefined;
+    return found !== undefined && value.equals(found.value) ? this.#lease(value, sentAt) : undefined;
   }
 
-  /** Needs no quorum: without one the lease stops changing, and so expires. */
+  /** Returns the current holder. Needs no quorum: without one the lease stops changing, and so expires. */
   async holder(): Promise<NodeInfo | undefined> {
-    const response = await this.#client.range({ key: this.#key, serializable: true }, ASK);
-    this.#note(response, response.kvs[0]);
+    const response = await this.#client.range({ key: this.#key, serializable: true }, CALL_OPTIONS);
+    this.#observe(response, response.kvs[0]);
     const holder = this.#liveHolder();
     return holder !== undefined && this.#isKnown(holder) ? holder : undefined;
   }
@@ -99,7 +106,7 @@ class EtcdLeaser implements Leaser {
 
   members: Leaser['members'] = async () => this.#heartbeats.members((await this.holder())?.id);
 
-  #note(response: Pick<Response<'range'>, 'header'>, found: KeyValue | undefined): void {
+  #observe(response: Pick<Response<'range'>, 'header'>, found: KeyValue | undefined): void {
     const now = this.#clock.monotonic();
     const term = response.header?.term ?? 0;
     if (term > this.#term.number)
@@ -107,18 +114,18 @@ class EtcdLeaser implements Leaser {
     if (revisionOf(response) < this.#storeRevision) return;
     this.#storeRevision = revisionOf(response);
     const revision = found?.modRevision ?? 0;
-    if (revision === this.#sighting.revision) return;
-    const stored = found && (JSON.parse(Buffer.from(found.value).toString()) as Stored);
-    this.#sighting = { revision, since: now, stored };
+    if (revision === this.#observation.revision) return;
+    const stored = found && (JSON.parse(Buffer.from(found.value).toString()) as StoredLease);
+    this.#observation = { revision, since: now, stored };
   }
 
   #liveHolder(): NodeInfo | undefined {
-    const { since, stored } = this.#sighting;
+    const { since, stored } = this.#observation;
     return this.#clock.monotonic() - since < LEASE_MS ? stored?.node : undefined;
   }
 
   #isFree(): boolean {
-    const { stored } = this.#sighting;
+    const { stored } = this.#observation;
     // A lease that this process won without learning of it is its own.
     if (stored === undefined || stored.holder.startsWith(this.#process)) return true;
     return this.#liveHolder() === undefined && this.#clock.monotonic() - this.#term.since >= GRACE_MS;
@@ -134,13 +141,13 @@ class EtcdLeaser implements Leaser {
       until: () => (ended ? Number.NEGATIVE_INFINITY : until),
       renew: async () => {
         for (const begun = now(); !ended && !this.#client.isClosed && now() - begun < RENEW_MS_MAX; ) {
-          const asked = now();
+          const sentAt = now();
           try {
             const { succeeded } = await this.#client.txn(
               { compare, success: [{ put: { key, value } }] },
-              ASK,
+              CALL_OPTIONS,
             );
-            if (succeeded) until = asked + LEASE_MS;
+            if (succeeded) until = sentAt + LEASE_MS;
             else ended = true;
             // A renewal that waited for an election has little time left.
             if (until - now() > LEASE_MS / 3) break;
@@ -153,7 +160,7 @@ class EtcdLeaser implements Leaser {
       release: async () => {
         if (ended) return;
         ended = true;
-        await this.#client.txn({ compare, success: [{ delete: { key } }] }, ASK);
+        await this.#client.txn({ compare, success: [{ delete: { key } }] }, CALL_OPTIONS);
       },
     };
   }

@@ -1,8 +1,8 @@
 /**
- * The link to one member: its connection, its login and its health.
+ * The connection to one member, with its login and its health.
  *
- * etcd tells nobody that a request was lost with its leader, and a paused member says nothing at all. So while a request is
- * late, the link probes the member, and reports a stall if the member is silent, has no leader, or is in a new term.
+ * etcd does not report a request that was lost with its leader, and a paused member does not respond at all. So while a request
+ * is late, the link probes the member, and reports a stall if the member is silent, has no leader, or is in a new term.
  */
 import type { Duplex } from 'node:stream';
 import { messageOf } from '@holdfast/api/values';
@@ -11,15 +11,15 @@ import { type Channel, type Metadata, openChannel } from './grpc.ts';
 import { EtcdProblem, hasReason } from './problem.ts';
 import type { EtcdTime } from './time.ts';
 
-/** After how long a request is late, and how often the member is probed then, ms. */
+/** A request counts as late after this long, and the member is then probed at this interval, ms. */
 const PROBE_MS = 50;
-/** After how long an unanswered probe makes the member silent, ms. */
+/** A member counts as silent once a probe is unanswered for this long, ms. */
 const SILENT_MS = 250;
-/** After how long the connection of a silent member is replaced, ms: TCP retransmits ever more rarely. */
+/** The connection to a silent member is replaced after this long, because TCP backs off its retransmissions, ms. */
 const RECONNECT_MS = 5000;
-/** How often a member in trouble is probed while other members serve, ms. */
+/** How often an unhealthy member is probed while other members serve, ms. */
 const RECHECK_MS = 250;
-/** How long a member is taken for a learner after it refused a call as one, ms. */
+/** How long a member is treated as a learner after it refused a call as one, ms. */
 const LEARNER_MS = 2000;
 /** How long other members are preferred to one that was late, ms. */
 const LATE_MS = 2000;
@@ -29,11 +29,11 @@ export type Endpoint = {
   readonly name: string;
   /** On this machine: preferred while it is healthy. */
   readonly local?: boolean;
-  /** Each connection must prove that it leads to this etcd cluster. */
+  /** If set, each connection is checked to lead to this etcd cluster. */
   readonly clusterId?: string | undefined;
 } & (
   | { open(signal: AbortSignal): Promise<Duplex> }
-  /** For a member that is not reached by gRPC: the simulation's. */
+  /** For the simulation, whose members are not reached by gRPC. */
   | { openChannel(signal: AbortSignal): Promise<Channel> }
 );
 
@@ -48,7 +48,7 @@ export type LinkOptions = {
 
 export type Health = 'healthy' | 'leaderless' | 'unreachable';
 
-/** 'new-term' means that the same member is worth another try. */
+/** Why an attempt has stalled. After 'new-term' the same member is worth another try. */
 export type Stall = 'silent' | 'leaderless' | 'new-term';
 
 export type Attempt<M extends Method = Method> = {
@@ -58,7 +58,7 @@ export type Attempt<M extends Method = Method> = {
   readonly needsLeader: boolean;
   answered(response: Response<M>): void;
   failed(problem: EtcdProblem): void;
-  /** An answer is unlikely, but may still come. */
+  /** Called when a response has become unlikely. It may still arrive. */
   stalled(why: Stall): void;
 };
 
@@ -70,7 +70,7 @@ export type Pending = {
 
 type Session = { readonly channel: Channel; readonly token: string | undefined };
 
-type Tracked = {
+type TrackedAttempt = {
   readonly attempt: Attempt;
   readonly begun: number;
   term: number;
@@ -81,7 +81,7 @@ type Tracked = {
 export class Link {
   readonly endpoint: Endpoint;
   readonly #options: LinkOptions;
-  readonly #tracked = new Set<Tracked>();
+  readonly #tracked = new Set<TrackedAttempt>();
   #session: Session | undefined;
   #opening: { readonly session: Promise<Session>; readonly abort: AbortController } | undefined;
   #health: Health = 'healthy';
@@ -106,7 +106,7 @@ export class Link {
     return this.#options.time.now() < this.#learnerUntil;
   }
 
-  /** Answers probes, but recently left a request unanswered: it may be behind with its log. */
+  /** Whether the member answers probes but recently left a request unanswered. Its log may be lagging. */
   get isLate(): boolean {
     return this.#options.time.now() < this.#lateUntil;
   }
@@ -115,15 +115,21 @@ export class Link {
     this.#lateUntil = this.#options.time.now() + LATE_MS;
   }
 
-  /** Looks in the background whether a member in trouble has recovered. */
+  /** Probes an unhealthy member in the background, to see whether it has recovered. */
   recheck(): void {
     if (this.#health !== 'healthy' && this.#options.time.now() - this.#probedAt > RECHECK_MS) this.#probe();
   }
 
-  /** Calls `answered` or `failed` once, later, unless it is cancelled first. */
+  /** Starts an attempt. Calls `answered` or `failed` once, asynchronously, unless the attempt is cancelled first. */
   start<M extends Method>(attempt: Attempt<M>): Pending {
     const { time } = this.#options;
-    const tracked: Tracked = { attempt, begun: time.now(), term: 0, stall: undefined, cancel: undefined };
+    const tracked: TrackedAttempt = {
+      attempt,
+      begun: time.now(),
+      term: 0,
+      stall: undefined,
+      cancel: undefined,
+    };
     this.#tracked.add(tracked);
     this.#stopWatch ??= time.after(PROBE_MS, () => this.#watch());
     this.#send(tracked).then(
@@ -144,15 +150,15 @@ export class Link {
     };
   }
 
-  /** Attempts under way fail. */
+  /** Closes the connection. Attempts in progress fail. */
   close(): void {
     this.#stopWatch?.();
     this.#stopWatch = undefined;
     this.#disconnect();
   }
 
-  /** Undefined if it was cancelled before it was sent. */
-  async #send(tracked: Tracked): Promise<Response<Method> | undefined> {
+  /** Sends the request. Returns undefined if it was cancelled before it was sent. */
+  async #send(tracked: TrackedAttempt): Promise<Response<Method> | undefined> {
     const { method, request, needsLeader } = tracked.attempt;
     let session: Session | undefined;
     try {
@@ -194,19 +200,19 @@ export class Link {
   #connect(): Promise<Session> {
     if (this.#opening !== undefined) return this.#opening.session;
     const abort = new AbortController();
-    const kept = this.#session?.channel.isOpen === true ? this.#session.channel : undefined;
+    const existing = this.#session?.channel.isOpen === true ? this.#session.channel : undefined;
     this.#session = undefined;
-    const session = this.#openSession(kept, abort.signal).finally(() => {
+    const session = this.#openSession(existing, abort.signal).finally(() => {
       if (this.#opening?.abort === abort) this.#opening = undefined;
     });
     this.#opening = { session, abort };
     return session;
   }
 
-  async #openSession(kept: Channel | undefined, signal: AbortSignal): Promise<Session> {
+  async #openSession(existing: Channel | undefined, signal: AbortSignal): Promise<Session> {
     const { endpoint } = this;
     const channel =
-      kept ??
+      existing ??
       (await ('open' in endpoint
         ? openChannel(await endpoint.open(signal), signal)
         : endpoint.openChannel(signal)));
@@ -232,7 +238,7 @@ export class Link {
     this.#session = undefined;
   }
 
-  /** Runs for as long as attempts are under way. */
+  /** Checks for late attempts, and reschedules itself while any are in progress. */
   #watch(): void {
     const { time } = this.#options;
     const [oldest] = this.#tracked;
@@ -275,7 +281,7 @@ export class Link {
     });
   }
 
-  #stall(why: Stall, applies: (tracked: Tracked) => boolean): void {
+  #stall(why: Stall, applies: (tracked: TrackedAttempt) => boolean): void {
     for (const tracked of [...this.#tracked]) {
       if (tracked.stall === why || tracked.stall === 'new-term' || !applies(tracked)) continue;
       tracked.stall = why;
@@ -284,7 +290,7 @@ export class Link {
   }
 }
 
-/** The token for later calls. Undefined if none is needed. */
+/** Authenticates and returns the token for later calls, or undefined if none is needed. */
 async function logIn(channel: Channel, login: Login | undefined): Promise<string | undefined> {
   if (login === undefined) return undefined;
   try {
@@ -292,14 +298,14 @@ async function logIn(channel: Channel, login: Login | undefined): Promise<string
     return (await channel.send('authenticate', request, { hasleader: 'true' }).response).token;
   } catch (error) {
     if (hasReason(error, 'auth-disabled')) return undefined;
-    // Whatever became of the login, the call that waits for it was not sent.
+    // Whether or not the login took effect, the call that waits for it was not sent.
     if (error instanceof EtcdProblem && error.kind === 'lost')
       throw new EtcdProblem('unavailable', error.message);
     throw error;
   }
 }
 
-/** The same for a member that may belong to another cluster, whose refusals say nothing about ours. */
+/** Like `logIn`, and checks the cluster ID. The member may belong to another cluster, so every error counts as 'unavailable'. */
 async function logInTo(
   clusterId: string,
   channel: Channel,

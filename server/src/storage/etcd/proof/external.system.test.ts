@@ -12,7 +12,7 @@ import { migrate } from '../../../migrate/migrate.ts';
 import { ServerProcess, serverHome } from '../../../testing/server-process.ts';
 import { systemEnv } from '../../../testing/system-env.ts';
 import { witnessOf } from '../../../witness/testing/contract.ts';
-import { openExternal } from '../external.ts';
+import { openExternalEtcd } from '../external.ts';
 import { startEtcd } from '../testing/etcd-cluster.ts';
 
 const home = serverHome();
@@ -105,7 +105,7 @@ test("a wrong password, an unknown CA, a forbidden path and Vault's data are eac
     const text = `${stanza('storage', changes)}listener "tcp" { tls_disable = true }`;
     const { storage } = parseConfig([{ file: 'c.hcl', text }], {});
     assert.ok(storage.kind === 'etcd');
-    await assert.rejects(openExternal(storage, systemEnv()), message);
+    await assert.rejects(openExternalEtcd(storage, systemEnv()), message);
   }
 });
 
