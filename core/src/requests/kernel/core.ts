@@ -207,10 +207,10 @@ export function systemRoute<E extends Endpoint>(
 }
 
 /** `withExternalCall` for sys endpoints. */
-export function systemReaching<Call extends Pick<SystemContext, 'core'>, Question, Finding>(parts: {
-  readonly atOnce?: (call: Call) => Promise<Response | undefined>;
-  readonly ask: (call: Call) => Promise<Question>;
-  readonly reach: (question: Question, world: ExternalContext) => Promise<Finding>;
+export function withSystemExternalCall<Call extends Pick<SystemContext, 'core'>, Question, Finding>(parts: {
+  readonly tryLocal?: (call: Call) => Promise<Response | undefined>;
+  readonly prepare: (call: Call) => Promise<Question>;
+  readonly call: (question: Question, world: ExternalContext) => Promise<Finding>;
   readonly handle: (call: Call, finding: Finding) => Promise<Response>;
 }): (call: Call) => Promise<Response> {
   // The kernel passes a SystemContext to every sys route.

@@ -10,7 +10,7 @@ import type { MountEntry } from '../../model/mounts/mount.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
 import { writingOf } from '../../model/mounts/stored-table.ts';
 import { storeMount } from '../../model/mounts/table.ts';
-import { type SystemContext, systemReaching } from '../kernel/core.ts';
+import { type SystemContext, withSystemExternalCall } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
 import { mountDeps } from '../kernel/mounts/deps.ts';
 import { type Trial, tryPlugin } from '../kernel/plugins/trial.ts';
@@ -49,10 +49,10 @@ export function changingMount<Call extends Place>(
     return warning === undefined ? warned(notices) : { status: 200, warnings: [warning, ...notices] };
   };
   return serial(
-    systemReaching({
-      atOnce: (call: Call) => change(call),
-      ask: async (call: Call) => trialFor(call, await admitted(call)),
-      async reach(trial, world) {
+    withSystemExternalCall({
+      tryLocal: (call: Call) => change(call),
+      prepare: async (call: Call) => trialFor(call, await admitted(call)),
+      async call(trial, world) {
         if (trial === undefined) return {};
         const { kind, name } = trial.entry;
         const result = await tryPlugin(trial, world);

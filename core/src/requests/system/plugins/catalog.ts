@@ -24,7 +24,7 @@ import {
 import { runningPlugin } from '../../../model/mounts/plugin-choice.ts';
 import { isBuiltinVersion, parsePluginVersion } from '../../../model/mounts/plugin-version.ts';
 import { eachPluginMount } from '../../../model/mounts/walk.ts';
-import { type Core, type SystemContext, systemReaching, systemRoute } from '../../kernel/core.ts';
+import { type Core, type SystemContext, systemRoute, withSystemExternalCall } from '../../kernel/core.ts';
 import { builtinNamed, builtins, parseKind } from './builtins.ts';
 import { mustBeInRoot, registering, wrongKindText } from './registration.ts';
 
@@ -43,13 +43,13 @@ function showing<C extends Place>(
   entriesOf: (call: C) => Promise<readonly CatalogEntry[]>,
   shown: (call: C, entries: readonly External[]) => Json,
 ) {
-  return systemReaching({
-    async atOnce(call: C) {
+  return withSystemExternalCall({
+    async tryLocal(call: C) {
       const entries = await entriesOf(call);
       return entries.length === 0 || call.tx.namespace ? { data: shown(call, entries) } : undefined;
     },
-    ask: async (call: C) => ({ core: call.core, entries: await entriesOf(call) }),
-    async reach({ core, entries }, world) {
+    prepare: async (call: C) => ({ core: call.core, entries: await entriesOf(call) }),
+    async call({ core, entries }, world) {
       const found: External[] = [];
       for (const entry of entries) found.push({ ...entry, ...(await stateOf(core, world, entry)) });
       return found;

@@ -18,7 +18,7 @@ import {
   resolvePlugin,
 } from '../../../model/mounts/external-plugins.ts';
 import { comparePluginVersions, parsePluginVersion } from '../../../model/mounts/plugin-version.ts';
-import { type SystemContext, systemReaching, systemRoute } from '../../kernel/core.ts';
+import { type SystemContext, systemRoute, withSystemExternalCall } from '../../kernel/core.ts';
 import { tryPlugin } from '../../kernel/plugins/trial.ts';
 import { parseKind } from './builtins.ts';
 import { pluginsInUse } from './usage.ts';
@@ -48,9 +48,9 @@ async function wanted(call: Call): Promise<CatalogEntry> {
 }
 
 /** A pin applies at once, so a version that displaces others must start. A refused setup may only lack the options of a mount. */
-const update = systemReaching({
-  ask: async (call: Call) => ({ core: call.core, entry: await wanted(call) }),
-  reach: tryPlugin,
+const update = withSystemExternalCall({
+  prepare: async (call: Call) => ({ core: call.core, entry: await wanted(call) }),
+  call: tryPlugin,
   async handle(call, result) {
     const entry = await wanted(call);
     const displaces = (await catalogEntries(call.tx, entry)).length > 1;

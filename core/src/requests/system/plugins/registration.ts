@@ -20,7 +20,7 @@ import {
   parsePluginVersion,
 } from '../../../model/mounts/plugin-version.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { type Core, type SystemContext, systemReaching } from '../../kernel/core.ts';
+import { type Core, type SystemContext, withSystemExternalCall } from '../../kernel/core.ts';
 import { pluginsOf, type Trial, tryPlugin } from '../../kernel/plugins/trial.ts';
 import { builtinNamed } from './builtins.ts';
 
@@ -39,14 +39,14 @@ export function mustBeInRoot(tx: ReadTx): void {
 }
 
 export function registering<C extends Call>(namedBy: (call: C) => Named): (call: C) => Promise<Response> {
-  return systemReaching({
-    async ask(call: C) {
+  return withSystemExternalCall({
+    async prepare(call: C) {
       mustBeInRoot(call.tx);
       const named = namedBy(call);
       const entry = parseEntry(named, call.fields);
       return { core: call.core, entry, detects: named.kind === undefined };
     },
-    async reach(trial, world) {
+    async call(trial, world) {
       const inspected = await inspect(trial, world);
       await keepWorkingEntry(trial.core, world, inspected);
       return inspected;

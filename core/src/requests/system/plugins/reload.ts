@@ -13,7 +13,7 @@ import {
   type ReloadSelection,
 } from '../../../model/mounts/plugin-reloads.ts';
 import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
-import { type SystemContext, systemReaching, systemRoute } from '../../kernel/core.ts';
+import { type SystemContext, systemRoute, withSystemExternalCall } from '../../kernel/core.ts';
 import { selectedBy } from '../../kernel/plugins/global-reloads.ts';
 import { builtins, parseKind } from './builtins.ts';
 
@@ -33,8 +33,8 @@ export function reloading<C extends Call>(
     if (scope !== '' && scope !== 'global') throw badRequest("reload scope must be omitted or 'global'");
     return planReload(call, await reloadedBy(call));
   };
-  const update = systemReaching({
-    async atOnce(call: C) {
+  const update = withSystemExternalCall({
+    async tryLocal(call: C) {
       const { selection, isExternal, isKnown } = await plan(call);
       const id = uuid(call.core.env.entropy);
       if (!isExternal)
@@ -48,8 +48,8 @@ export function reloading<C extends Call>(
       await addGlobalReload(call.tx, { id, ...selection });
       return accepted(call, id);
     },
-    ask: async (call: C) => ({ core: call.core, ...(await plan(call)) }),
-    async reach({ core, selection }) {
+    prepare: async (call: C) => ({ core: call.core, ...(await plan(call)) }),
+    async call({ core, selection }) {
       await core.mounts.plugins.reload(selectedBy(selection));
       return uuid(core.env.entropy);
     },

@@ -2,16 +2,16 @@
 import { sysPluginsReloadStatus } from '@holdfast/api/endpoints/sys-plugins-catalog';
 import { rfc3339 } from '../../../../../base/time.ts';
 import { globalReloads } from '../../../../../model/mounts/plugin-reloads.ts';
-import { type SystemContext, systemReaching, systemRoute } from '../../../../kernel/core.ts';
+import { type SystemContext, systemRoute, withSystemExternalCall } from '../../../../kernel/core.ts';
 
-const read = systemReaching({
-  async ask({ tx, core, fields }: SystemContext<typeof sysPluginsReloadStatus>) {
+const read = withSystemExternalCall({
+  async prepare({ tx, core, fields }: SystemContext<typeof sysPluginsReloadStatus>) {
     const reload = (await globalReloads(tx)).find(
       ({ id, namespaceId }) => id === fields.reload_id && (!tx.namespace || tx.namespace.id === namespaceId),
     );
     return { core, reload };
   },
-  async reach({ core, reload }) {
+  async call({ core, reload }) {
     const result = reload && (await core.mounts.plugins.reloaded(reload.id));
     if (result === undefined) return {};
     return { [core.identity()?.clusterName ?? '']: { timestamp: rfc3339(result.time), error: result.error } };
