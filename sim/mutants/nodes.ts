@@ -28,7 +28,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'commits-are-not-counted',
-    file: 'server/src/storage/turn.ts',
+    file: 'server/src/storage/writer-row.ts',
     find: 'return { ...turn, commits: turn.commits + 1 };',
     replace: 'return turn;',
     breaks: 'a database that lost the latest commits accepts new ones',

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { backoffMs } from '@holdfast/api/retry';
 import { Mutex } from '@holdfast/core/base/mutex';
 
-const LOOK_INTERVAL_MS = 500;
-/** The pause doubles up to this while nothing changes. The looks never end, because reads alone start merges too. */
+const POLL_INTERVAL_MS = 500;
+/** The polling interval doubles up to this while nothing changes. Polling never stops, because reads alone also start compactions. */
 const IDLE_INTERVAL_MS_MAX = 32_000;
 /** The newest files are merged first. */
 const FILES_MAX = 1000;
@@ -27,26 +27,26 @@ export class HeldFiles {
     this.#folder = folder;
   }
 
-  /** Holds the files from now on, and expects them to change. */
+  /** Starts holding the files, and polls at the shortest interval because they are expected to change. */
   hold(): void {
-    if (this.#pauseMs !== LOOK_INTERVAL_MS) this.#lookIn(LOOK_INTERVAL_MS);
+    if (this.#pauseMs !== POLL_INTERVAL_MS) this.#schedulePoll(POLL_INTERVAL_MS);
   }
 
-  /** Gives the room of all deleted files back. */
+  /** Closes all files, which frees the disk space of the deleted ones. */
   release(): Promise<void> {
     clearTimeout(this.#timer);
     this.#pauseMs = 0;
     return this.#changes.run(() => this.#holdOnly([]));
   }
 
-  #lookIn(ms: number): void {
+  #schedulePoll(ms: number): void {
     clearTimeout(this.#timer);
     this.#pauseMs = ms;
-    this.#timer = setTimeout(() => this.#look(), ms).unref();
+    this.#timer = setTimeout(() => this.#poll(), ms).unref();
   }
 
-  #look(): void {
-    this.#lookIn(backoffMs(1, this.#pauseMs, IDLE_INTERVAL_MS_MAX));
+  #poll(): void {
+    this.#schedulePoll(backoffMs(1, this.#pauseMs, IDLE_INTERVAL_MS_MAX));
     void this.#changes.run(async () => {
       const files = await this.#list(this.#folder);
       const changed = files.length !== this.#held.size || files.some((file) => !this.#held.has(file));

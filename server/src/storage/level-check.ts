@@ -15,7 +15,7 @@ import { findFatalBlock } from './level-table.ts';
 
 export const ALWAYS_CHECKED_BYTES_MAX: number = 32 * 1024 * 1024;
 const UNCLOSED_RUNS_MAX = 2;
-/** Its length counts the runs since the last close or check. It is sparse, so a full disk has room for it. */
+/** The file's length counts the runs since the last close or check. It is sparse, so it needs no space on a full disk. */
 const RUNS_FILE = 'RUNS';
 
 /** Throws LostFile for a table in the folder `path` on which LevelDB would abort. */
@@ -28,7 +28,7 @@ export async function checkLevelTables(path: string): Promise<void> {
   if (isLarge) await countRuns(path, () => 1);
 }
 
-/** A failure costs at most one needless check. */
+/** Records a clean shutdown. A failure costs at most one needless check. */
 export function recordClose(path: string): Promise<void> {
   return rm(join(path, RUNS_FILE), { force: true }).catch(() => undefined);
 }
@@ -37,7 +37,7 @@ async function tablesOf(path: string): Promise<Manifest['tables']> {
   return readManifest(await readFile(join(path, await manifestName(path)))).tables;
 }
 
-/** Returns the new count. One that cannot be stored is infinite, so that the tables are checked. */
+/** Updates the run count and returns it. Returns infinity if it cannot be stored, so that the tables are checked. */
 async function countRuns(path: string, next: (runs: number) => number): Promise<number> {
   try {
     await using file = await open(join(path, RUNS_FILE), 'a');

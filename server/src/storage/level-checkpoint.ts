@@ -1,6 +1,6 @@
 /**
  * A checkpoint of an open LevelDB database, as hard links. Tables never change, and the manifest and the logs only grow, so a
- * link and a length are an exact copy. Nothing may be written to the database meanwhile, but its compactions go on.
+ * link and a length are an exact copy. Nothing may be written to the database meanwhile, but its compactions continue.
  */
 import { link, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,7 +33,10 @@ export async function linkDatabase(
   }
 }
 
-/** LevelDB follows whatever path CURRENT holds, and the files of a copy come from another server. */
+/**
+ * Returns the manifest's name from CURRENT, and validates it: LevelDB follows whatever path CURRENT holds, and the files of a
+ * copy come from another server.
+ */
 export async function manifestName(folder: string): Promise<string> {
   const name = MANIFEST_LINE.exec(await readFile(join(folder, CURRENT), 'latin1'))?.[1];
   if (name === undefined) throw new LostFile(`the storage file ${join(folder, CURRENT)} is damaged`);
@@ -56,7 +59,7 @@ async function linkFiles(from: string, to: string, linkFile: Link): Promise<read
     ...logs.map((log) => linked(log)),
     ...[...tables].map(([number, table]) => linked(tableName(number), table.bytes)),
   ];
-  // After a failure the folder is deleted, so no link may still be under way.
+  // After a failure the folder is deleted, so no link may still be in progress.
   await Promise.allSettled(links);
   return [current, ...(await Promise.all(links))];
 }

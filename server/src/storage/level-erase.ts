@@ -3,7 +3,7 @@
  *
  *   - It keeps the rows and the tables that an open iterator can see.
  *   - It rewrites a table of the lowest level only where a newer one overlaps it, and that table may have deleted rows.
- *   - It writes keys into LOG, and into the manifest, which keeps one for each level even when it is written anew.
+ *   - It writes keys into LOG, and into the manifest, which keeps one for each level even when it is rewritten.
  *   - It reports no failure.
  */
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -18,13 +18,16 @@ import { type Manifest, readManifest, withoutCompactionKeys } from './level-mani
 export type Erasable = {
   readonly path: string;
   compactRange(from: Key, to: Key): Promise<void>;
-  /** Closes and opens the database while reads and writes wait. Before they go on, it writes `keys` again as they are. */
+  /**
+   * Closes and reopens the database while reads and writes wait. Before they resume, it rewrites `keys` with their current
+   * values.
+   */
   reopen(keys: readonly Key[], whileClosed?: () => Promise<void>): Promise<void>;
 };
 
 /** LevelDB's own compactions may replace a table before it is overlapped. */
 const PASSES_MAX = 5;
-/** A compaction needs room for a copy of its tables. */
+/** A compaction needs space for a copy of its tables. */
 const TABLES_PER_SLICE = 8;
 /** LevelDB deletes a file of this name when it opens. */
 const DRAFT = '000000.dbtmp';
@@ -46,10 +49,13 @@ export async function eraseDeleted(database: Erasable): Promise<void> {
     suspects = (pass === 1 ? [...before] : suspects).filter(([number]) => after.has(number));
   }
   await flush();
-  await database.reopen([], () => forgetKeys(path));
+  await database.reopen([], () => eraseKeysFromMetadata(path));
 }
 
-/** LevelDB may move a table below the level at which the compaction ends. It has seven levels. */
+/**
+ * Compacts a range down to its lowest level. Repeats because LevelDB may move a table below the level at which the compaction
+ * ends. It has seven levels.
+ */
 async function compactDown(database: Erasable, from: Key, to: Key): Promise<void> {
   for (let reached = -1; ; ) {
     const levels = [...(await tablesIn(database.path)).values()]
@@ -62,8 +68,8 @@ async function compactDown(database: Erasable, from: Key, to: Key): Promise<void
   }
 }
 
-/** The next opening writes a manifest without the history of this one. */
-async function forgetKeys(path: string): Promise<void> {
+/** Removes keys from LevelDB's LOG files and manifest. The next open writes a manifest without the history of this one. */
+async function eraseKeysFromMetadata(path: string): Promise<void> {
   for (const name of ['LOG', 'LOG.old']) await rm(join(path, name), { force: true });
   const [manifest, draft] = [join(path, await manifestName(path)), join(path, DRAFT)];
   await writeFile(draft, withoutCompactionKeys(await readFile(manifest)), { mode: 0o600, flush: true });

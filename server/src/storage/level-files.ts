@@ -1,4 +1,4 @@
-/** The folder of a LevelDB database: made so that it survives a power cut, checked, opened, and kept to its user. */
+/** Manages the folder of a LevelDB database: creates it crash-safely, checks it, opens it, and restricts it to the server's user. */
 
 import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -20,27 +20,27 @@ import {
 } from './room.ts';
 
 const MIB = 1024 * 1024;
-/** Small: the kernel caches the files, and the barrier the entries in use. */
+/** Small, because the kernel caches the files and the barrier caches the entries in use. */
 const BLOCK_CACHE_BYTES = 4 * MIB;
 /** A read copies a whole block. Each block of an open table has a key in memory: 10 MB for a GB of data. */
 const BLOCK_BYTES = 8 * 1024;
 
-/** Behind every key. */
+/** Sorts after every key. */
 export const LAST_KEY = '\u{10ffff}';
 
 export type Database = ClassicLevel<string, Uint8Array>;
 export type DatabaseFolder = {
   readonly path: string;
   readonly sizes: Sizes;
-  /** The log of one that is not synced may have holes after a power cut. A WAL has what they lack. */
+  /** Whether commits are synced. If not, the log may have holes after a power cut, and a WAL has the missing writes. */
   readonly isSynced: boolean;
   readonly spare: Spare;
 };
 
-/** Makes the folder with an empty database when it is missing. */
+/** Creates the folder with an empty database if it is missing, and restricts it to the server's user. */
 export async function prepareFolder(path: string): Promise<void> {
   await decideMapping();
-  // LevelDB makes files while it runs and leaves their mode to the umask.
+  // LevelDB creates files while it runs and leaves their mode to the umask.
   process.umask(process.umask() | 0o077);
   try {
     await makeFolder(path, 0o700);
@@ -54,8 +54,8 @@ export async function prepareFolder(path: string): Promise<void> {
   }
 }
 
-/** Opens the database. On a full disk it takes the room that was laid aside for this. */
-export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<Database> {
+/** Opens the database. On a full disk it releases the spare file and tries again. */
+export async function openDatabase(folder: DatabaseFolder, freeSpace: Room): Promise<Database> {
   const { path, sizes, spare } = folder;
   await (folder.isSynced ? checkLevelLogs(path) : readdir(path)).catch(async (error: unknown) => {
     if (error instanceof Fault) throw error;
@@ -76,9 +76,9 @@ export async function openDatabase(folder: DatabaseFolder, room: Room): Promise<
       throw await openingFault(path, again);
     });
   }
-  await keepFilesToUser(path);
-  await room.takes(0, 'ordinary');
-  if (room.isShort()) await spare.lay();
+  await restrictFileModes(path);
+  await freeSpace.takes(0, 'ordinary');
+  if (freeSpace.isShort()) await spare.lay();
   return database;
 }
 
@@ -95,9 +95,9 @@ export function databaseIn(path: string, sizes: Sizes): Database {
 }
 
 /**
- * Makes the files of an empty database in `path`, an empty folder. LevelDB does not sync the first of them
- * before it refers to it, so a power cut right then leaves a folder that never opens again: they are made
- * beside, synced, and moved into place in one step.
+ * Creates an empty database in the empty folder `path`. LevelDB does not sync its first file before it refers to it, so a power
+ * cut at that moment leaves a folder that never opens again. The files are therefore created in a sibling folder, synced, and
+ * moved into place in one step.
  */
 async function createDatabase(path: string): Promise<void> {
   const draft = `${path}.creating`;
@@ -112,6 +112,7 @@ async function createDatabase(path: string): Promise<void> {
   await syncPath(dirname(path));
 }
 
+/** Runs fsync on a file or folder. */
 export async function syncPath(path: string): Promise<void> {
   const handle = await open(path, 'r');
   try {
@@ -121,10 +122,10 @@ export async function syncPath(path: string): Promise<void> {
   }
 }
 
-async function keepFilesToUser(path: string): Promise<void> {
+async function restrictFileModes(path: string): Promise<void> {
   for (const file of await readdir(path)) {
     await chmod(join(path, file), 0o600).catch((error: unknown) => {
-      // LevelDB already works and may have removed it.
+      // LevelDB is already running and may have removed the file.
       if (codeOf(error) !== 'ENOENT') throw error;
     });
   }
@@ -141,7 +142,7 @@ async function openingFault(path: string, error: unknown): Promise<Fault> {
   return new Fault(`${problem}; free ${needed} MiB there and start again`, error);
 }
 
-/** What to do when the folder, or the one that it is to be made in, is of another user: started once by root, for example. */
+/** Returns a hint for the operator if the folder or its parent belongs to another user, for example after one start as root. */
 async function ownerHint(path: string, error: unknown): Promise<string> {
   if (!/permission denied|EACCES|EPERM/i.test(messageOf(error))) return '';
   const user = process.getuid?.();

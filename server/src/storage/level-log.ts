@@ -1,11 +1,11 @@
 /**
- * A check of LevelDB's write-ahead log before LevelDB replays it. LevelDB drops what does not pass its checksum
- * and goes on behind it, which would silently lose synced commits in the middle of the history. Here a hole is
- * told apart from the torn end of the last commit, which a crash may leave and which nobody was told of.
+ * A check of LevelDB's write-ahead log before LevelDB replays it. LevelDB drops what does not pass its checksum and continues
+ * after it, which would silently lose synced commits in the middle of the history. Here a hole is told apart from the torn end of
+ * the last commit, which a crash may leave and which was never acknowledged.
  *
- * Format (LevelDB, doc/log_format.md): blocks of 32 KiB; in them records of a masked CRC-32C of type and data
- * (4 bytes), a length (2), a type (1) and the data, all little-endian. A commit is one FULL record, or FIRST,
- * MIDDLE ... LAST. Fewer than 7 bytes at the end of a block are zeros.
+ * Format (LevelDB, doc/log_format.md): blocks of 32 KiB; in them records of a masked CRC-32C of type and data (4 bytes), a length
+ * (2), a type (1) and the data, all little-endian. A commit is one FULL record, or FIRST, MIDDLE ... LAST. Fewer than 7 bytes at
+ * the end of a block are zeros.
  */
 
 import { open, readdir } from 'node:fs/promises';
@@ -71,10 +71,10 @@ async function findHole(file: Awaited<ReturnType<typeof open>>): Promise<number 
   }
 }
 
-/** `damage`: the first bad byte; `begins`: a commit begins behind damage, in this block or an earlier one. */
-type Found = { readonly damage: number | undefined; readonly begins: boolean };
+/** `damage`: the first bad byte; `begins`: a commit begins after damage, in this block or an earlier one. */
+type BlockScan = { readonly damage: number | undefined; readonly begins: boolean };
 
-function scanBlock(block: Buffer, damagedBefore: boolean): Found {
+function scanBlock(block: Buffer, damagedBefore: boolean): BlockScan {
   let damage: number | undefined;
   for (let at = 0; at + HEADER_BYTES <= block.length; ) {
     const record = recordAt(block, at);
@@ -85,7 +85,7 @@ function scanBlock(block: Buffer, damagedBefore: boolean): Found {
       continue;
     }
     damage ??= at;
-    // Its length says nothing either, so the next record may begin anywhere.
+    // The length field cannot be trusted either, so the next record may begin anywhere.
     at += 1;
   }
   return { damage, begins: false };

@@ -13,7 +13,7 @@ export type TableFile = {
 };
 
 export type Manifest = {
-  /** Up to the end of its last whole record. LevelDB may be appending another. */
+  /** The manifest's length up to the end of its last complete record. LevelDB may be appending another. */
   readonly bytes: number;
   /** By file number. */
   readonly tables: ReadonlyMap<number, TableFile>;
@@ -29,7 +29,7 @@ const LEVELS = 7;
 /** A sequence number and a type follow each key. */
 export const KEY_SUFFIX_BYTES = 8;
 
-/** The values behind each tag: `n` is a varint, `b` a varint length and as many bytes. */
+/** The values after each tag: `n` is a varint, `b` a varint length and as many bytes. */
 const VALUES: ReadonlyMap<number, string> = new Map([
   [1, 'b'], // Comparator.
   [LOG_NUMBER, 'n'],
@@ -45,7 +45,7 @@ export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.ldb`;
 }
 
-/** Throws Fault for a manifest that LevelDB has not written. */
+/** Parses a manifest. Throws Fault if LevelDB has not written it. */
 export function readManifest(content: Buffer): Manifest {
   const tables = new Map<number, TableFile>();
   let firstLog = 0;
@@ -64,7 +64,7 @@ export function readManifest(content: Buffer): Manifest {
   return { bytes, tables, firstLog };
 }
 
-/** With one more edit, after which the next compaction of each level starts at the empty key. */
+/** Returns the manifest with one more edit, after which the next compaction of each level starts at the empty key. */
 export function withoutCompactionKeys(content: Buffer): Buffer {
   const { bytes } = readManifest(content);
   const fields = Array.from({ length: LEVELS }, (_, level) =>

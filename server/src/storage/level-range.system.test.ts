@@ -101,19 +101,19 @@ test('spans stay exact and within their bound, whatever is written during a read
       value: roll(2) ? VALUE : undefined,
     }));
     for (const { key, value } of writes) model[value ? 'add' : 'delete'](key);
-    known.written(writes);
+    known.applyWrites(writes);
   };
   let hits = 0;
   for (let round = 0; round < 2000; round++) {
     const first = roll(300);
     const [from, to] = [all[first] as string, all[first + 1 + roll(99)] as string];
-    const span = known.recall(from, to, 1 + roll(30));
+    const span = known.lookup(from, to, 1 + roll(30));
     if (span !== undefined) {
       hits += 1;
       assert.ok(span.to > from);
       assert.deepEqual(span.keys, within(from, span.to));
     }
-    await known.learn(async () => {
+    await known.load(async () => {
       write();
       const keys = within(from, to);
       write();
@@ -122,11 +122,11 @@ test('spans stay exact and within their bound, whatever is written during a read
     assert.ok(known.bytes <= 5000);
   }
   assert.ok(hits > 100);
-  await known.learn(async () => {
+  await known.load(async () => {
     known.clear();
     return { from: 'a', to: 'b', keys: [] };
   });
-  assert.equal(await known.learn(async () => ({ from: 'a', to: 'b', keys: ['a2', 'a1'] })), undefined);
+  assert.equal(await known.load(async () => ({ from: 'a', to: 'b', keys: ['a2', 'a1'] })), undefined);
   assert.equal(known.bytes, 0);
 });
 

@@ -1,8 +1,9 @@
 /**
  * Reads a range of LevelDB, in steps on the thread pool.
  *
- * A closed iterator of the binding keeps the rows of its last step, and room for its largest one, until a full collection. V8 does
- * not know of that memory: a scan of 150 MB held 380 MB, and one pause freed them all. So steps are small, and the last is empty.
+ * A closed iterator of the binding keeps the rows of its last step, and a buffer for its largest one, until a full collection. V8
+ * does not know of that memory: a scan of 150 MB held 380 MB, and one pause freed them all. So steps are small, and the last is
+ * empty.
  */
 import { EMPTY } from '@holdfast/core/base/bytes';
 import { type Entry, type Key, keyAfter, type Range } from '@holdfast/core/storage/engine/engine';
@@ -16,7 +17,7 @@ const STEP_BYTES: number = 1024 * 1024;
 const FIRST_STEP_ROWS = 64;
 const STEP_ROWS_MIN = 128;
 const STEPS_OF_A_LONG_RANGE = 4;
-/** Less is not worth another trip to the thread pool. */
+/** A closed iterator may retain this many bytes. Freeing less is not worth another round trip to the thread pool. */
 const LEFT_BYTES_MAX: number = 8 * 1024;
 /** A range with fewer keys takes one trip to the thread pool. */
 const PROBE_KEYS = 4;
@@ -25,6 +26,7 @@ type Row = readonly [string, Uint8Array | undefined];
 
 type NativeIterator = { _nextv(rows: number): Promise<readonly Row[]> };
 
+/** Reads a range. A keys-only read with `mayRecall` is served from `known` where possible. */
 export async function rangeOf(
   database: Database,
   known: KnownSpans,
@@ -33,14 +35,14 @@ export async function rangeOf(
   const { from, to, limit } = range;
   // LevelDB would order a bound with a lone surrogate differently.
   if (range.mayRecall && range.keysOnly && !range.reverse && from.isWellFormed() && to?.isWellFormed())
-    return (await keysOf(database, known, from, to, limit)) ?? stored(database, range);
-  const entries = await stored(database, range);
-  // What was learned from a damaged file lasts only until a check has passed over it.
-  if (!range.mayRecall && !range.reverse) known.forget(from, entries.at(-1)?.key ?? to);
+    return (await keysOf(database, known, from, to, limit)) ?? readStored(database, range);
+  const entries = await readStored(database, range);
+  // Spans that were cached from a damaged file last only until a check has read the range.
+  if (!range.mayRecall && !range.reverse) known.invalidate(from, entries.at(-1)?.key ?? to);
   return entries;
 }
 
-/** Undefined when there is damage in or near the range. */
+/** Lists keys through the span cache. Returns undefined if there is damage in or near the range. */
 async function keysOf(
   database: Database,
   known: KnownSpans,
@@ -52,9 +54,9 @@ async function keysOf(
   let hasProbed = false;
   for (let from = first; entries.length < limit && compareKeys(from, to) < 0; ) {
     const left = limit - entries.length;
-    let span = known.recall(from, to, left);
+    let span = known.lookup(from, to, left);
     if (span === undefined) {
-      span = await known.learn(() =>
+      span = await known.load(() =>
         hasProbed ? spanOf(database, from, to, left) : probe(database, from, to),
       );
       if (span === undefined) return undefined;
@@ -66,7 +68,7 @@ async function keysOf(
   return entries;
 }
 
-/** The first keys of a range. If it has no more, the span goes on to the next live key, which LevelDB walks to in any case. */
+/** Reads the first keys of a range. If it has no more, the span extends to the next live key, which LevelDB walks to in any case. */
 async function probe(database: Database, from: Key, to: Key): Promise<Span | undefined> {
   // The binding reports a block that it had to skip only when a step meets the end, which here is the limit.
   const options = { gte: from, limit: PROBE_KEYS, values: false, highWaterMarkBytes: 2 ** 31 };
@@ -92,15 +94,15 @@ function isSuspect(key: Key, at: number, keys: readonly Key[]): boolean {
 }
 
 async function spanOf(database: Database, from: Key, to: Key, limit: number): Promise<Span> {
-  const keys = (await stored(database, { from, to, limit, keysOnly: true }, true)).map(({ key }) => key);
+  const keys = (await readStored(database, { from, to, limit, keysOnly: true }, true)).map(({ key }) => key);
   const last = keys[limit - 1];
   return { from, to: last === undefined ? to : keyAfter(last), keys };
 }
 
-/** With `mustBeWhole`, a skipped block fails also a range that ends at its limit. */
-async function stored(database: Database, range: Range, mustBeWhole = false): Promise<readonly Entry[]> {
+/** Reads a range from the files. With `mustBeWhole`, a skipped block also fails a range that ends at its limit. */
+async function readStored(database: Database, range: Range, mustBeWhole = false): Promise<readonly Entry[]> {
   const { limit, bytesMax = Number.POSITIVE_INFINITY } = range;
-  // The binding hears this signal. abstract-level would refuse a further step after a real one.
+  // The binding listens to this imitation of a signal. After a real one, abstract-level would refuse a further step.
   const signal = new EventTarget();
   const iterator = database.iterator({
     gte: range.from,
@@ -141,7 +143,7 @@ async function stored(database: Database, range: Range, mustBeWhole = false): Pr
     else {
       // An iterator at its end takes no step until it is moved. This block has just been read.
       if (hasEnded) iterator.seek((step.at(-1) as Row)[0]);
-      // An aborted step drops the rows of the one before, reads none, and rejects. `close` follows it, and nobody waits.
+      // An aborted step drops the rows of the one before, reads none, and rejects. `close` follows it, and neither is awaited.
       signal.dispatchEvent(new Event('abort'));
       void Promise.allSettled([iterator.nextv(1), iterator.close()]);
     }

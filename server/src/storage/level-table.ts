@@ -48,7 +48,7 @@ export async function findFatalBlock(file: FileHandle, table: TableFile): Promis
   return undefined;
 }
 
-/** Each result is valid until the next read. */
+/** Returns a buffered reader for the file. Each result is valid until the next read. */
 function readAhead(file: FileHandle, fileBytes: number): (handle: Handle) => Promise<Buffer> {
   let buffer = Buffer.alloc(Math.min(READ_BYTES, fileBytes));
   let [from, to] = [0, 0];
@@ -76,7 +76,7 @@ function hasValidKeys(block: Block, lower: Buffer, uppers: readonly Buffer[]): b
   return uppers.every((upper) => compare(previous, upper) <= 0);
 }
 
-/** A seek may begin at any restart point, also behind an entry that ends a scan. */
+/** Whether a key lacks its suffix. A seek may begin at any restart point, also after an entry that ends a scan. */
 function hasShortKey(block: Block): boolean {
   // The lengths of the following keys depend only on the position and on the length of this key.
   const visited = new Map<number, number>();
@@ -90,14 +90,14 @@ function hasShortKey(block: Block): boolean {
   return false;
 }
 
-/** Of two versions of a key, the newer one comes first. */
+/** Compares internal keys. Of two versions of a key, the newer one comes first. */
 function compare(a: Buffer, b: Buffer): number {
   const suffix = (key: Buffer) => key.readBigUInt64LE(key.length - KEY_SUFFIX_BYTES);
   const order = a.subarray(0, -KEY_SUFFIX_BYTES).compare(b.subarray(0, -KEY_SUFFIX_BYTES));
   return order || Number(suffix(b) - suffix(a));
 }
 
-/** Empty if LevelDB rejects the whole block. The store compresses none. */
+/** Parses a block. The result is empty if LevelDB rejects the whole block. The store never compresses blocks. */
 function blockOf(stored: Buffer): Block {
   const countAt = stored.length - TRAILER_BYTES - 4;
   const count = countAt < 0 || stored.at(-TRAILER_BYTES) !== 0 ? 0 : stored.readUInt32LE(countAt);
@@ -107,7 +107,7 @@ function blockOf(stored: Buffer): Block {
   return { entries: stored.subarray(0, end), restarts };
 }
 
-/** Ends where LevelDB reports a bad entry. */
+/** Iterates over a block's entries, and stops where LevelDB would report a bad entry. */
 function* entriesOf({ entries, restarts }: Block, from = restarts[0] ?? 0): Generator<BlockEntry> {
   let key = Buffer.alloc(0);
   for (let header = varintsAt(entries, from, 3); header !== undefined; ) {
@@ -121,7 +121,7 @@ function* entriesOf({ entries, restarts }: Block, from = restarts[0] ?? 0): Gene
   }
 }
 
-/** Its length includes the block's trailer. */
+/** Decodes a block handle. Its length includes the block's trailer. */
 function handleAt(bytes: Buffer, at: number): Handle | undefined {
   const [offset, size] = varintsAt(bytes, at, 2)?.values ?? [];
   return offset === undefined || size === undefined ? undefined : { offset, bytes: size + TRAILER_BYTES };

@@ -17,7 +17,7 @@ export type LevelView = AsyncDisposable & { get(key: string): Promise<Bytes | un
 /** A read fails when the other process has deleted a table in a compaction. The next attempt takes a new checkpoint. */
 const ATTEMPTS_MAX = 4;
 
-/** Reads must not overlap. */
+/** Opens a read-only view of the database in `path`. Reads must not overlap. */
 export async function openLevelView(path: string): Promise<LevelView> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-view-'));
   let database: Database | undefined;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import type { Database } from './level-files.ts';
-import { type NativeBatch, write } from './level-write.ts';
+import { type NativeBatch, writeBatch } from './level-write.ts';
 
 test('a large batch gives others turns, shows whole or not at all, and is synced once', async (t) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));
@@ -17,7 +17,7 @@ test('a large batch gives others turns, shows whole or not at all, and is synced
   const written = t.mock.method(batch, '_write');
   const put = t.mock.method(batch, '_put');
   const puts = Array.from({ length: 5000 }, (_, n) => ({ key: `k${n}`, value }));
-  const writing = write(database, [{ key: 'old', value: undefined }, ...puts], true);
+  const writing = writeBatch(database, [{ key: 'old', value: undefined }, ...puts], true);
   await new Promise(setImmediate);
   assert.ok(put.mock.callCount() > 0 && put.mock.callCount() < puts.length);
   assert.equal(database.getSync('k0'), undefined);
@@ -33,8 +33,8 @@ test('a batch holds nothing of the one before it', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));
   await using database: Database = new ClassicLevel(folder.path, { valueEncoding: 'view' });
   await database.open();
-  await write(database, [{ key: 'first', value: Uint8Array.of(1) }], true);
+  await writeBatch(database, [{ key: 'first', value: Uint8Array.of(1) }], true);
   await database.del('first');
-  await write(database, [{ key: 'second', value: Uint8Array.of(2) }], true);
+  await writeBatch(database, [{ key: 'second', value: Uint8Array.of(2) }], true);
   assert.deepEqual(await database.keys().all(), ['second']);
 });

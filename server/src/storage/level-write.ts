@@ -1,8 +1,8 @@
 /**
- * Hands atomic batches to LevelDB, one at a time. A large batch goes in steps.
+ * Writes atomic batches to LevelDB, one at a time. A large batch is built in steps.
  *
- * All of them pass through one native batch. The binding's public forms copy and inspect each row, and only a
- * full collection frees a chained batch. So this calls the methods that abstract-level specifies for its implementations.
+ * All of them pass through one native batch. The binding's public forms copy and inspect each row, and only a full collection
+ * frees a chained batch. So this calls the methods that abstract-level specifies for its implementations.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { assert } from '@holdfast/core/base/assert';
@@ -17,14 +17,14 @@ export type NativeBatch = {
   close(): Promise<void>;
 };
 
-/** Some 3 ms. */
+/** Writes per step, which take about 3 ms. */
 const STEP_WRITES = 1024;
-/** A batch keeps the memory of its largest content, so one that grew beyond this is given up. */
-const KEPT_BYTES_MAX = 32 * 1024 * 1024;
+/** A batch keeps the memory of its largest content, so one that grew beyond this is discarded. */
+const RETAINED_BYTES_MAX = 32 * 1024 * 1024;
 
 const idle = new WeakMap<Database, NativeBatch>();
 
-export async function write(database: Database, writes: readonly Write[], sync: boolean): Promise<void> {
+export async function writeBatch(database: Database, writes: readonly Write[], sync: boolean): Promise<void> {
   // The types of the binding leave these methods out. Its version is pinned, and level-internals.system.test.ts checks them.
   const batch = idle.get(database) ?? (database.batch() as unknown as NativeBatch);
   idle.delete(database);
@@ -38,7 +38,7 @@ export async function write(database: Database, writes: readonly Write[], sync: 
   }
   assert(database.status === 'open', 'write to a closed database');
   await batch._write({ sync });
-  if (bytes > KEPT_BYTES_MAX) return batch.close();
+  if (bytes > RETAINED_BYTES_MAX) return batch.close();
   batch._clear();
   idle.set(database, batch);
 }

@@ -35,8 +35,8 @@ import {
 import type { FileSize, Table } from '@holdfast/core/storage/engine/volume';
 import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
+import { BatchedReads } from './batched-reads.ts';
 import { DirectReads } from './direct-reads.ts';
-import { GatheredReads } from './gathered-reads.ts';
 import { HeldFiles } from './held-files.ts';
 import { KnownSpans } from './known-spans.ts';
 import { checkLevelTables, recordClose } from './level-check.ts';
@@ -51,7 +51,7 @@ import {
   syncPath,
 } from './level-files.ts';
 import { rangeOf } from './level-range.ts';
-import { write } from './level-write.ts';
+import { writeBatch } from './level-write.ts';
 import { diskBytes, passingProblem, Room, Spare, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
@@ -139,7 +139,7 @@ class LevelEngine implements StorageEngine {
   readonly #folder: DatabaseFolder;
   readonly #log: Log | undefined;
   readonly #room: Room;
-  readonly #reads: GatheredReads;
+  readonly #reads: BatchedReads;
   readonly #direct = new DirectReads(() => performance.now());
   readonly #known = new KnownSpans();
   readonly #held: HeldFiles | undefined;
@@ -180,7 +180,7 @@ class LevelEngine implements StorageEngine {
     this.#log = options.log;
     this.#held = hasDescriptorsForTables() ? new HeldFiles(folder.path) : undefined;
     this.#held?.hold();
-    this.#reads = new GatheredReads((keys) =>
+    this.#reads = new BatchedReads((keys) =>
       this.#read(async (current) => {
         const values = await current.getMany(keys);
         return values.map((value) => value && plain(value));
@@ -305,12 +305,12 @@ class LevelEngine implements StorageEngine {
     if (this.#torn !== undefined) await this.#renew(this.#torn, roomy);
     if (!roomy && !(await this.takes(bytes, need))) throw this.#stop('no space left on device');
     try {
-      await write(this.#database, writes, sync);
+      await writeBatch(this.#database, writes, sync);
     } catch (error) {
       this.#known.clear();
       throw this.#explain(error, writes);
     }
-    this.#known.written(writes);
+    this.#known.applyWrites(writes);
     if (this.#stopped !== undefined) this.#log?.write('info', 'the disk is writable again');
     this.#stopped = undefined;
     this.#retries = 0;
@@ -391,7 +391,7 @@ class LevelEngine implements StorageEngine {
       await this.#database.close();
       await whileClosed?.();
       this.#database = await openDatabase(this.#folder, this.#room);
-      await write(this.#database, undo, true);
+      await writeBatch(this.#database, undo, true);
       this.#torn = undefined;
       this.#undo = undefined;
     } catch (error) {

@@ -15,8 +15,8 @@ import {
   type SpacePriority,
   type Write,
 } from '@holdfast/core/storage/engine/engine';
-import { GatheredReads } from './gathered-reads.ts';
-import type { Turn } from './turn.ts';
+import { BatchedReads } from './batched-reads.ts';
+import type { WriterRow } from './writer-row.ts';
 
 /** How long a read or a commit waits for a database that is unavailable, ms: a restart, a failover or an election. */
 export const AWAY_MS_MAX = 15_000;
@@ -42,7 +42,7 @@ export type Consistency = 'serializable' | 'linearizable';
 export abstract class RemoteEngine implements RowEngine {
   abstract readonly type: string;
   readonly limits: EngineLimits = LIMITS;
-  readonly #reads = new GatheredReads((keys) => this.readMany(keys));
+  readonly #reads = new BatchedReads((keys) => this.readMany(keys));
   readonly #commits = new Mutex();
   #retreated = new AbortController();
   #closed = false;
@@ -114,7 +114,7 @@ export abstract class RemoteEngine implements RowEngine {
 
   protected abstract readRange(range: Range): Promise<readonly Entry[]>;
 
-  protected abstract takeOver(retreated: Signal): Promise<Turn>;
+  protected abstract takeOver(retreated: Signal): Promise<WriterRow>;
 
   /** Returns the commit, which is run when all earlier ones have ended. */
   protected abstract prepare(changes: Changes, fence: FencingToken, need: SpacePriority): () => Promise<void>;

@@ -7,7 +7,7 @@ import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import { withPrefix } from '../../storage/etcd/api.ts';
 import { etcdLeaser } from '../../storage/etcd/leaser.ts';
 import { EtcdWorld, HEALTHY, NO_ANSWER } from '../../storage/etcd/testing/world.ts';
-import { encodeTurn, FIRST_TURN, MalformedTurn } from '../../storage/turn.ts';
+import { encodeWriterRow, INITIAL_WRITER_ROW, MalformedWriterRow } from '../../storage/writer-row.ts';
 import { WRITER_KEY } from '../log/keys.ts';
 import { leaseRecord } from './record.ts';
 import { UpgradingLeaser } from './upgrading-leaser.ts';
@@ -43,14 +43,14 @@ async function cluster() {
   const client = world.client();
   const setWriter = (value: Buffer) =>
     world.run(client.txn({ success: [{ put: { key: WRITER_KEY, value } }] }));
-  await setWriter(encodeTurn(FIRST_TURN));
+  await setWriter(encodeWriterRow(INITIAL_WRITER_ROW));
   return {
     world,
     a: node('a', 'b'),
     b: node('b', 'a'),
     old: etcdLeaser(client, { clock }),
     setWriter,
-    raiseFormat: () => setWriter(encodeTurn({ ...FIRST_TURN, log: { oldest: 1, last: 0 } })),
+    raiseFormat: () => setWriter(encodeWriterRow({ ...INITIAL_WRITER_ROW, log: { oldest: 1, last: 0 } })),
     keys: async () =>
       (await world.run(client.range(withPrefix('holdfast/')))).kvs.map(({ key }) =>
         Buffer.from(key).toString(),
@@ -123,5 +123,5 @@ test('a node that reads a damaged format does not lead beside the holder', async
   await raiseFormat();
   assert.ok(await world.run(a.acquire(info('a'))));
   await setWriter(Buffer.from('{"fornat":2,'));
-  await assert.rejects(world.run(b.acquire(info('b'))), MalformedTurn);
+  await assert.rejects(world.run(b.acquire(info('b'))), MalformedWriterRow);
 });

@@ -13,7 +13,7 @@ import type { Echo, Member, NodeInfo } from '@holdfast/core/model/ha/nodes';
 import type { KeyValue } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
-import { turnIn } from '../../storage/etcd/writer.ts';
+import { writerRowIn } from '../../storage/etcd/writer.ts';
 import { QUORUM_READ } from './record.ts';
 
 const layout = new Layout(RAFT_PREFIX);
@@ -67,7 +67,7 @@ export class UpgradingLeaser implements Leaser {
   /** Linearizable. Rejects if the row is too damaged to tell. */
   async #hasRows(): Promise<boolean> {
     const [writer] = (await this.#client.range({ key: layout.writer }, QUORUM_READ)).kvs;
-    return !hasNewFormat(writer) && turnIn(writer).log === undefined;
+    return !hasNewFormat(writer) && writerRowIn(writer).log === undefined;
   }
 
   #usesQuorum(): boolean {

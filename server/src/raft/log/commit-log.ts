@@ -15,9 +15,9 @@ import type { Operation } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { WriteStop } from '../../storage/etcd/write-stop.ts';
-import { takeOver, type Waiting, write } from '../../storage/etcd/writer.ts';
+import { guardedWrite, takeOver, type WaitOptions } from '../../storage/etcd/writer.ts';
 import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
-import type { LogBounds, Turn } from '../../storage/turn.ts';
+import type { LogBounds, WriterRow } from '../../storage/writer-row.ts';
 import { boundsIn } from './format.ts';
 import { commitKey, deleteCommits, deleteParts, encodeStored, partKey, partsOf, WRITER_KEY } from './keys.ts';
 import { DamagedLog, LogReader } from './read.ts';
@@ -57,7 +57,7 @@ class EtcdLog implements EtcdCommitLog {
   readonly #erasures = new Mutex();
   #retreated = new AbortController();
   /** Defined while this node may write. */
-  #turn: Turn | undefined;
+  #turn: WriterRow | undefined;
   /** Whether a refused append has left parts behind `last`. */
   #hasLeftovers = false;
   #readFrom = 0;
@@ -78,7 +78,7 @@ class EtcdLog implements EtcdCommitLog {
     return this.#writes.run(async () => {
       this.#turn = undefined;
       await this.#options.confirm?.();
-      const { turn } = await takeOver(this.#client, WRITER_KEY, waiting, (found) => {
+      const { writerRow: turn } = await takeOver(this.#client, WRITER_KEY, waiting, (found) => {
         const log = boundsIn(found);
         return { log, operations: [deleteParts(log.last + 1, 0)] };
       });
@@ -166,11 +166,11 @@ class EtcdLog implements EtcdCommitLog {
     const turn = this.#turnOf(fence);
     const waiting = this.#waiting(this.#stop.isStopped ? STILL_AWAY_MS_MAX : AWAY_MS_MAX);
     try {
-      const written = await write(this.#client, WRITER_KEY, turn, operations, waiting, {
+      const written = await guardedWrite(this.#client, WRITER_KEY, turn, operations, waiting, {
         ...boundsIn(turn),
         ...moved,
       });
-      if (!waiting.signal.aborted) this.#turn = written.turn;
+      if (!waiting.signal.aborted) this.#turn = written.writerRow;
     } catch (error) {
       if (!(error instanceof EtcdProblem)) this.#turn = undefined;
       else if (waiting.signal.aborted) throw new FencedError('this node gave up writing');
@@ -178,7 +178,7 @@ class EtcdLog implements EtcdCommitLog {
     }
   }
 
-  #turnOf(fence: FencingToken): Turn {
+  #turnOf(fence: FencingToken): WriterRow {
     if (this.#turn?.fence !== fence.token) throw new FencedError('another writer has taken over the storage');
     return this.#turn;
   }
@@ -189,7 +189,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   /** To give up on an unknown outcome would end the active role, and reads with it. The lease ends a node that is cut off. */
-  #waiting(timeoutMs: number): Waiting {
+  #waiting(timeoutMs: number): WaitOptions {
     return { timeoutMs, signal: this.#retreated.signal, unsureMsMax: Number.POSITIVE_INFINITY };
   }
 }

@@ -5,8 +5,8 @@ import type { LogConsistency, LogPage } from '@holdfast/core/cluster/replica/com
 import { DamagedData } from '@holdfast/core/storage/engine/engine';
 import { type KeyValue, type Request, revisionOf } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
-import { turnIn } from '../../storage/etcd/writer.ts';
-import { type LogBounds, MalformedTurn } from '../../storage/turn.ts';
+import { writerRowIn } from '../../storage/etcd/writer.ts';
+import { type LogBounds, MalformedWriterRow } from '../../storage/writer-row.ts';
 import { boundsIn } from './format.ts';
 import {
   commitKey,
@@ -71,9 +71,9 @@ export class LogReader {
       : this.#client.ranges(ranges, { ...READ, revisionMin }));
     const [writer = [], kvs = []] = response.responses.map((result) => result.range?.kvs);
     try {
-      return { bounds: boundsIn(turnIn(writer[0])), kvs, revision: revisionOf(response) };
+      return { bounds: boundsIn(writerRowIn(writer[0])), kvs, revision: revisionOf(response) };
     } catch (error) {
-      throw error instanceof MalformedTurn ? new DamagedLog(messageOf(error)) : error;
+      throw error instanceof MalformedWriterRow ? new DamagedLog(messageOf(error)) : error;
     }
   }
 }

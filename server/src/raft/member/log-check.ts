@@ -10,7 +10,7 @@ import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { RAFT_PREFIX } from '../../storage/etcd/layout.ts';
-import { turnIn } from '../../storage/etcd/writer.ts';
+import { writerRowIn } from '../../storage/etcd/writer.ts';
 import { commitKey, LOG_KEYS, partKey, WRITER_KEY } from '../log/keys.ts';
 import { type ComparedSpan, type Group, groupMembers, type Judgement, judge } from './log-comparison.ts';
 import type { MemberOptions } from './options.ts';
@@ -186,7 +186,7 @@ export class LogCheck {
       { signal },
     );
     try {
-      return turnIn(kvs[0]).log?.last ?? 0;
+      return writerRowIn(kvs[0]).log?.last ?? 0;
     } catch {
       return -1;
     }

@@ -14,7 +14,7 @@ import {
 import { Call, type CallOptions, type CallPlan } from './call.ts';
 import { type Endpoint, type Health, Link, type LinkOptions, type Login } from './link.ts';
 import { EtcdProblem, hasReason } from './problem.ts';
-import { type EtcdTime, REAL_TIME, stretched } from './time.ts';
+import { type EtcdTime, REAL_TIME, scaledTime } from './time.ts';
 
 /** Defragmentation rewrites the whole database, and compaction may delete most of it, ms. */
 const MAINTENANCE_MS_MAX = 10 * 60_000;
@@ -48,7 +48,7 @@ export class EtcdClient {
     this.time = options.time ?? REAL_TIME;
     this.#onTransaction = options.onTransaction;
     this.#options = {
-      time: stretched(this.time, options.multiplier ?? 1),
+      time: scaledTime(this.time, options.multiplier ?? 1),
       login: options.login,
       probeKey: Buffer.from(options.probeKey ?? 'probe'),
     };

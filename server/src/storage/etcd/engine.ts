@@ -19,7 +19,7 @@ import {
   RemoteEngine,
   STILL_AWAY_MS_MAX,
 } from '../remote-engine.ts';
-import type { Turn } from '../turn.ts';
+import type { WriterRow } from '../writer-row.ts';
 import type { Operation } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import { isLarge, keyIn, Layout } from './layout.ts';
@@ -28,7 +28,7 @@ import { RangeReader, wholeValue } from './range.ts';
 import { applyStaged, encodePiece, grouped, intoPieces, type RequestLimits, sizeOf } from './staging.ts';
 import { Views } from './views.ts';
 import { WriteStop } from './write-stop.ts';
-import { takeOver, type Waiting, write } from './writer.ts';
+import { guardedWrite, takeOver, type WaitOptions } from './writer.ts';
 
 /** Estimated database growth per byte written, because pages are not full. */
 const GROWTH = 2;
@@ -50,7 +50,7 @@ export type EngineOptions = {
 
 /** The state that exists only while this engine is the writer. */
 type WriterState = {
-  turn: Turn;
+  writerRow: WriterRow;
   /** The rows whose values are stored in parts. A write to such a row has to delete the parts. */
   readonly large: Set<Key>;
 };
@@ -124,15 +124,15 @@ export class EtcdEngine extends RemoteEngine {
     }, consistency);
   }
 
-  protected async takeOver(retreated: Signal): Promise<Turn> {
+  protected async takeOver(retreated: Signal): Promise<WriterRow> {
     const waiting = { ...this.#waitOptions(), signal: retreated };
     this.#writing = undefined;
-    const { turn } = await takeOver(this.#client, this.#layout.writer, waiting);
-    this.#views.saw(await applyStaged(this.#client, this.#layout, waiting));
+    const { writerRow } = await takeOver(this.#client, this.#layout.writer, waiting);
+    this.#views.observeRevision(await applyStaged(this.#client, this.#layout, waiting));
     const { kvs } = await this.#client.range(this.#layout.large, waiting);
     if (waiting.signal.aborted) throw new Fault('this node gave up writing while it took over the storage');
-    this.#writing = { turn, large: new Set(kvs.map(({ key }) => keyIn(this.#layout.large, key))) };
-    return turn;
+    this.#writing = { writerRow, large: new Set(kvs.map(({ key }) => keyIn(this.#layout.large, key))) };
+    return writerRow;
   }
 
   protected prepare(changes: Changes, fence: FencingToken, need: SpacePriority): () => Promise<void> {
@@ -141,7 +141,7 @@ export class EtcdEngine extends RemoteEngine {
 
   async #commit(writes: Changes, fence: FencingToken, need: SpacePriority): Promise<void> {
     const writing = this.#writing;
-    if (writing?.turn.fence !== fence.token)
+    if (writing?.writerRow.fence !== fence.token)
       throw new FencedError('another writer has taken over the storage');
     const operations: Operation[] = [];
     for (const [key, value] of writes) this.#layout.write(operations, key, value, writing.large.has(key));
@@ -174,9 +174,15 @@ export class EtcdEngine extends RemoteEngine {
     const layout = this.#layout;
     const waiting = this.#waitOptions();
     const step = async (some: readonly Operation[]) => {
-      const { turn, revision } = await write(this.#client, layout.writer, writing.turn, some, waiting);
-      writing.turn = turn;
-      this.#views.saw(revision);
+      const { writerRow, revision } = await guardedWrite(
+        this.#client,
+        layout.writer,
+        writing.writerRow,
+        some,
+        waiting,
+      );
+      writing.writerRow = writerRow;
+      this.#views.observeRevision(revision);
     };
     const pieces = intoPieces(operations, requestLimits);
     if (pieces.length === 1) return step(grouped(operations, requestLimits));
@@ -187,7 +193,9 @@ export class EtcdEngine extends RemoteEngine {
     const leftOver = { key: layout.piece(pieces.length), rangeEnd: layout.pieces.rangeEnd };
     await step([{ put: { key: layout.staged } }, { delete: leftOver }]);
     try {
-      this.#views.saw(await applyStaged(this.#client, layout, { ...waiting, timeoutMs: AWAY_MS_MAX }));
+      this.#views.observeRevision(
+        await applyStaged(this.#client, layout, { ...waiting, timeoutMs: AWAY_MS_MAX }),
+      );
     } catch (error) {
       throw new Fault(
         `etcd stored the last writes, but did not apply them: ${(error as Error).message}`,
@@ -196,7 +204,7 @@ export class EtcdEngine extends RemoteEngine {
     }
   }
 
-  #waitOptions(): Waiting {
+  #waitOptions(): WaitOptions {
     const { timeoutMs = AWAY_MS_MAX } = this.#options;
     const signal = this.retreated;
     return { timeoutMs: this.#stop.isStopped ? STILL_AWAY_MS_MAX : timeoutMs, signal };

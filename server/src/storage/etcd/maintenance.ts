@@ -1,7 +1,7 @@
 /**
  * Keeps etcd's database within its quota: compaction, defragmentation of one member at a time, and the NOSPACE alarm. Above the
- * quota etcd takes no write at all, not even for the leader lease, so the engine refuses ordinary writes well before.
- * A commit log is bounded by its writer, and only needs what was trimmed to be freed. An idle cluster is not written to.
+ * quota etcd accepts no write at all, not even for the leader lease, so the engine refuses ordinary writes well before. A commit
+ * log is bounded by its writer, and only needs what was trimmed to be freed. An idle cluster is not written to.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
@@ -13,14 +13,14 @@ import { EtcdProblem } from './problem.ts';
 
 const MIB = 1024 * 1024;
 const MEASURE_MS = 1000;
-/** Between two measurements of a commit log that stands still, ms. */
+/** Measurement interval for an idle commit log, ms. */
 const IDLE_MEASURE_MS = 10_000;
-/** Parts of the quota: where ordinary writes stop, and from where history is given up as soon as possible. */
-const WRITABLE_PART = 0.8;
-const PRESSING_PART = 0.75;
-/** The quota counts free pages too. Parts of it: where a file is defragmented, and where it is about to raise the alarm. */
-const CROWDED_PART = 0.9;
-const ALARMING_PART = 0.95;
+/** Fractions of the quota: where ordinary writes stop, and above which history is compacted as soon as possible. */
+const WRITABLE_FRACTION = 0.8;
+const COMPACT_FRACTION = 0.75;
+/** Fractions of the quota, which counts free pages too: where a file is defragmented, and where it is about to raise the alarm. */
+const DEFRAGMENT_FRACTION = 0.9;
+const NEAR_ALARM_FRACTION = 0.95;
 /** The pause after a compaction is at least `ms`, and `factor` times its duration: each scans the whole database. */
 const COMPACTION_PAUSES = {
   routine: { ms: 5 * 60_000, factor: 30 },
@@ -32,7 +32,7 @@ const COMPACTION_PAUSES = {
 const WORTHWHILE_BYTES = 64 * MIB;
 /** A smaller commit log has too little to free for a compaction after each occasional write. */
 const SMALL_LOG_BYTES = 4 * MIB;
-/** A commit log under load reuses its free pages. Only so many bytes of them are worth the pause of a member. */
+/** A commit log under load reuses its free pages. A member is paused for defragmentation only when this many bytes are free. */
 const BUSY_LOG_FREE_BYTES = 1024 * MIB;
 /** A database of this size is defragmented within the leader lease, so that no other member has to serve meanwhile. */
 const QUICK_BYTES = 32 * MIB;
@@ -47,25 +47,28 @@ export type MaintenanceOptions = {
   readonly env: Pick<Env, 'log' | 'metrics'>;
   /** The members' `--quota-backend-bytes`. Otherwise it is known only from etcd 3.6, which reports it. */
   readonly quotaBytes?: number | undefined;
-  /** Only measures: the cluster is someone else's to maintain. */
+  /** Only measures, because the cluster is maintained externally. */
   readonly readOnly?: boolean;
-  /** Decides which node does the work if none has a local member. Otherwise that with etcd's leader does, sealed or not. */
+  /**
+   * Decides which node does the work if none has a local member. Otherwise the node with etcd's leader does it, even while
+   * sealed.
+   */
   readonly isActive?: () => boolean;
-  /** Whether the disk of a member has room for a second copy of its data. */
+  /** Whether the disk of a member has space for a second copy of its data. */
   readonly hasDiskRoom?: (endpoint: string, bytes: number) => boolean;
   /** Whether a purge is defragmenting the members in its own order. */
   readonly isErasing?: () => boolean;
-  /** Told the status of the local member in each round; undefined if there is none, and at the end. */
+  /** Called with the local member's status in each round, and with undefined if there is none or on close. */
   readonly onLocalStatus?: (status: EtcdStatus | undefined) => void;
 };
 
-type Measured = EtcdStatus & { readonly endpoint: string; readonly local: boolean };
+type MemberStatus = EtcdStatus & { readonly endpoint: string; readonly local: boolean };
 
-type Survey = {
-  /** Those that answered. */
-  readonly members: readonly Measured[];
+type ClusterStatus = {
+  /** The members that responded. */
+  readonly members: readonly MemberStatus[];
   readonly allAnswered: boolean;
-  /** Of the fullest member, bytes. */
+  /** Bytes in use on the fullest member. */
   readonly inUse: number;
   readonly size: number;
   /** Infinite if it is unknown. */
@@ -75,16 +78,17 @@ type Survey = {
   readonly isCorrupt: boolean;
 };
 
-/** `inUse` is the least that was measured since. */
+/** The last compaction. `inUse` is the lowest usage measured since. */
 type Compaction = { readonly at: number; readonly tookMs: number; readonly revision: number; inUse: number };
 
 export type Maintenance = { close(): void };
 
+/** Starts the background job that measures and maintains the cluster. */
 export function startMaintenance(client: EtcdClient, options: MaintenanceOptions): Maintenance {
   return new Maintainer(client, options);
 }
 
-/** Whether the cluster serves through the defragmentation of `member`, which goes on voting but answers no client. */
+/** Whether the cluster keeps serving while `member` is defragmented. The member still votes, but serves no client. */
 export function mayPause(member: EtcdStatus, members: readonly EtcdStatus[]): boolean {
   const isCovered = members.some(
     (other) => other.header?.memberId !== member.header?.memberId && !other.isLearner,
@@ -97,11 +101,11 @@ class Maintainer {
   readonly #options: MaintenanceOptions;
   readonly #closed = new AbortController();
   #stopTimer: () => void;
-  /** One task runs at a time, while measuring goes on. */
+  /** Whether a task is running. Only one runs at a time, while measuring continues. */
   #busy = false;
   #notBefore = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
-  #previous: Survey | undefined;
+  #previous: ClusterStatus | undefined;
   /** The members that were defragmented since the last compaction. */
   readonly #defragmented = new Set<string>();
   #compacted: Compaction;
@@ -120,16 +124,16 @@ class Maintainer {
   }
 
   async #round(): Promise<void> {
-    const survey = await this.#survey();
+    const cluster = await this.#measureCluster();
     if (this.#closed.signal.aborted) return;
-    const pauseMs = survey !== undefined && this.#isIdle(survey) ? IDLE_MEASURE_MS : MEASURE_MS;
+    const pauseMs = cluster !== undefined && this.#isIdle(cluster) ? IDLE_MEASURE_MS : MEASURE_MS;
     this.#stopTimer = this.#client.time.after(pauseMs, () => void this.#round());
-    this.#options.onLocalStatus?.(survey?.members.find(({ local }) => local));
-    if (survey === undefined) return;
-    this.#publish(survey);
-    this.#compacted.inUse = Math.min(this.#compacted.inUse, survey.inUse);
-    const task = this.#isFree() ? this.#choose(survey) : undefined;
-    this.#previous = survey;
+    this.#options.onLocalStatus?.(cluster?.members.find(({ local }) => local));
+    if (cluster === undefined) return;
+    this.#publish(cluster);
+    this.#compacted.inUse = Math.min(this.#compacted.inUse, cluster.inUse);
+    const task = this.#isFree() ? this.#choose(cluster) : undefined;
+    this.#previous = cluster;
     if (task === undefined) return;
     this.#busy = true;
     await task().catch((error: unknown) => {
@@ -144,7 +148,7 @@ class Maintainer {
     return this.#options.engine === undefined;
   }
 
-  #isIdle({ revision, alarmed }: Survey): boolean {
+  #isIdle({ revision, alarmed }: ClusterStatus): boolean {
     return this.#keepsLog && !alarmed && revision === this.#previous?.revision;
   }
 
@@ -152,8 +156,8 @@ class Maintainer {
     return this.#options.readOnly !== true && !this.#busy && this.#client.time.now() >= this.#notBefore;
   }
 
-  /** Undefined if no member answers. */
-  async #survey(): Promise<Survey | undefined> {
+  /** Measures the members. Returns undefined if none responds. */
+  async #measureCluster(): Promise<ClusterStatus | undefined> {
     const { endpoints } = this.#client;
     const members = await this.#measure(endpoints.filter(({ local }) => local === true));
     // A node that neither writes nor maintains needs only its own member's sizes, for the metrics.
@@ -174,16 +178,16 @@ class Maintainer {
     };
   }
 
-  async #measure(endpoints: readonly Endpoint[]): Promise<Measured[]> {
-    const asking = { timeoutMs: MEASURE_MS, signal: this.#closed.signal };
-    const answers = await Promise.allSettled(
+  async #measure(endpoints: readonly Endpoint[]): Promise<MemberStatus[]> {
+    const callOptions = { timeoutMs: MEASURE_MS, signal: this.#closed.signal };
+    const results = await Promise.allSettled(
       endpoints.map(async ({ name, local = false }) => ({
-        ...(await this.#client.status(name, asking)),
+        ...(await this.#client.status(name, callOptions)),
         ...{ endpoint: name, local },
       })),
     );
-    for (const answer of answers) if (answer.status === 'rejected') this.#warnIfRefused(answer.reason);
-    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+    for (const result of results) if (result.status === 'rejected') this.#warnIfRefused(result.reason);
+    return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   }
 
   #warnIfRefused(error: unknown): void {
@@ -197,54 +201,58 @@ class Maintainer {
     );
   }
 
-  #publish({ inUse, size, quota, alarmed, isCorrupt }: Survey): void {
+  #publish({ inUse, size, quota, alarmed, isCorrupt }: ClusterStatus): void {
     const { engine, env } = this.#options;
     env.metrics.gauge('vault.etcd.size_bytes', size);
     env.metrics.gauge('vault.etcd.used_bytes', inUse);
     env.metrics.gauge('vault.etcd.nospace_alarm', alarmed ? 1 : 0);
     env.metrics.gauge('vault.etcd.corrupt_alarm', isCorrupt ? 1 : 0);
     if (!Number.isFinite(quota)) return;
-    const limit = this.#keepsLog ? quota : Math.floor(quota * WRITABLE_PART);
+    const limit = this.#keepsLog ? quota : Math.floor(quota * WRITABLE_FRACTION);
     env.metrics.gauge('vault.etcd.limit_bytes', limit);
     // Only a defragmentation shrinks the file, so its size stops writes only where one will follow.
-    const fileRoom = this.#options.readOnly === true ? quota : quota * ALARMING_PART - size;
+    const fileHeadroom = this.#options.readOnly === true ? quota : quota * NEAR_ALARM_FRACTION - size;
     engine?.limitGrowth(
-      Math.min(limit - inUse, fileRoom),
+      Math.min(limit - inUse, fileHeadroom),
       `the database has reached its size limit of ${Math.round(limit / MIB)} MiB`,
     );
   }
 
-  #choose(survey: Survey): (() => Promise<void>) | undefined {
+  #choose(cluster: ClusterStatus): (() => Promise<void>) | undefined {
     const hasLocal = this.#client.endpoints.some(({ local }) => local === true);
-    if (hasLocal && !survey.members.some(isLocalLeader)) return undefined;
-    // A second late, so that reads under way keep their revision.
+    if (hasLocal && !cluster.members.some(isLocalLeader)) return undefined;
+    // Use the previous round's revision, so that reads in progress keep theirs.
     const revision = this.#previous?.revision ?? 0;
-    const compact = this.#wantsCompaction(survey, revision)
-      ? () => this.#compact(revision, survey)
+    const compact = this.#wantsCompaction(cluster, revision)
+      ? () => this.#compact(revision, cluster)
       : undefined;
     // Any node may compact. Under the alarm none is active.
-    if (!hasLocal && !survey.alarmed && this.#options.isActive?.() !== true) return compact;
-    const fragmented = survey.members.find((member) => this.#wantsDefragmentation(survey, member));
-    if (fragmented !== undefined) return () => this.#defragment(fragmented, survey);
+    if (!hasLocal && !cluster.alarmed && this.#options.isActive?.() !== true) return compact;
+    const fragmented = cluster.members.find((member) => this.#wantsDefragmentation(cluster, member));
+    if (fragmented !== undefined) return () => this.#defragment(fragmented, cluster);
     if (compact !== undefined) return compact;
-    const hasRoom = survey.size < survey.quota * ALARMING_PART && this.#compacted.revision >= survey.revision;
-    return survey.alarmed && hasRoom ? () => this.#disarm() : undefined;
+    const hasSpace =
+      cluster.size < cluster.quota * NEAR_ALARM_FRACTION && this.#compacted.revision >= cluster.revision;
+    return cluster.alarmed && hasSpace ? () => this.#disarm() : undefined;
   }
 
-  #wantsCompaction({ inUse, quota, alarmed }: Survey, revision: number): boolean {
+  #wantsCompaction({ inUse, quota, alarmed }: ClusterStatus, revision: number): boolean {
     const last = this.#compacted;
-    const room = quota * WRITABLE_PART - last.inUse;
-    const hasGrown = inUse - last.inUse > Math.min(Math.max(WORTHWHILE_BYTES, last.inUse / 2), room / 2);
-    const isDue = hasGrown || inUse > quota * PRESSING_PART;
+    const headroom = quota * WRITABLE_FRACTION - last.inUse;
+    const hasGrown = inUse - last.inUse > Math.min(Math.max(WORTHWHILE_BYTES, last.inUse / 2), headroom / 2);
+    const isDue = hasGrown || inUse > quota * COMPACT_FRACTION;
     const usual = this.#keepsLog && inUse > SMALL_LOG_BYTES ? 'trimmed' : 'routine';
     const { ms, factor } = COMPACTION_PAUSES[alarmed ? 'alarmed' : isDue ? 'soon' : usual];
     return revision > last.revision && this.#client.time.now() - last.at > Math.max(ms, factor * last.tookMs);
   }
 
-  /** etcd reuses free pages, so this is needed only to return disk space, and because the quota counts them. */
+  /**
+   * Whether `member` should be defragmented. etcd reuses free pages, so this is needed only to return disk space, and because the
+   * quota counts them.
+   */
   #wantsDefragmentation(
-    { members, allAnswered, quota, alarmed, revision }: Survey,
-    member: Measured,
+    { members, allAnswered, quota, alarmed, revision }: ClusterStatus,
+    member: MemberStatus,
   ): boolean {
     const { dbSize, dbSizeInUse, endpoint } = member;
     // A learner refuses it, and would be chosen again ahead of all other work.
@@ -253,14 +261,14 @@ class Maintainer {
     const free = dbSize - dbSizeInUse;
     // What a compaction freed counts as in use until later writes, and under the alarm there are none.
     if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;
-    if (alarmed || dbSize > quota * CROWDED_PART) return free > dbSize / 10;
+    if (alarmed || dbSize > quota * DEFRAGMENT_FRACTION) return free > dbSize / 10;
     if (this.#options.isErasing?.()) return false;
     if (this.#keepsLog && revision !== this.#previous?.revision && free < BUSY_LOG_FREE_BYTES) return false;
     const isWorthwhile = free > Math.max(dbSizeInUse, Math.min(WORTHWHILE_BYTES, quota / 4));
     return isWorthwhile && allAnswered && mayPause(member, members);
   }
 
-  async #compact(revision: number, { inUse }: Survey): Promise<void> {
+  async #compact(revision: number, { inUse }: ClusterStatus): Promise<void> {
     const begun = this.#client.time.now();
     await this.#client.compact(revision, { signal: this.#closed.signal });
     const now = this.#client.time.now();
@@ -269,7 +277,10 @@ class Maintainer {
     this.#options.env.metrics.increment('vault.etcd.compactions');
   }
 
-  async #defragment({ endpoint, dbSize, dbSizeInUse }: Measured, { alarmed }: Survey): Promise<void> {
+  async #defragment(
+    { endpoint, dbSize, dbSizeInUse }: MemberStatus,
+    { alarmed }: ClusterStatus,
+  ): Promise<void> {
     const { log, metrics } = this.#options.env;
     const options = { signal: this.#closed.signal };
     const { revision } = this.#compacted;
@@ -279,7 +290,7 @@ class Maintainer {
     await this.#client.defragment(endpoint, options);
     this.#defragmented.add(endpoint);
     metrics.increment('vault.etcd.defragmentations');
-    // The next one waits for a survey that began after this one.
+    // The next task waits for a measurement that began after this one finished.
     this.#notBefore = this.#client.time.now() + 2 * MEASURE_MS;
   }
 
@@ -292,6 +303,6 @@ class Maintainer {
   }
 }
 
-function isLocalLeader({ local, leader, header }: Measured): boolean {
+function isLocalLeader({ local, leader, header }: MemberStatus): boolean {
   return local && leader === header?.memberId;
 }

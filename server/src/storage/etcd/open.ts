@@ -6,13 +6,13 @@ import { RAFT_PREFIX } from './layout.ts';
 import { DEFAULT_LIMITS } from './staging.ts';
 
 export type OpenOptions = Omit<EngineOptions, 'prefix' | 'requestLimits'> & {
-  /** That of a Raft cluster by default. */
+  /** The key prefix. Defaults to that of a Raft cluster. */
   readonly prefix?: string;
-  /** The members run with `memberFlags`. True by default for the type 'raft'. */
+  /** Whether Holdfast runs the members, with `memberFlags`. True by default for the type 'raft'. */
   readonly owned?: boolean;
 };
 
-/** Needs no quorum. The client stays the caller's, and stays open. */
+/** Creates the engine, which needs no quorum. The caller owns the client, and closing the engine leaves it open. */
 export function openEtcdEngine(client: EtcdClient, options: OpenOptions): EtcdEngine {
   const { prefix = RAFT_PREFIX, owned = options.type === 'raft' } = options;
   const requestLimits = owned

@@ -2,7 +2,7 @@
 import { Fault } from '@holdfast/core/base/refusal';
 
 export type ProblemKind =
-  /** No member took the request: it had no effect, and another try may succeed. */
+  /** No member accepted the request: it had no effect, and another try may succeed. */
   | 'unavailable'
   /** The request was sent and not answered. It may have taken effect, or still take effect. */
   | 'lost'
@@ -31,7 +31,7 @@ export type Reason = keyof typeof REASONS;
  * failed precondition, out of range, unimplemented, data loss, unauthenticated.
  */
 const REFUSING_CODES: ReadonlySet<number> = new Set([3, 5, 6, 7, 9, 11, 12, 15, 16]);
-/** Refusals of membership changes, which come with the codes of passing errors. */
+/** Refusals of membership changes, which come with the codes of transient errors. */
 const REFUSING_TEXTS = /unhealthy cluster|not enough started members|learner|member not found/;
 
 export class EtcdProblem extends Fault {
@@ -44,7 +44,7 @@ export class EtcdProblem extends Fault {
   }
 }
 
-/** The problem behind a gRPC status other than OK. */
+/** Classifies a gRPC status other than OK. */
 export function statusProblem(code: number, message: string): EtcdProblem {
   for (const [reason, [kind, text]] of Object.entries(REASONS)) {
     if (text.test(message)) return new EtcdProblem(kind, message, reason as Reason);

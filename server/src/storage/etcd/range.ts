@@ -1,5 +1,5 @@
 /**
- * Ranges of rows. Whatever the limit, etcd walks its index over the whole range of a request, has no limit in bytes, and
+ * Reads ranges of rows. Whatever the limit, etcd walks its index over the whole range of a request, has no limit in bytes, and
  * loads every value to sort in descending order. So a large range is read in narrow windows, and backwards by bisection.
  */
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
@@ -15,7 +15,10 @@ const FIRST_ROWS = 128;
 /** What one response should hold at most, bytes. */
 const RESPONSE_BYTES = 4 * 1024 * 1024;
 const HINTS_MAX = 256;
-/** A window grows by one byte so often, and then faster. A larger step after a folder's end would take in all folders. */
+/**
+ * A window is widened by one byte this many times, and then faster. A larger step after the end of a folder would include all
+ * folders.
+ */
 const BYTEWISE_WIDENINGS = 8;
 
 /** What the last read of a wide range found: its last key, how many bytes all its keys shared, and their mean value size. */
@@ -23,7 +26,7 @@ type Hint = { readonly last: Buffer; readonly depth: number; readonly valueBytes
 
 export class RangeReader {
   readonly #layout: Layout;
-  /** By the end of the range, oldest first. */
+  /** Keyed by the end of the range, oldest first. */
   readonly #hints = new Map<string, Hint>();
 
   constructor(layout: Layout) {
@@ -53,8 +56,8 @@ export class RangeReader {
     for (let key = from, widenings = 0; !page.isFull(); ) {
       const rangeEnd = windowEnd(anchor, depth, to);
       if (key.compare(rangeEnd) < 0) {
-        const { kvs, more, count } = await page.request({ key, rangeEnd, limit: page.wanted() });
-        await page.take(kvs);
+        const { kvs, more, count } = await page.request({ key, rangeEnd, limit: page.nextLimit() });
+        await page.add(kvs);
         first ??= kvs[0]?.key;
         last = kvs.at(-1)?.key ?? last;
         if (rangeEnd === to) isWide = count > WIDE_KEYS;
@@ -105,8 +108,8 @@ class Page {
     return this.entries.length >= this.range.limit || (this.entries.length > 0 && this.#bytesLeft <= 0);
   }
 
-  /** How many rows to ask for next. */
-  wanted(): number {
+  /** How many rows to request next. */
+  nextLimit(): number {
     const left = this.range.limit - this.entries.length;
     if (this.range.keysOnly === true) return left;
     if (!this.valueBytes) return Math.min(left, FIRST_ROWS);
@@ -118,7 +121,7 @@ class Page {
     return response as Response<'range'>;
   }
 
-  async take(rows: readonly KeyValue[]): Promise<void> {
+  async add(rows: readonly KeyValue[]): Promise<void> {
     if (rows.length > 0)
       this.valueBytes = rows.reduce((sum, { value }) => sum + value.length, 0) / rows.length;
     for (const row of rows) {
@@ -132,21 +135,21 @@ class Page {
   }
 }
 
-/** Halves the last window until it has few enough rows to read them all. */
+/** Reads a range in descending order. Halves the last window until it has few enough rows to read them all. */
 async function readBackwards(page: Page, from: Buffer, to: Buffer): Promise<void> {
   const starts = [from];
   for (let rangeEnd = to, key = starts.pop(); key !== undefined && !page.isFull(); key = starts.pop()) {
     const { kvs, count } = await page.request({ key, rangeEnd, limit: 1, keysOnly: true });
-    if (kvs[0] !== undefined && count > Math.max(page.wanted(), FIRST_ROWS)) {
+    if (kvs[0] !== undefined && count > Math.max(page.nextLimit(), FIRST_ROWS)) {
       starts.push(key, middle(kvs[0].key, rangeEnd));
       continue;
     }
-    if (count > 0) await page.take((await page.request({ key, rangeEnd })).kvs.toReversed());
+    if (count > 0) await page.add((await page.request({ key, rangeEnd })).kvs.toReversed());
     rangeEnd = key;
   }
 }
 
-/** `to` itself if the window reaches it. */
+/** The end of the window of keys that share `depth` bytes with `anchor`. Returns `to` itself if the window reaches it. */
 function windowEnd(anchor: Buffer, depth: number, to: Buffer): Buffer {
   if (depth <= 0) return to;
   // No key has the byte 0xff, which UTF-8 does not use.

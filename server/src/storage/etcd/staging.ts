@@ -16,7 +16,7 @@ export type RequestLimits = { readonly bytesMax: number; readonly operationsMax:
 
 export const DEFAULT_LIMITS: RequestLimits = { bytesMax: 1536 * 1024, operationsMax: 128 };
 
-/** Left for the comparison, the writer row and etcd's own header. */
+/** Reserved for the comparison, the writer row and etcd's own header. */
 const RESERVED_BYTES = 64 * 1024;
 const RESERVED_OPERATIONS = 2;
 /** Tags and lengths around one operation. */
@@ -29,7 +29,7 @@ export function sizeOf({ put, delete: deleted }: Operation): number {
   return OPERATION_BYTES + key + ((put?.value ?? deleted?.rangeEnd)?.length ?? 0);
 }
 
-/** At least one piece, each of which fits into a transaction. */
+/** Splits operations into one or more pieces, each of which fits into a transaction. */
 export function intoPieces(operations: readonly Operation[], limits: RequestLimits): readonly Operation[][] {
   const group = groupSize(limits);
   const operationsMax = Math.min(PIECE_OPERATIONS_MAX, group * (group - RESERVED_OPERATIONS));
@@ -49,7 +49,10 @@ export function intoPieces(operations: readonly Operation[], limits: RequestLimi
   return pieces;
 }
 
-/** A nested transaction may have as many operations as its parent has left, so groups hold more than a flat list. */
+/**
+ * Nests a piece's operations in groups if there are too many for a flat list. A nested transaction may have as many operations as
+ * its parent has left, so groups hold more than a flat list.
+ */
 export function grouped(piece: readonly Operation[], limits: RequestLimits): readonly Operation[] {
   if (piece.length + RESERVED_OPERATIONS <= limits.operationsMax) return piece;
   const size = groupSize(limits);
@@ -62,7 +65,7 @@ export function encodePiece(piece: readonly Operation[], limits: RequestLimits):
   return encode(METHODS.txn.request, { success: grouped(piece, limits) });
 }
 
-/** Applies the staged commit, if there is one. Returns a revision that has all of it. */
+/** Applies the staged commit, if there is one. Returns a revision that includes all of it. */
 export async function applyStaged(client: EtcdClient, layout: Layout, options: CallOptions): Promise<number> {
   const repeated = { ...options, repeatable: true };
   for (;;) {

@@ -1,4 +1,4 @@
-/** The time in which client, engine and leaser wait. The simulation supplies its own. */
+/** The clock and timers of the client, the engine and the leaser. The simulation supplies its own. */
 
 export type EtcdTime = {
   /** Monotonic, ms. */
@@ -15,8 +15,8 @@ export const REAL_TIME: EtcdTime = {
   },
 };
 
-/** A time in which every wait takes `factor` times as long. */
-export function stretched(time: EtcdTime, factor: number): EtcdTime {
+/** Wraps `time` so that every wait takes `factor` times as long. */
+export function scaledTime(time: EtcdTime, factor: number): EtcdTime {
   return factor === 1
     ? time
     : { now: () => time.now() / factor, after: (ms, work) => time.after(ms * factor, work) };

@@ -1,6 +1,6 @@
 /**
- * Reads. By default they are serializable, so they need no quorum, but never older than a revision that this engine has seen. All
- * requests of one view see one revision, and never a part of a staged commit.
+ * Consistent read views of etcd. Reads are serializable by default, so they need no quorum, but they are never older than a
+ * revision that this engine has seen. All requests of one view see one revision, and never a part of a staged commit.
  */
 import type { Consistency } from '../remote-engine.ts';
 import { type Request, type Response, revisionOf } from './api.ts';
@@ -9,7 +9,7 @@ import type { Layout } from './layout.ts';
 import { EtcdProblem, hasReason } from './problem.ts';
 import { applyStaged } from './staging.ts';
 
-/** How long a read waits for a member before it asks whether the cluster has lost writes, ms. */
+/** How long a read waits for a member before it checks whether the cluster has lost writes, ms. */
 const FIRST_WAIT_MS = 1000;
 /** A linearizable read that takes longer has no quorum behind it, or waits for an election. */
 const QUORUM_READ = { timeoutMs: 1000, repeatable: true, repeatAfterMs: 300 } as const;
@@ -25,7 +25,7 @@ export class Views {
   readonly #reverted: (reason: string) => void;
   #seen = 0;
 
-  /** `reverted` is told when the cluster is at an older revision than before, as after a restore of etcd. */
+  /** `reverted` is called when the cluster is at an older revision than before, as after a restore of etcd. */
   constructor(client: EtcdClient, layout: Layout, timeoutMs: number, reverted: (reason: string) => void) {
     this.#client = client;
     this.#layout = layout;
@@ -33,12 +33,12 @@ export class Views {
     this.#reverted = reverted;
   }
 
-  /** Later reads show this revision or a newer one. */
-  saw(revision: number): void {
+  /** Records a revision. Later reads show it or a newer one. */
+  observeRevision(revision: number): void {
     this.#seen = Math.max(this.#seen, revision);
   }
 
-  /** `work` may run again, and awaits each request before the next. */
+  /** Runs `work` with a view. `work` may be restarted, and must await each request before the next. */
   async read<T>(work: (view: View) => Promise<T>, consistency: Consistency = 'serializable'): Promise<T> {
     for (let restarts = 0; ; restarts++) {
       try {
@@ -46,7 +46,7 @@ export class Views {
       } catch (error) {
         if (!hasReason(error, 'compacted') || restarts >= RESTARTS_MAX) throw error;
         // The revision may be that of a staged commit whose writer is gone.
-        this.saw(await applyStaged(this.#client, this.#layout, { timeoutMs: this.#timeoutMs }));
+        this.observeRevision(await applyStaged(this.#client, this.#layout, { timeoutMs: this.#timeoutMs }));
       }
     }
   }
@@ -69,20 +69,20 @@ export class Views {
   }
 
   async #request(ranges: readonly Request<'range'>[]): Promise<Response<'txn'>> {
-    const ask = (timeoutMs: number) => this.#client.ranges(ranges, { timeoutMs, revisionMin: this.#seen });
-    const response = await ask(FIRST_WAIT_MS).catch(async (error: unknown) => {
+    const send = (timeoutMs: number) => this.#client.ranges(ranges, { timeoutMs, revisionMin: this.#seen });
+    const response = await send(FIRST_WAIT_MS).catch(async (error: unknown) => {
       if (!(error instanceof EtcdProblem) || error.kind === 'refused') throw error;
       if (error.reason === 'future-revision') await this.#checkReverted();
-      return ask(this.#timeoutMs);
+      return send(this.#timeoutMs);
     });
-    this.saw(revisionOf(response));
+    this.observeRevision(revisionOf(response));
     return response;
   }
 
   /** etcd answers a transaction of ranges by its read index, without a Raft entry. */
   async #requestQuorum(ranges: readonly Request<'range'>[]): Promise<Response<'txn'>> {
     const response = await this.#client.txn({ success: ranges.map((range) => ({ range })) }, QUORUM_READ);
-    this.saw(revisionOf(response));
+    this.observeRevision(revisionOf(response));
     return response;
   }
 

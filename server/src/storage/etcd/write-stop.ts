@@ -1,4 +1,4 @@
-/** Whether writes are being refused. The log hears once when that begins, and once when it ends. */
+/** Tracks whether writes are being refused. Logs once when that begins, and once when it ends. */
 import type { Log } from '@holdfast/core/base/env';
 import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 

@@ -27,15 +27,15 @@ import {
   UNSURE_MS_MAX,
 } from '../remote-engine.ts';
 import {
-  decodeTurn,
-  encodeTurn,
-  FIRST_TURN,
-  isSame,
-  movedOn,
-  type Turn,
-  takenOver,
-  wentBack,
-} from '../turn.ts';
+  afterCommit,
+  afterTakeOver,
+  decodeWriterRow,
+  encodeWriterRow,
+  INITIAL_WRITER_ROW,
+  isSameWriterRow,
+  revertedMessage,
+  type WriterRow,
+} from '../writer-row.ts';
 import type { Ask, Connection, Parameter, Row } from './connection.ts';
 import { bytesArray, textArray } from './parameter-array.ts';
 import { DatabaseProblem, passing, statementProblem } from './problem.ts';
@@ -92,7 +92,7 @@ export class PostgresqlEngine extends RemoteEngine {
   /** Reads under way on each connection for reading. */
   readonly #busy: number[];
   /** Whose turn it is as far as this engine knows: its own. Undefined when it may not write. */
-  #turn: Turn | undefined;
+  #turn: WriterRow | undefined;
   /** Set when the database lacks what this engine wrote, until writing is given up or taken anew. */
   #behind: Fault | undefined;
   /** Why no writes are taken now, as the log was told. */
@@ -130,22 +130,22 @@ export class PostgresqlEngine extends RemoteEngine {
     return () => this.#commit(values, fence);
   }
 
-  protected async takeOver(): Promise<Turn> {
+  protected async takeOver(): Promise<WriterRow> {
     const { writer, makeWriter, takeOver } = this.#statements;
     const write = (asked: string, ...values: readonly Parameter[]) =>
       this.#patiently(() => this.#connections.writing.run(asked, values, TRY_MS_MAX));
-    let mine: Turn | undefined;
+    let mine: WriterRow | undefined;
     for (let i = 0; i < TAKE_OVERS_MAX; i++) {
       const [row] = await write(writer);
       if (row === undefined) {
-        await write(makeWriter, encodeTurn(FIRST_TURN));
+        await write(makeWriter, encodeWriterRow(INITIAL_WRITER_ROW));
         continue;
       }
-      const found = decodeTurn(row[0] as Bytes);
+      const found = decodeWriterRow(row[0] as Bytes);
       // The answer to the last try was lost, and it had happened.
-      if (mine !== undefined && isSame(found, mine)) break;
-      mine = takenOver(found);
-      const [taken] = await write(takeOver, encodeTurn(found), encodeTurn(mine));
+      if (mine !== undefined && isSameWriterRow(found, mine)) break;
+      mine = afterTakeOver(found);
+      const [taken] = await write(takeOver, encodeWriterRow(found), encodeWriterRow(mine));
       if (taken !== undefined) break;
     }
     if (mine === undefined) throw new Fault('other nodes keep taking over the storage');
@@ -158,7 +158,7 @@ export class PostgresqlEngine extends RemoteEngine {
     const turn = this.#turn;
     if (turn === undefined || turn.fence !== fence.token)
       throw fenced('another writer has taken over the storage');
-    const next = movedOn(turn);
+    const next = afterCommit(turn);
     const { retreated } = this;
     const begun = this.#time.now();
     const msMax = TRY_MS_MAX + (values.bytes / MIB) * MIB_MS_MAX;
@@ -167,7 +167,13 @@ export class PostgresqlEngine extends RemoteEngine {
     let refusals = 0;
     for (let retry = 0; ; retry++) {
       try {
-        const parameters = [encodeTurn(turn), encodeTurn(next), values.deleted, values.keys, values.values];
+        const parameters = [
+          encodeWriterRow(turn),
+          encodeWriterRow(next),
+          values.deleted,
+          values.keys,
+          values.values,
+        ];
         const [row] = await this.#connections.writing.run(this.#statements.commit, parameters, msMax);
         if (row?.[0] !== 1) await this.#confirm(turn, next, unsure);
         this.#turn = next;
@@ -200,14 +206,14 @@ export class PostgresqlEngine extends RemoteEngine {
    * Resolves when the commit from `turn` to `next` had happened, after a try that did not find `turn`. The question writes
    * the row, so that it waits for other sessions that hold it, and for the replicas that a commit waits for.
    */
-  async #confirm(turn: Turn, next: Turn, unsure: boolean): Promise<void> {
+  async #confirm(turn: WriterRow, next: WriterRow, unsure: boolean): Promise<void> {
     const [row] = await this.#connections.writing.run(this.#statements.confirm, [], TRY_MS_MAX);
-    const found = row === undefined ? FIRST_TURN : decodeTurn(row[0] as Bytes);
-    if (isSame(found, next)) return;
-    if (isSame(found, turn))
+    const found = row === undefined ? INITIAL_WRITER_ROW : decodeWriterRow(row[0] as Bytes);
+    if (isSameWriterRow(found, next)) return;
+    if (isSameWriterRow(found, turn))
       throw new DatabaseProblem('refused', 'the writer row was locked by another session');
     // A standby may have seen an unanswered commit before the database lost it, and then writes it again.
-    if (found.commits < turn.commits) throw new (unsure ? Fault : FencedError)(wentBack(turn, found));
+    if (found.commits < turn.commits) throw new (unsure ? Fault : FencedError)(revertedMessage(turn, found));
     if (unsure) throw new Fault('another writer took over the storage; the last writes may have been stored');
     throw fenced('another writer has taken over the storage');
   }
@@ -241,9 +247,9 @@ export class PostgresqlEngine extends RemoteEngine {
     const turn = this.#turn;
     if (turn === undefined) return;
     const [row] = await ask(this.#statements.writer, []);
-    const found = row === undefined ? FIRST_TURN : decodeTurn(row[0] as Bytes);
+    const found = row === undefined ? INITIAL_WRITER_ROW : decodeWriterRow(row[0] as Bytes);
     if (found.commits >= turn.commits || this.#behind !== undefined) return;
-    this.#behind = new Fault(wentBack(turn, found));
+    this.#behind = new Fault(revertedMessage(turn, found));
     this.#turn = undefined;
     this.#lost(this.#behind.message);
   }

@@ -19,7 +19,7 @@ import { boundsIn, foundLog } from '@holdfast/server/raft/log/format';
 import { commitKey, decodeStored, partKey, WRITER_KEY } from '@holdfast/server/raft/log/keys';
 import { EtcdClient } from '@holdfast/server/storage/etcd/client';
 import { endpointTo } from '@holdfast/server/storage/etcd/testing/model';
-import { turnIn } from '@holdfast/server/storage/etcd/writer';
+import { writerRowIn } from '@holdfast/server/storage/etcd/writer';
 import { EtcdMembers } from '../etcd-members.ts';
 import type { MachineOptions } from '../machine.ts';
 import type { Process } from '../process.ts';
@@ -218,7 +218,7 @@ export class SimRaft extends EtcdMembers {
   #mirror(): void {
     const { log } = this;
     this.onStep?.();
-    const { oldest, last } = boundsIn(turnIn(this.model.range({ key: WRITER_KEY }).kvs[0]));
+    const { oldest, last } = boundsIn(writerRowIn(this.model.range({ key: WRITER_KEY }).kvs[0]));
     if (oldest > this.oldest) {
       this.oldest = oldest;
       for (const watch of this.watches) watch.trimmed?.();

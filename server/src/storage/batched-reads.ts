@@ -1,25 +1,25 @@
 /**
- * Reads of single keys, gathered while earlier ones are under way: one trip to the thread pool costs more than
- * a read that LevelDB answers from memory. A read that finds nothing under way goes at once.
+ * Batches single-key reads while earlier ones are in flight, because a round trip to the thread pool costs more than a read that
+ * LevelDB serves from memory. A read starts immediately if nothing is in flight.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 
-/** Trips at the same time: as many as the pool has threads, so that reads of a cold disk run side by side. */
-const TRIPS_MAX = 4;
-const KEYS_PER_TRIP_MAX = 64;
+/** Batches in flight: as many as the pool has threads, so that reads from a cold disk run in parallel. */
+const BATCHES_MAX = 4;
+const KEYS_PER_BATCH_MAX = 64;
 
-type Waiting = {
+type PendingRead = {
   readonly key: string;
   readonly resolve: (value: Bytes | undefined) => void;
   readonly reject: (error: unknown) => void;
 };
 
-export class GatheredReads {
+export class BatchedReads {
   readonly #readMany: (keys: string[]) => Promise<readonly (Bytes | undefined)[]>;
-  #waiting: Waiting[] = [];
-  #trips = 0;
+  #waiting: PendingRead[] = [];
+  #batches = 0;
 
-  /** `readMany` gives the values in the order of the keys, as of its call or later. */
+  /** `readMany` returns the values in the order of the keys, as of its call or later. */
   constructor(readMany: (keys: string[]) => Promise<readonly (Bytes | undefined)[]>) {
     this.#readMany = readMany;
   }
@@ -28,14 +28,14 @@ export class GatheredReads {
   get(key: string): Promise<Bytes | undefined> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ key, resolve, reject });
-      if (this.#trips < TRIPS_MAX) void this.#run();
+      if (this.#batches < BATCHES_MAX) void this.#run();
     });
   }
 
   async #run(): Promise<void> {
-    this.#trips += 1;
+    this.#batches += 1;
     while (this.#waiting.length > 0) {
-      const taken = this.#waiting.slice(0, KEYS_PER_TRIP_MAX);
+      const taken = this.#waiting.slice(0, KEYS_PER_BATCH_MAX);
       this.#waiting = this.#waiting.slice(taken.length);
       try {
         const values = await this.#readMany(taken.map(({ key }) => key));
@@ -44,6 +44,6 @@ export class GatheredReads {
         for (const { reject } of taken) reject(error);
       }
     }
-    this.#trips -= 1;
+    this.#batches -= 1;
   }
 }

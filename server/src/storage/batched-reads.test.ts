@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { GatheredReads } from './gathered-reads.ts';
+import { BatchedReads } from './batched-reads.ts';
 
-/** Reads that end when they are told to; every key's value is its name, "none" has none. */
+/** Reads that finish on demand. Each key's value is its name, and the key "none" is absent. */
 function heldReads() {
   const trips: { readonly keys: readonly string[]; readonly end: (error?: Error) => void }[] = [];
-  const reads = new GatheredReads(
+  const reads = new BatchedReads(
     (keys) =>
       new Promise((resolve, reject) => {
         trips.push({
@@ -23,7 +23,7 @@ function heldReads() {
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-it('a read with nothing under way goes at once', async () => {
+it('a read starts immediately when nothing is in flight', async () => {
   const { reads, trips } = heldReads();
   const read = reads.get('a');
   assert.deepEqual(trips[0]?.keys, ['a']);
@@ -31,7 +31,7 @@ it('a read with nothing under way goes at once', async () => {
   assert.deepEqual(await read, utf8('a'));
 });
 
-it('reads gather while the trips are under way, and each gets its own value', async () => {
+it('reads are batched while others are in flight, and each gets its own value', async () => {
   const { reads, trips } = heldReads();
   const names = Array.from({ length: 200 }, (_, i) => (i === 150 ? 'none' : `k${i}`));
   const all = Promise.all(names.map((name) => reads.get(name)));
@@ -46,7 +46,7 @@ it('reads gather while the trips are under way, and each gets its own value', as
   assert.ok(trips.every(({ keys }) => keys.length <= 64));
 });
 
-it('a trip that fails fails its own reads only', async () => {
+it('a failed batch fails only its own reads', async () => {
   const { reads, trips } = heldReads();
   const failing = reads.get('a');
   const fine = reads.get('b');
