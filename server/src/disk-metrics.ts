@@ -2,7 +2,7 @@
 import { statfs } from 'node:fs/promises';
 import type { Metrics } from '@holdfast/core/base/env';
 import { roomOf } from './raft/member/disk-room.ts';
-import { sizesFor } from './storage/room.ts';
+import { sizesFor } from './storage/free-space.ts';
 
 const MEASURE_MS = 1000;
 

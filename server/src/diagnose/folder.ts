@@ -5,9 +5,9 @@ import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { exists } from '../raft/member/directory.ts';
 import { STORE_FOLDERS } from '../storage/embedded.ts';
+import { sizesFor } from '../storage/free-space.ts';
 import { codeOf } from '../storage/level-files.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
-import { sizesFor } from '../storage/room.ts';
 import type { Check } from './check.ts';
 
 const MIB = 1024 * 1024;

@@ -37,11 +37,11 @@ import { openDiskVolume } from '../storage/disk-volume.ts';
 import { DATABASE_FOLDER, isSwapUnfinished, openStandaloneStore } from '../storage/embedded.ts';
 import { ALARMS } from '../storage/etcd/api.ts';
 import { openExternalEtcd } from '../storage/etcd/external.ts';
+import { SpareFile } from '../storage/free-space.ts';
 import { openLevelView } from '../storage/level-view.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { openPostgresqlEngine } from '../storage/postgresql/open.ts';
 import { isMissingTable } from '../storage/postgresql/tables.ts';
-import { Spare } from '../storage/room.ts';
 import type { Check } from './check.ts';
 import { checkDisk, checkPermissions } from './folder.ts';
 import { copyOfStore } from './store-copy.ts';
@@ -190,7 +190,7 @@ async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntr
   if (generation === undefined) return ofMember;
   if (hasMemberFiles && ofMember === undefined && !(await hasUncommittedMember(root)))
     throw new Fault(UNKNOWN_MEMBER);
-  const volume = await openDiskVolume(path, new Spare(path));
+  const volume = await openDiskVolume(path, new SpareFile(path));
   // A member starts with a damaged WAL, and copies the data from another node.
   if (ofMember === undefined) await GenerationStore.checkWal(volume, generation);
   return (await readGeneration(path, volume, generation)) ?? ofMember;

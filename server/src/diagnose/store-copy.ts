@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { STORE_FOLDERS } from '../storage/embedded.ts';
+import { SPARE_FILE } from '../storage/free-space.ts';
 import { codeOf } from '../storage/level-files.ts';
-import { SPARE_FILE } from '../storage/room.ts';
 
 export type StoreCopy = AsyncDisposable & { readonly path: string };
 

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Archive, ArchiveSummary } from '@holdfast/core/storage/archive/archive';
-import { isOutOfSpace } from '../storage/room.ts';
+import { isOutOfSpace } from '../storage/free-space.ts';
 import { BATCH_BYTES, writeInBatches } from './batches.ts';
 import { SNAPSHOT_ID } from './open.ts';
 import { storedGzip } from './stored-gzip.ts';

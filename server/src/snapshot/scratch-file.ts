@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { ScratchFile } from '@holdfast/core/backup/deps';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
-import { isOutOfSpace, sizesFor } from '../storage/room.ts';
+import { isOutOfSpace, sizesFor } from '../storage/free-space.ts';
 import { writeWhole } from './batches.ts';
 import { openNameless } from './pack.ts';
 

@@ -25,7 +25,7 @@ test('a read that is slow now and then sends no other to the pool', async () => 
     assert.deepEqual([await read(3), await read(0.01)], ['direct', 'direct']);
 });
 
-test('a loop of quick reads gives others a turn', async () => {
+test('a loop of quick reads yields to the event loop', async () => {
   const { read } = readsOnAClock();
   let reads = 0;
   const other = new Promise<number>((resolve) => setImmediate(() => resolve(reads)));

@@ -8,7 +8,7 @@ import { slabBytes } from '@holdfast/core/base/slab';
 import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import type { VolumeFile } from '@holdfast/core/storage/engine/volume';
 import type { DirectReads } from './direct-reads.ts';
-import { passingProblem } from './room.ts';
+import { transientDiskProblem } from './free-space.ts';
 
 /** Up to this size, a direct copy to or from the page cache is faster than a round trip to the thread pool. */
 const DIRECT_BYTES_MAX: number = 64 * 1024;
@@ -143,7 +143,7 @@ const readPart = promisify(read);
  */
 export function writeError(error: unknown, path: string): Error {
   if (error instanceof NoFreeSpace || error instanceof Fault) return error;
-  const reason = passingProblem(error);
+  const reason = transientDiskProblem(error);
   if (reason !== undefined) return new NoFreeSpace(reason);
   return new Fault(`writing the storage failed, restart is needed: ${messageOf(error)} (${path})`, error);
 }

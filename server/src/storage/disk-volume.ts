@@ -9,12 +9,12 @@ import { LostFile, type Table, type Volume, type VolumeFile } from '@holdfast/co
 import { crc32 } from '../crypto/symmetric.ts';
 import { DirectReads } from './direct-reads.ts';
 import { DiskFile, readError, writeError } from './disk-file.ts';
+import { diskBytes, type SpareFile, sizesFor, transientDiskProblem } from './free-space.ts';
 import { openLevelTable } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';
 import { codeOf, syncPath } from './level-files.ts';
-import { diskBytes, passingProblem, type Spare, sizesFor } from './room.ts';
 
-export async function openDiskVolume(location: string, spare: Spare): Promise<Volume> {
+export async function openDiskVolume(location: string, spare: SpareFile): Promise<Volume> {
   return new DiskVolume(location, sizesFor(await diskBytes(location)).table, spare);
 }
 
@@ -22,10 +22,10 @@ class DiskVolume implements Volume {
   readonly location: string;
   readonly segmentBytes: number;
   readonly checksum = crc32;
-  readonly #spare: Spare;
+  readonly #spare: SpareFile;
   readonly #direct = new DirectReads(() => performance.now());
 
-  constructor(location: string, segmentBytes: number, spare: Spare) {
+  constructor(location: string, segmentBytes: number, spare: SpareFile) {
     this.location = location;
     this.segmentBytes = segmentBytes;
     this.#spare = spare;
@@ -94,7 +94,7 @@ class DiskVolume implements Volume {
     if ((await this.list(folder)).includes('CURRENT')) await manifestName(path);
     else if (!options.create) throw new LostFile(`the storage file ${join(path, 'CURRENT')} is missing`);
     const table = await openLevelTable(path, { ...options, spare: this.#spare }).catch((error: unknown) => {
-      const reason = options.create ? passingProblem(error) : undefined;
+      const reason = options.create ? transientDiskProblem(error) : undefined;
       throw reason === undefined ? error : new NoFreeSpace(reason);
     });
     return { ...table, link: (to) => table.link(join(this.location, to)) };

@@ -1,4 +1,4 @@
-/** Real processes over real files: killed at any moment, and with a disk that takes no more. */
+/** Tests real processes on real files: killed at any moment, and on a full disk. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ import { openEmbeddedStore } from './embedded.ts';
 
 const WRITER = join(import.meta.dirname, 'testing', 'writer.ts');
 
-/** Opens what a dead process left and checks that every number of `acknowledged` is there and all is whole. */
+/** Opens the store of a killed process, and checks that it has every write in `acknowledged` and no partial one. */
 async function check(path: string, acknowledged: readonly number[]): Promise<number> {
   const env = systemEnv();
   const engine = await openEmbeddedStore(path, { type: 'file', log: env.log });
@@ -62,10 +62,10 @@ it('a process killed at any moment loses no acknowledged write and leaves no par
   await rm(folder, { recursive: true });
 });
 
-it('when the disk takes no more the writer stops for good, and what it acknowledged is there', async () => {
+it('on a full disk the writer stops permanently, and its acknowledged writes are stored', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-full-'));
   const path = join(folder, 'data');
-  // A limit on the size of files stands for the full disk; the signal that comes with it is switched off.
+  // A file size limit simulates the full disk. The signal that it raises is ignored.
   const command = `trap '' XFSZ; ulimit -f 512; exec "$0" "$1" "$2"`;
   const child = spawn('/bin/bash', ['-c', command, process.execPath, WRITER, path], {
     stdio: ['ignore', 'pipe', 'inherit'],

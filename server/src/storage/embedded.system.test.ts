@@ -61,7 +61,7 @@ test('a conversion leaves only a small root, whose format earlier versions refus
   await root.close();
 });
 
-test('a swap of the root that was cut off is finished, unless an earlier version has made a root since', async () => {
+test('an interrupted swap of the root is finished, unless an earlier version has created a root since', async () => {
   using folder = scratch();
   const path = releasedStore(folder.path);
   const [root, old] = [join(path, 'db'), join(folder.path, 'old')];
@@ -90,7 +90,7 @@ test('a table of own entries that has lost the end of its manifest is refused', 
   await assert.rejects(start(folder.path), /generations\/1\/own has lost files/);
 });
 
-test('every file and folder of the store is kept to its user', async () => {
+test('every file and folder of the store is accessible only to its user', async () => {
   using folder = scratch();
   const path = releasedStore(folder.path);
   await verifiedHead(path);

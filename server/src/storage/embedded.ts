@@ -12,9 +12,9 @@ import { formatMarker, hasFormatMarker, ROOT_PREFIX } from '@holdfast/core/stora
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { systemClock } from '../process/world.ts';
 import { openDiskVolume } from './disk-volume.ts';
+import { SpareFile } from './free-space.ts';
 import { openLevelEngine } from './level.ts';
 import { syncPath } from './level-files.ts';
-import { Spare } from './room.ts';
 
 /**
  * The store's root database, whose lock keeps other processes out. It is a subfolder, so that the node can keep other files
@@ -37,7 +37,7 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   const folder = join(path, DATABASE_FOLDER);
   const [next, old] = [`${folder}.next`, `${folder}.old`];
   if (isSwapUnfinished(folder)) await finishSwap(next, folder);
-  const spare = new Spare(folder);
+  const spare = new SpareFile(folder);
   let root = await openLevelEngine(folder, { ...options, spare });
   try {
     const volume = await openDiskVolume(path, spare);
@@ -46,7 +46,7 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
     await convertStore(root, volume, env);
     if (isOld) {
       // LevelDB would take minutes to delete millions of rows, so a new root replaces this one.
-      await spare.use();
+      await spare.release();
       await rm(old, { recursive: true, force: true });
       await copyRoot(root, next, env.crypto.sha256);
       await root.close();

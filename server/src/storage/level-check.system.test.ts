@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { LostFile } from '@holdfast/core/storage/engine/volume';
+import { sizesFor } from './free-space.ts';
 import { openLevelEngine } from './level.ts';
 import { ALWAYS_CHECKED_BYTES_MAX, checkLevelTables } from './level-check.ts';
 import { databaseIn } from './level-files.ts';
 import { decideMapping } from './level-mapping.ts';
-import { sizesFor } from './room.ts';
 
 await decideMapping();
 

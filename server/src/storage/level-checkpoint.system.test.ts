@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { openDiskVolume } from './disk-volume.ts';
-import { Spare } from './room.ts';
+import { SpareFile } from './free-space.ts';
 
 const SMALL = { create: true, isSmall: true };
 const ROUNDS = 12;
@@ -14,7 +14,7 @@ const ROWS = 150;
 function volumeFor(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-checkpoint-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  return openDiskVolume(folder, new Spare(folder));
+  return openDiskVolume(folder, new SpareFile(folder));
 }
 
 test('links that are taken during compactions open with exactly the writes before them', async (t) => {

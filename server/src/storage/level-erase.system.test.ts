@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { ClassicLevel } from 'classic-level';
+import { SpareFile } from './free-space.ts';
 import { openLevelTable } from './level.ts';
 import { decideMapping } from './level-mapping.ts';
-import { Spare } from './room.ts';
 
 await decideMapping();
 
@@ -15,7 +15,7 @@ const GONE = 'name-or-value-that-goes';
 
 const holding = (path: string) =>
   readdirSync(path).filter((name) => readFileSync(join(path, name)).includes(GONE));
-const opened = (path: string) => openLevelTable(path, { isSmall: true, spare: new Spare(path) });
+const opened = (path: string) => openLevelTable(path, { isSmall: true, spare: new SpareFile(path) });
 
 test('no file has a deleted key or value after a compaction beside reads and writes, and no other row is lost', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));

@@ -7,17 +7,17 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { LostFile } from '@holdfast/core/storage/engine/volume';
 import { ClassicLevel } from 'classic-level';
 import { makeFolder } from '../process/make-folder.ts';
-import { checkLevelLogs } from './level-log.ts';
-import { decideMapping } from './level-mapping.ts';
 import {
+  type FreeSpace,
   isOutOfSpace,
   logBytes,
-  passingProblem,
-  type Room,
-  type Sizes,
-  type Spare,
+  type SpareFile,
+  type StorageSizes,
   sizesFor,
-} from './room.ts';
+  transientDiskProblem,
+} from './free-space.ts';
+import { checkLevelLogs } from './level-log.ts';
+import { decideMapping } from './level-mapping.ts';
 
 const MIB = 1024 * 1024;
 /** Small, because the kernel caches the files and the barrier caches the entries in use. */
@@ -31,10 +31,10 @@ export const LAST_KEY = '\u{10ffff}';
 export type Database = ClassicLevel<string, Uint8Array>;
 export type DatabaseFolder = {
   readonly path: string;
-  readonly sizes: Sizes;
+  readonly sizes: StorageSizes;
   /** Whether commits are synced. If not, the log may have holes after a power cut, and a WAL has the missing writes. */
   readonly isSynced: boolean;
-  readonly spare: Spare;
+  readonly spare: SpareFile;
 };
 
 /** Creates the folder with an empty database if it is missing, and restricts it to the server's user. */
@@ -55,7 +55,7 @@ export async function prepareFolder(path: string): Promise<void> {
 }
 
 /** Opens the database. On a full disk it releases the spare file and tries again. */
-export async function openDatabase(folder: DatabaseFolder, freeSpace: Room): Promise<Database> {
+export async function openDatabase(folder: DatabaseFolder, freeSpace: FreeSpace): Promise<Database> {
   const { path, sizes, spare } = folder;
   await (folder.isSynced ? checkLevelLogs(path) : readdir(path)).catch(async (error: unknown) => {
     if (error instanceof Fault) throw error;
@@ -68,7 +68,7 @@ export async function openDatabase(folder: DatabaseFolder, freeSpace: Room): Pro
   try {
     await database.open();
   } catch (error) {
-    if (passingProblem(causeOf(error)) === undefined || !(await spare.use())) {
+    if (transientDiskProblem(causeOf(error)) === undefined || !(await spare.release())) {
       throw await openingFault(path, error);
     }
     database = databaseIn(path, sizes);
@@ -77,12 +77,12 @@ export async function openDatabase(folder: DatabaseFolder, freeSpace: Room): Pro
     });
   }
   await restrictFileModes(path);
-  await freeSpace.takes(0, 'ordinary');
-  if (freeSpace.isShort()) await spare.lay();
+  await freeSpace.tryReserve(0, 'ordinary');
+  if (freeSpace.isLow()) await spare.allocate();
   return database;
 }
 
-export function databaseIn(path: string, sizes: Sizes): Database {
+export function databaseIn(path: string, sizes: StorageSizes): Database {
   return new ClassicLevel(path, {
     keyEncoding: 'utf8',
     valueEncoding: 'view',

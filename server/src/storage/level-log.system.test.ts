@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { openLevelEngine } from './level.ts';
 import { checkLevelLogs } from './level-log.ts';
 
-/** A folder with `commits` commits of `bytes` each in its log; gives the path of the log. */
+/** Creates a folder with `commits` commits of `bytes` each in its log. Returns the paths of the folder and the log. */
 async function logOf(t: TestContext, commits: number, bytes: number): Promise<{ path: string; log: string }> {
   const path = mkdtempSync(join(tmpdir(), 'holdfast-log-'));
   t.after(() => rmSync(path, { recursive: true }));
@@ -27,7 +27,7 @@ function flip(file: string, at: number): void {
   writeFileSync(file, bytes);
 }
 
-test('a whole log passes, with commits in one block and over several', async (t) => {
+test('an intact log passes, with commits within one block and across several', async (t) => {
   await checkLevelLogs((await logOf(t, 50, 100)).path);
   await checkLevelLogs((await logOf(t, 5, 100_000)).path);
 });
@@ -44,9 +44,9 @@ test('a flipped bit anywhere before the last commit is found, and the folder is 
   await assert.rejects(openLevelEngine(path, { type: 'raft' }), /is damaged at byte/);
 });
 
-test('damage inside of a commit over many blocks is found, with whole blocks before the next commit begins', async (t) => {
+test('damage inside a multi-block commit is found, although intact blocks precede the next commit', async (t) => {
   const { path, log } = await logOf(t, 4, 200_000);
-  // In the second commit: six blocks that are whole follow before the third begins.
+  // In the second commit. Six intact blocks follow before the third begins.
   const at = 210_000;
   flip(log, at);
   await assert.rejects(checkLevelLogs(path), (error: Error) => {

@@ -70,7 +70,7 @@ test('a check reads the files, and so does the next listing', async (t) => {
   assert.equal(iterators(), 3);
 });
 
-test('ranges that race with commits leave the remembered keys exact', async (t) => {
+test('ranges that race with commits leave the cached keys exact', async (t) => {
   const { engine, write, keys } = await opened(t);
   const roll = dice();
   const all = [...numbered('k', 300), 'k\ue000', 'k\ufffd', 'k😀', '\u{10ffff}z'];
@@ -130,7 +130,7 @@ test('spans stay exact and within their bound, whatever is written during a read
   assert.equal(known.bytes, 0);
 });
 
-test('a damaged table is never remembered as a gap, and does not fail a range that ends before it', async (t) => {
+test('a damaged table is never cached as a gap, and does not fail a range that ends before it', async (t) => {
   const { keys } = await opened(t, async (path) => {
     await (await openLevelEngine(path, { type: 'file' })).close();
     const database = new ClassicLevel(path, { compression: false });

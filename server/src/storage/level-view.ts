@@ -8,9 +8,9 @@ import { join, resolve } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import { sizesFor } from './free-space.ts';
 import { linkDatabase } from './level-checkpoint.ts';
 import { causeOf, type Database, databaseIn } from './level-files.ts';
-import { sizesFor } from './room.ts';
 
 export type LevelView = AsyncDisposable & { get(key: string): Promise<Bytes | undefined> };
 

@@ -7,7 +7,7 @@ import { ClassicLevel } from 'classic-level';
 import type { Database } from './level-files.ts';
 import { type NativeBatch, writeBatch } from './level-write.ts';
 
-test('a large batch gives others turns, shows whole or not at all, and is synced once', async (t) => {
+test('a large batch yields to the event loop, is atomic, and is synced once', async (t) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-level-'));
   await using database: Database = new ClassicLevel(folder.path, { valueEncoding: 'view' });
   const value = Uint8Array.of(7);

@@ -79,7 +79,7 @@ it('keeps no rows of a range that it has read', async (t) => {
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('keeps its files to the user: folder 0700, files 0600, also those made later', async () => {
+it('restricts its files to the user: folder 0700, files 0600, also those created later', async () => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const fence = await engine.acquire();
@@ -87,8 +87,7 @@ it('keeps its files to the user: folder 0700, files 0600, also those made later'
   for (let i = 0; i < 20; i++) {
     await engine.commit([{ key: `k${i}`, value: new Uint8Array(1024 * 1024).fill(i) }], fence);
   }
-  // Closed first: a table may go while LevelDB works. When it is opened again it makes tables of its log, should
-  // it not have come to it before.
+  // Close first, because a running LevelDB may delete a table. Reopening writes its log to tables if that has not happened yet.
   await engine.close();
   await (await openLevelEngine(path, { type: 'file' })).close();
   assert.equal((await stat(path)).mode & 0o777, 0o700);
@@ -104,7 +103,7 @@ it('keeps its files to the user: folder 0700, files 0600, also those made later'
 it('opens although a file that it listed is gone a moment later', async () => {
   const path = await folder();
   await (await openLevelEngine(path, { type: 'file' })).close();
-  // Listed, and not there when its mode is set: what LevelDB's own clearing away looks like.
+  // Listed, but missing when its mode is set, like a file that LevelDB has just deleted.
   await symlink(join(path, 'gone'), join(path, '000099.ldb'));
   const engine = await openLevelEngine(path, { type: 'file' });
   assert.equal(await engine.get('a'), undefined);
@@ -112,7 +111,7 @@ it('opens although a file that it listed is gone a moment later', async () => {
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('says in clear words that another process has the folder open', async () => {
+it('reports that another process has the folder open', async () => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   await assert.rejects(openLevelEngine(path, { type: 'file' }), (error: unknown) => {
@@ -126,7 +125,7 @@ it('says in clear words that another process has the folder open', async () => {
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('says why a folder cannot be opened', async () => {
+it('reports why a folder cannot be opened', async () => {
   const path = await folder();
   await writeFile(path, 'a file stands here');
   await assert.rejects(openLevelEngine(path, { type: 'file' }), (error: unknown) => {
@@ -146,11 +145,11 @@ it('reports the type it was opened as', async () => {
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('begins anew where a power cut left half of its first files', async () => {
+it('starts over if a power cut interrupted the creation of its first files', async () => {
   const path = await folder();
   const first = await openLevelEngine(path, { type: 'file' });
   await first.close();
-  // As if the power had gone while the very first files were made: beside the folder, which is still empty.
+  // Simulates a power cut while the first files are created beside the folder, which is still empty.
   await rm(path, { recursive: true });
   await mkdir(`${path}.creating`);
   await writeFile(join(`${path}.creating`, 'CURRENT'), 'MANIFEST-000001\n');
@@ -162,7 +161,7 @@ it('begins anew where a power cut left half of its first files', async () => {
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('syncs its first files, then their folder, and the folder around it once they are in place', async (t) => {
+it('syncs its first files, then their folder, and the parent folder after the rename', async (t) => {
   const path = await folder();
   const around = join(path, '..');
   const handle = await open(around, 'r');
@@ -184,7 +183,7 @@ it('syncs its first files, then their folder, and the folder around it once they
   await rm(around, { recursive: true });
 });
 
-it('makes one synced batch of each commit', async (t) => {
+it('writes each commit as one synced batch', async (t) => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const fence = await engine.acquire();
@@ -206,7 +205,7 @@ it('makes one synced batch of each commit', async (t) => {
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('commits nothing any more once the disk has failed, although it would take it', async (t) => {
+it('commits nothing after a disk failure, even if the disk works again', async (t) => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const fence = await engine.acquire();
@@ -223,7 +222,7 @@ it('commits nothing any more once the disk has failed, although it would take it
 });
 
 for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-only file system']) {
-  it(`goes on by itself after "${problem}", and reads meanwhile`, async (t) => {
+  it(`resumes by itself after "${problem}", and serves reads meanwhile`, async (t) => {
     const path = await folder();
     const engine = await openLevelEngine(path, { type: 'file' });
     const fence = await engine.acquire();
@@ -247,7 +246,7 @@ for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-o
     assert.deepEqual(await engine.get('a'), utf8('1'));
     const puts = t.mock.method(BATCH, '_put').mock;
     const deletions = t.mock.method(BATCH, '_del').mock;
-    // Reads that are under way while the folder is opened again get their answers.
+    // Reads that are in progress while the folder is reopened still succeed.
     const [, ...reads] = await Promise.all([
       engine.commit([{ key: 'c', value: utf8('3') }], fence),
       ...Array.from({ length: 50 }, () => engine.range({ from: 'a', limit: 2 })),
@@ -267,7 +266,7 @@ for (const problem of ['No space left on device', 'Disk quota exceeded', 'Read-o
   });
 }
 
-it('keeps no iterator open behind a range read, which would hold old data on the disk', async (t) => {
+it('keeps no iterator open after a range read, which would hold old data on the disk', async (t) => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const fence = await engine.acquire();
@@ -287,7 +286,7 @@ it('keeps no iterator open behind a range read, which would hold old data on the
   await rm(join(path, '..'), { recursive: true });
 });
 
-it('finds keys of any length with letters of several bytes', async () => {
+it('finds keys of any length with multi-byte characters', async () => {
   const path = await folder();
   const engine = await openLevelEngine(path, { type: 'file' });
   const keys = Array.from({ length: 100 }, (_, i) => `k${'語'.repeat(i)}`);

@@ -1,12 +1,12 @@
 /**
- * LevelDB in a folder of its own: as an engine, where every commit is one synced batch, or as a table behind a WAL.
+ * LevelDB in its own folder: either as an engine, where every commit is one synced batch, or as a table behind a WAL.
  *
- * LevelDB allows one process per folder; within it a fence says who writes. A commit that failed leaves open
- * what is on the disk, so nothing is committed any more until the folder is opened again. For want of room, the engine
- * does that itself as soon as there is some; after any other failure a new process has to (fail-stop).
+ * LevelDB allows one process per folder, and within the process a fencing token identifies the writer. After a failed commit the
+ * content of the disk is unknown, so nothing more is committed until the folder is reopened. If the disk was full, the engine
+ * reopens it as soon as there is space. Any other failure needs a new process (fail-stop).
  *
- * Values are ciphertext and hashes, which do not compress; checks of what is read are the ledger's (hashes)
- * and the barrier's (authenticated encryption).
+ * Values are ciphertext and hashes, which do not compress. Reads are verified by the ledger (hashes) and the barrier
+ * (authenticated encryption).
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -37,6 +37,7 @@ import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { BatchedReads } from './batched-reads.ts';
 import { DirectReads } from './direct-reads.ts';
+import { diskBytes, FreeSpace, SpareFile, sizesFor, transientDiskProblem } from './free-space.ts';
 import { HeldFiles } from './held-files.ts';
 import { KnownSpans } from './known-spans.ts';
 import { checkLevelTables, recordClose } from './level-check.ts';
@@ -52,7 +53,6 @@ import {
 } from './level-files.ts';
 import { rangeOf } from './level-range.ts';
 import { writeBatch } from './level-write.ts';
-import { diskBytes, passingProblem, Room, Spare, sizesFor } from './room.ts';
 
 const MIB = 1024 * 1024;
 
@@ -62,43 +62,49 @@ const LIMITS: EngineLimits = {
   rangeEntriesMax: 4096,
 };
 
-/** Pauses between attempts on a disk that took no writes, ms: doubled from the first to the last. */
+/** Backoff between attempts to reopen after the disk refused a write, ms. It doubles from the minimum to the maximum. */
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 60_000;
-/** Most bytes that stand in LevelDB's log only while room is short. */
+/** While free space is low, LevelDB's log is flushed to a table once it holds this many bytes. */
 const UNFLUSHED_BYTES_MAX = MIB;
 
-/** LevelDB names the kind of a status first. A read beyond the end of a mapped table is an invalid argument. */
+/**
+ * Matches LevelDB's errors for damaged data, whose text begins with the kind of status. A read beyond the end of a mapped table
+ * is an invalid argument.
+ */
 const DAMAGE = /^Corruption|\.(ldb|sst): (No such file|Invalid argument)/;
 
-/** The barrier caches what is read again. A block that LevelDB does not keep leaves its memory to the next read. */
+/**
+ * Bypasses the block cache, because the barrier caches repeated reads. The memory of an uncached block is reused by the next
+ * read.
+ */
 const SINGLE_READ = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const;
 
 type LevelOptions = {
   /** The name that the engine reports. */
   readonly type: string;
   readonly log?: Log;
-  /** One in its own folder by default. */
-  readonly spare?: Spare;
+  /** Defaults to a spare file in the engine's own folder. */
+  readonly spare?: SpareFile;
 };
 
 /**
- * Opens the engine in the folder `path`, made when it is missing, for this process alone. Throws Fault when another
- * process has it open or it cannot be read.
+ * Opens the engine in the folder `path` exclusively, and creates the folder if it is missing. Throws Fault if another process has
+ * it open or it cannot be read.
  */
 export function openLevelEngine(path: string, options: LevelOptions): Promise<LevelEngine> {
   return open({ path, isSmall: true, isSynced: true }, options);
 }
 
-/** The same for data that a crash may lose: no commit is synced. */
+/** Like `openLevelEngine`, for data that a crash may lose: no commit is synced. */
 export function openScratchEngine(path: string, options: LevelOptions): Promise<StorageEngine> {
   return open({ path, isSmall: false, isSynced: false }, options);
 }
 
-/** The same for a table of the embedded store. */
+/** Like `openLevelEngine`, for a table of the embedded store. */
 export async function openLevelTable(
   path: string,
-  { isSmall, spare }: { readonly isSmall: boolean; readonly spare: Spare },
+  { isSmall, spare }: { readonly isSmall: boolean; readonly spare: SpareFile },
 ): Promise<Table> {
   const engine = await open({ path, isSmall, isSynced: false }, { type: 'file', spare });
   const fence = await engine.acquire();
@@ -107,7 +113,7 @@ export async function openLevelTable(
     get: (key) => engine.get(key),
     range: (range) => engine.range(range),
     takes: (bytes, need) => engine.takes(bytes, need),
-    // The WAL has had the room for it.
+    // Urgent, because the WAL has already accepted the write.
     write: (writes) => engine.commit(writes, fence, 'urgent'),
     flush: () => engine.flush(),
     compact: async () => void (await engine.compact()),
@@ -127,10 +133,10 @@ async function open(
   await prepareFolder(path);
   await checkLevelTables(path);
   const sizes = sizesFor(await diskBytes(path));
-  const { spare = new Spare(path) } = options;
+  const { spare = new SpareFile(path) } = options;
   const folder = { path, isSynced, spare, sizes: isSmall ? { ...sizes, table: sizesFor(0).table } : sizes };
-  const room = new Room(path, folder.sizes);
-  return new LevelEngine(folder, room, await openDatabase(folder, room), options);
+  const freeSpace = new FreeSpace(path, folder.sizes);
+  return new LevelEngine(folder, freeSpace, await openDatabase(folder, freeSpace), options);
 }
 
 class LevelEngine implements StorageEngine {
@@ -138,7 +144,7 @@ class LevelEngine implements StorageEngine {
   readonly limits: EngineLimits = LIMITS;
   readonly #folder: DatabaseFolder;
   readonly #log: Log | undefined;
-  readonly #room: Room;
+  readonly #freeSpace: FreeSpace;
   readonly #reads: BatchedReads;
   readonly #direct = new DirectReads(() => performance.now());
   readonly #known = new KnownSpans();
@@ -147,35 +153,35 @@ class LevelEngine implements StorageEngine {
   #fence = 0;
   #failure: Fault | undefined;
   #closed = false;
-  /** Commits one after the other: behind one that was cut off in LevelDB's log, another would not be found again. */
+  /** Serializes commits: a commit that follows a torn one in LevelDB's log would be lost on recovery. */
   readonly #commits = new Mutex();
-  /** Whoever needs several takes `#compactions`, `#flushes` and `#commits` in this order. */
+  /** Lock order: `#compactions`, `#flushes`, `#commits`. */
   readonly #compactions = new Mutex();
   readonly #flushes = new Mutex();
-  /** Why writing has stopped for now. */
-  #stopped: string | undefined;
-  /** When the folder was last opened again, in monotonic ms, and how often since the last successful write. */
-  #renewed = Number.NEGATIVE_INFINITY;
+  /** Why writes are currently refused. */
+  #readOnlyReason: string | undefined;
+  /** When the folder was last reopened, in monotonic ms, and how often since the last successful write. */
+  #reopenedAt = Number.NEGATIVE_INFINITY;
   #retries = 0;
   /**
-   * Keys of a commit that the disk did not take whole. What of it is in LevelDB's log shows only when the folder is
-   * opened again; until then reads see none of it, and so it has to stay.
+   * The keys of a commit that was only partly written. Whatever reached LevelDB's log appears only when the folder is reopened.
+   * Until then reads see none of it, and that must remain so afterwards.
    */
   #torn: readonly Key[] | undefined;
-  /** Their earlier values, while an attempt to open the folder again has left it closed. Every read and commit tries anew. */
+  /** The earlier values of those keys, while an attempt to reopen the folder has left it closed. Every read and commit retries. */
   #undo: readonly Write[] | undefined;
-  /** Reads under way, and the change of the database that new ones wait for. */
+  /** Reads in progress, and the reopening that new reads wait for. */
   #reading = 0;
   #idle: (() => void) | undefined;
-  #changing: Promise<void> | undefined;
+  #reopening: Promise<void> | undefined;
   #unflushed = 0;
-  /** Of commits without a sync. */
+  /** Whether all unsynced commits have been flushed. */
   #isFlushed = true;
   #lastWrite: readonly Write[] = [];
 
-  constructor(folder: DatabaseFolder, room: Room, database: Database, options: LevelOptions) {
+  constructor(folder: DatabaseFolder, freeSpace: FreeSpace, database: Database, options: LevelOptions) {
     this.#folder = folder;
-    this.#room = room;
+    this.#freeSpace = freeSpace;
     this.#database = database;
     this.#log = options.log;
     this.#held = hasDescriptorsForTables() ? new HeldFiles(folder.path) : undefined;
@@ -202,7 +208,7 @@ class LevelEngine implements StorageEngine {
     assert(!this.#closed, 'range of a closed engine');
     assertRange(range, this.limits);
     const entries = await this.#read((database) => rangeOf(database, this.#known, range));
-    // A loop over remembered keys never waits for the thread pool.
+    // Yield if needed: a loop over cached keys never waits for the thread pool.
     await this.#direct.sliceEnd();
     return entries;
   }
@@ -222,15 +228,15 @@ class LevelEngine implements StorageEngine {
     assertBatch(writes, this.limits);
     const done = this.#commits.run(() => this.#commit(writes, fence, need, this.#folder.isSynced));
     // The caller does not wait for the flush, but the next commit does.
-    this.#commits.run(() => done.then(() => this.#flushWhenShort())).catch(() => undefined);
+    this.#commits.run(() => done.then(() => this.#flushIfSpaceIsLow())).catch(() => undefined);
     return done;
   }
 
   async takes(bytes: number, need: SpacePriority): Promise<boolean> {
-    const fits = await this.#room.takes(bytes, need, () =>
+    const fits = await this.#freeSpace.tryReserve(bytes, need, () =>
       this.#read((database) => database.approximateSize('', LAST_KEY)),
     );
-    if (fits && this.#room.isShort()) await this.#folder.spare.lay();
+    if (fits && this.#freeSpace.isLow()) await this.#folder.spare.allocate();
     return fits;
   }
 
@@ -252,7 +258,7 @@ class LevelEngine implements StorageEngine {
     }
   }
 
-  /** As `Table.link`, into the absolute `path`. */
+  /** Implements `Table.link`, with an absolute `path`. */
   link(path: string): Promise<readonly FileSize[]> {
     return this.#commits.run(async () => {
       if (this.#failure !== undefined || this.#torn !== undefined)
@@ -261,7 +267,7 @@ class LevelEngine implements StorageEngine {
     });
   }
 
-  /** Removes deleted rows from the files, and gives their disk space back. */
+  /** Removes deleted rows from the files, and frees their disk space. */
   compact(): Promise<boolean> {
     return this.#compactions.run(async () => {
       // A later flush would repeat the last write, which may name a deleted row.
@@ -281,9 +287,9 @@ class LevelEngine implements StorageEngine {
   async close(): Promise<void> {
     this.#closed = true;
     await this.#commits.idle();
-    await this.#changing?.catch(() => undefined);
+    await this.#reopening?.catch(() => undefined);
     await this.#held?.release();
-    // The next start would have to read the log again.
+    // Flush, so that the next start need not replay the log.
     if (this.#torn === undefined && this.#failure === undefined) await this.#flush();
     await this.#database.close();
     await recordClose(this.#folder.path);
@@ -299,20 +305,20 @@ class LevelEngine implements StorageEngine {
     if (fence.token !== this.#fence) throw new FencedError('another writer has taken over the storage');
     const bytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
     if (this.#undo !== undefined) await this.#reopen(this.#undo);
-    const roomy = await this.takes(bytes, need);
-    if (this.#room.isShort()) await this.#held?.release();
+    const hasSpace = await this.takes(bytes, need);
+    if (this.#freeSpace.isLow()) await this.#held?.release();
     else this.#held?.hold();
-    if (this.#torn !== undefined) await this.#renew(this.#torn, roomy);
-    if (!roomy && !(await this.takes(bytes, need))) throw this.#stop('no space left on device');
+    if (this.#torn !== undefined) await this.#recoverFromTornWrite(this.#torn, hasSpace);
+    if (!hasSpace && !(await this.takes(bytes, need))) throw this.#refuseWrites('no space left on device');
     try {
       await writeBatch(this.#database, writes, sync);
     } catch (error) {
       this.#known.clear();
-      throw this.#explain(error, writes);
+      throw this.#handleWriteError(error, writes);
     }
     this.#known.applyWrites(writes);
-    if (this.#stopped !== undefined) this.#log?.write('info', 'the disk is writable again');
-    this.#stopped = undefined;
+    if (this.#readOnlyReason !== undefined) this.#log?.write('info', 'the disk is writable again');
+    this.#readOnlyReason = undefined;
     this.#retries = 0;
     this.#unflushed += bytes;
     if (sync) return;
@@ -320,42 +326,43 @@ class LevelEngine implements StorageEngine {
     this.#lastWrite = writes.slice(-1);
   }
 
-  /** Says that no write is taken now, in the log only once. */
-  #stop(reason: string): NoFreeSpace {
-    if (this.#stopped !== reason) {
+  /** Marks the storage read-only and returns the error to throw. Logs each reason only once. */
+  #refuseWrites(reason: string): NoFreeSpace {
+    if (this.#readOnlyReason !== reason) {
       this.#log?.write('error', 'the storage is read-only until the disk is writable again', {
         reason,
         folder: this.#folder.path,
       });
     }
-    this.#stopped = reason;
+    this.#readOnlyReason = reason;
     return new NoFreeSpace(reason);
   }
 
-  /** What a failed write means: the disk may take the next one, or nobody knows what is on it. */
-  #explain(error: unknown, writes: readonly Write[]): NoFreeSpace | Fault {
-    const reason = passingProblem(error);
+  /** Classifies a failed write: either the disk may accept a later one, or its content is unknown and the engine stops. */
+  #handleWriteError(error: unknown, writes: readonly Write[]): NoFreeSpace | Fault {
+    const reason = transientDiskProblem(error);
     if (reason !== undefined) {
       this.#torn = writes.map(({ key }) => key);
-      return this.#stop(reason);
+      return this.#refuseWrites(reason);
     }
     this.#failure = faultOf('writing the storage failed, restart is needed', error);
     return this.#failure;
   }
 
   /**
-   * Opens the folder again: LevelDB itself writes no more after a failure, and leaves files behind that take the room.
-   * Reads go to the old database until then, and wait for the few milliseconds in between.
+   * Reopens the folder after a torn write. LevelDB accepts no writes after a failure, and leaves files behind that use space.
+   * Reads use the old database until then, and wait for the few milliseconds in between.
    */
-  async #renew(torn: readonly Key[], roomy: boolean): Promise<void> {
-    const reason = this.#stopped ?? 'no space left on device';
-    // Without new room it rarely helps, and costs a merge of files each time.
-    const pause = backoffMs(roomy ? 0 : this.#retries, RETRY_MS_MIN, RETRY_MS_MAX);
-    if (performance.now() - this.#renewed < pause) throw new NoFreeSpace(reason);
-    this.#renewed = performance.now();
+  async #recoverFromTornWrite(torn: readonly Key[], hasSpace: boolean): Promise<void> {
+    const reason = this.#readOnlyReason ?? 'no space left on device';
+    // Back off while no space has been freed: reopening rarely helps then, and costs a compaction each time.
+    const pause = backoffMs(hasSpace ? 0 : this.#retries, RETRY_MS_MIN, RETRY_MS_MAX);
+    if (performance.now() - this.#reopenedAt < pause) throw new NoFreeSpace(reason);
+    this.#reopenedAt = performance.now();
     this.#retries += 1;
-    if (!(await this.#room.takesStart())) {
-      if (!(await this.#folder.spare.use()) || !(await this.#room.takesStart())) throw this.#stop(reason);
+    if (!(await this.#freeSpace.canReopen())) {
+      if (!(await this.#folder.spare.release()) || !(await this.#freeSpace.canReopen()))
+        throw this.#refuseWrites(reason);
     }
     const values = await this.#database.getMany([...torn]);
     this.#undo = torn.map((key, index): Write => ({ key, value: values[index] }));
@@ -366,20 +373,20 @@ class LevelEngine implements StorageEngine {
     if (this.#closed) throw new Fault('the storage is closed');
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#torn !== undefined || !(await this.takes(0, 'ordinary')))
-      throw new NoFreeSpace(this.#stopped ?? 'no space left on device');
+      throw new NoFreeSpace(this.#readOnlyReason ?? 'no space left on device');
     const values = await this.#read((database) => database.getMany([...keys]));
     this.#undo = keys.map((key, index): Write => ({ key, value: values[index] }));
     await this.#reopen(this.#undo, whileClosed);
   }
 
   #reopen(undo: readonly Write[], whileClosed?: () => Promise<void>): Promise<void> {
-    this.#changing ??= this.#changeDatabase(undo, whileClosed).finally(() => {
-      this.#changing = undefined;
+    this.#reopening ??= this.#closeAndOpen(undo, whileClosed).finally(() => {
+      this.#reopening = undefined;
     });
-    return this.#changing;
+    return this.#reopening;
   }
 
-  async #changeDatabase(undo: readonly Write[], whileClosed?: () => Promise<void>): Promise<void> {
+  async #closeAndOpen(undo: readonly Write[], whileClosed?: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       if (this.#reading > 0) {
@@ -390,13 +397,13 @@ class LevelEngine implements StorageEngine {
       this.#known.clear();
       await this.#database.close();
       await whileClosed?.();
-      this.#database = await openDatabase(this.#folder, this.#room);
+      this.#database = await openDatabase(this.#folder, this.#freeSpace);
       await writeBatch(this.#database, undo, true);
       this.#torn = undefined;
       this.#undo = undefined;
     } catch (error) {
-      const reason = passingProblem(error);
-      if (reason !== undefined) throw this.#stop(reason);
+      const reason = transientDiskProblem(error);
+      if (reason !== undefined) throw this.#refuseWrites(reason);
       this.#failure = new Fault(
         `opening the storage again failed, restart is needed: ${messageOf(error)}`,
         error,
@@ -405,9 +412,9 @@ class LevelEngine implements StorageEngine {
     }
   }
 
-  /** A start has to write down what stands in LevelDB's log only. While room is short, that is kept little. */
-  async #flushWhenShort(): Promise<void> {
-    if (this.#torn === undefined && this.#room.isShort()) await this.#flush();
+  /** Keeps LevelDB's log small while free space is low, because the next start has to write the log to a table. */
+  async #flushIfSpaceIsLow(): Promise<void> {
+    if (this.#torn === undefined && this.#freeSpace.isLow()) await this.#flush();
   }
 
   async #flush(): Promise<void> {
@@ -415,7 +422,7 @@ class LevelEngine implements StorageEngine {
     this.#unflushed = 0;
     // An empty range: LevelDB writes its log to a table and merges nothing.
     await this.#database.compactRange('', '').catch((error: unknown) => {
-      // The next commit meets the same problem, and deals with it.
+      // The next commit hits the same error, and handles it.
       this.#log?.write('debug', 'could not compact the storage log', { reason: messageOf(error) });
     });
   }
@@ -426,7 +433,7 @@ class LevelEngine implements StorageEngine {
     try {
       return await work(this.#database);
     } catch (error) {
-      throw unreadable(error);
+      throw readError(error);
     } finally {
       this.#reading -= 1;
       if (this.#reading === 0) this.#idle?.();
@@ -436,15 +443,15 @@ class LevelEngine implements StorageEngine {
 
 function readNow(database: Database, key: Key): Bytes | undefined {
   try {
-    // Given a text, the binding cuts a key short whose last letter does not fit its buffer whole.
+    // Pass bytes: given a string, the binding truncates a key whose last character does not fit into its buffer.
     const value = database.getSync<Bytes, Bytes>(slabUtf8(key), SINGLE_READ);
     return value && plain(value);
   } catch (error) {
-    throw unreadable(error);
+    throw readError(error);
   }
 }
 
-function unreadable(error: unknown): Fault {
+function readError(error: unknown): Fault {
   return faultOf('reading the storage failed', error);
 }
 

@@ -13,9 +13,9 @@ export const MEMBER_FOLDER = 'raft';
 
 export type StorageOptions = {
   readonly log: Log;
-  /** Told when the start has to wait for a database, or for a conversion. */
+  /** Called when startup has to wait for a database or for a conversion. */
   readonly waiting?: () => void;
-  /** Told when a shared storage lacks what this engine wrote: it went back to an older state. */
+  /** Called when a shared storage has lost this engine's writes, because it was reverted to an older state. */
   readonly lost?: (reason: string) => void;
 };
 

@@ -19,12 +19,12 @@ import { BatchedReads } from './batched-reads.ts';
 import type { WriterRow } from './writer-row.ts';
 
 /** How long a read or a commit waits for a database that is unavailable, ms: a restart, a failover or an election. */
-export const AWAY_MS_MAX = 15_000;
-/** The same once writes are refused, so that requests do not pile up. */
-export const STILL_AWAY_MS_MAX = 1000;
-/** How long a commit whose answer was lost seeks to learn whether it was applied, ms. */
-export const UNSURE_MS_MAX = 60_000;
-/** Others that take over at the same time. */
+export const OUTAGE_WAIT_MS_MAX = 15_000;
+/** The shorter wait once writes are being refused, so that requests do not pile up. */
+export const READ_ONLY_WAIT_MS_MAX = 1000;
+/** How long a commit whose response was lost tries to learn whether it was applied, ms. */
+export const UNKNOWN_OUTCOME_MS_MAX = 60_000;
+/** Attempts of a takeover that races with other nodes. */
 export const TAKE_OVERS_MAX = 100;
 
 const LIMITS: EngineLimits = {
@@ -76,7 +76,7 @@ export abstract class RemoteEngine implements RowEngine {
   ): Promise<void> {
     this.#requireOpen();
     assertBatch(writes, this.limits);
-    // Neither database lets one transaction write a key twice. The last write counts.
+    // Neither database lets one transaction write a key twice. The last write wins.
     return this.#commits.run(
       this.prepare(new Map(writes.map(({ key, value }) => [key, value])), fence, need),
     );
@@ -116,6 +116,6 @@ export abstract class RemoteEngine implements RowEngine {
 
   protected abstract takeOver(retreated: Signal): Promise<WriterRow>;
 
-  /** Returns the commit, which is run when all earlier ones have ended. */
+  /** Prepares a commit. The returned function runs when all earlier commits have finished. */
   protected abstract prepare(changes: Changes, fence: FencingToken, need: SpacePriority): () => Promise<void>;
 }

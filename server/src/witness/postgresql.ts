@@ -6,7 +6,7 @@ import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { WitnessTable } from '../config/witness-stanza.ts';
 import { Connection } from '../storage/postgresql/connection.ts';
-import { flushed, quoted } from '../storage/postgresql/statements.ts';
+import { forceSynchronousCommit, quoted } from '../storage/postgresql/statements.ts';
 import { createTable, missingTable } from '../storage/postgresql/tables.ts';
 import type { Session } from './witness.ts';
 
@@ -65,7 +65,7 @@ export function postgresqlSessions(
 function statementsFor(table: string, timeoutMs: number) {
   // Abandoned swaps would otherwise queue behind a commit that waits for a replica, until the database has no connection left.
   const bounded = `set_config('lock_timeout', '${timeoutMs}', true) IS NOT NULL`;
-  const returning = `RETURNING ${VERSION}, ${flushed('on')}`;
+  const returning = `RETURNING ${VERSION}, ${forceSynchronousCommit('on')}`;
   return {
     create: `CREATE TABLE IF NOT EXISTS ${table} (name text COLLATE "C" PRIMARY KEY, value text NOT NULL)`,
     read: `SELECT pg_is_in_recovery(), value, ${VERSION} FROM (SELECT) AS one LEFT JOIN ${table} ON name = $1`,

@@ -15,7 +15,7 @@ import type { Front } from '../http/front.ts';
 import type { Listener } from '../http/listener.ts';
 import type { Duplicate } from '../process/duplicate.ts';
 import type { MetricsRegistry } from '../process/metrics.ts';
-import { passingProblem } from '../storage/room.ts';
+import { transientDiskProblem } from '../storage/free-space.ts';
 import { CONNECTIONS_PER_THREAD_MIN, type Loads, movesOf, placeOf, workersFor } from './balance.ts';
 import { FreeCores } from './free-cores.ts';
 import { LoadMeter, TICK_MS } from './load-meter.ts';
@@ -261,7 +261,7 @@ export class RequestWorkers {
       this.#state = { kind: 'running', duplicate };
       this.#watch();
     } catch (error) {
-      if (this.#state === loading && passingProblem(error) !== undefined) {
+      if (this.#state === loading && transientDiskProblem(error) !== undefined) {
         // The next tick tries again.
         this.#state = { kind: 'waiting' };
         return this.#watch();

@@ -12,7 +12,7 @@ import type { Lease, Leaser } from '@holdfast/core/cluster/lease/lease';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import type { Write } from '@holdfast/core/storage/engine/engine';
 import { entriesIn } from '@holdfast/core/storage/engine/memory';
-import type { Ask, Parameter, Row } from '@holdfast/server/storage/postgresql/connection';
+import type { Parameter, Row, RunQuery } from '@holdfast/server/storage/postgresql/connection';
 import { type EngineConnection, PostgresqlEngine } from '@holdfast/server/storage/postgresql/engine';
 import { DatabaseProblem } from '@holdfast/server/storage/postgresql/problem';
 import { statementsFor } from '@holdfast/server/storage/postgresql/statements';
@@ -221,7 +221,7 @@ class SimConnection implements EngineConnection {
   readonly #node: string;
   readonly #process: Process;
   readonly #scheduler: Scheduler;
-  #opened: (ask: Ask) => Promise<void> = async () => undefined;
+  #opened: (ask: RunQuery) => Promise<void> = async () => undefined;
   #session: Promise<string> | undefined;
 
   constructor(database: SimDatabase, node: string, process: Process, scheduler: Scheduler) {
@@ -231,7 +231,7 @@ class SimConnection implements EngineConnection {
     this.#scheduler = scheduler;
   }
 
-  onOpen(opened: (ask: Ask) => Promise<void>): void {
+  onOpen(opened: (ask: RunQuery) => Promise<void>): void {
     this.#opened = opened;
   }
 

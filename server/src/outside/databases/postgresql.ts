@@ -4,10 +4,10 @@ import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress, type TlsMode } from '../../config/database-address.ts';
 import {
   clientOver,
+  closeClient,
   dialledAddress,
-  leave,
   sslOptions,
-  waysTo,
+  targetsFor,
 } from '../../storage/postgresql/connection.ts';
 import { logIn } from '../../storage/postgresql/login.ts';
 import { withName } from '../dial.ts';
@@ -34,7 +34,9 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const { user, password } = loginOf(target, address.user, address.password ?? '');
   const certificates = certificatesOf(target);
   const tls = { ...address.tls, mode: modeFor(address.tls.mode, target.tls) };
-  const ways = address.hosts.flatMap((host) => waysTo({ ...host, address: dialledAddress(host) }, tls.mode));
+  const ways = address.hosts.flatMap((host) =>
+    targetsFor({ ...host, address: dialledAddress(host) }, tls.mode),
+  );
   const ssl = sslOptions(tls, { ...certificates, serverName: target.tls.serverName });
   // Unusable files fail only the ways with TLS.
   await ssl.catch(() => undefined);
@@ -62,11 +64,11 @@ async function enter(auth: DatabaseAddress['auth'], client: pg.Client): Promise<
   try {
     await logIn(client, auth);
     // Later statements end with their request, which closes the link.
-    late = setTimeout(() => void leave(client), GREETING_MS_MAX);
+    late = setTimeout(() => void closeClient(client), GREETING_MS_MAX);
     const [[isReplica] = []] = await query(client, GREETING);
     if (isReplica) throw new Error('it is a read-only replica');
   } catch (error) {
-    void leave(client);
+    void closeClient(client);
     const reason = reasonOf(error);
     throw new DatabaseFailure(WRONG_PASSWORD.test(reason) ? 'denied' : 'unreached', reason);
   } finally {
@@ -75,7 +77,7 @@ async function enter(auth: DatabaseAddress['auth'], client: pg.Client): Promise<
   return {
     query: (text, values) => query(client, text, values),
     ended,
-    close: () => void leave(client),
+    close: () => void closeClient(client),
   };
 }
 

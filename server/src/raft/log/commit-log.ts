@@ -16,7 +16,7 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { WriteStop } from '../../storage/etcd/write-stop.ts';
 import { guardedWrite, takeOver, type WaitOptions } from '../../storage/etcd/writer.ts';
-import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { OUTAGE_WAIT_MS_MAX } from '../../storage/remote-engine.ts';
 import type { LogBounds, WriterRow } from '../../storage/writer-row.ts';
 import { boundsIn } from './format.ts';
 import { commitKey, deleteCommits, deleteParts, encodeStored, partKey, partsOf, WRITER_KEY } from './keys.ts';
@@ -74,7 +74,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   takeOver(): Promise<FencingToken> {
-    const waiting = this.#waiting(AWAY_MS_MAX);
+    const waiting = this.#waiting(OUTAGE_WAIT_MS_MAX);
     return this.#writes.run(async () => {
       this.#turn = undefined;
       await this.#options.confirm?.();
@@ -164,7 +164,7 @@ class EtcdLog implements EtcdCommitLog {
     moved: Partial<LogBounds>,
   ): Promise<void> {
     const turn = this.#turnOf(fence);
-    const waiting = this.#waiting(this.#stop.isStopped ? STILL_AWAY_MS_MAX : AWAY_MS_MAX);
+    const waiting = this.#waiting(this.#stop.isStopped ? STILL_AWAY_MS_MAX : OUTAGE_WAIT_MS_MAX);
     try {
       const written = await guardedWrite(this.#client, WRITER_KEY, turn, operations, waiting, {
         ...boundsIn(turn),

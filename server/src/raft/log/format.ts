@@ -4,7 +4,7 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { applyStaged } from '../../storage/etcd/staging.ts';
 import { readWriterRow, takeOver, type WaitOptions } from '../../storage/etcd/writer.ts';
-import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { OUTAGE_WAIT_MS_MAX } from '../../storage/remote-engine.ts';
 import { INITIAL_WRITER_ROW, type LogBounds, type WriterRow } from '../../storage/writer-row.ts';
 import { deleteCommits, WRITER_KEY } from './keys.ts';
 
@@ -80,5 +80,5 @@ function emptyBehind(last: number): LogBounds {
 }
 
 function completed(waiting: Partial<WaitOptions> | undefined): WaitOptions {
-  return { timeoutMs: AWAY_MS_MAX, signal: new AbortController().signal, ...waiting };
+  return { timeoutMs: OUTAGE_WAIT_MS_MAX, signal: new AbortController().signal, ...waiting };
 }

@@ -1,7 +1,7 @@
 /** etcd exits when its disk is full, so the cluster refuses writes while a quorum of its voters still has a reserve. */
 import { statfs } from 'node:fs/promises';
 import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
-import { sizesFor } from '../../storage/room.ts';
+import { sizesFor } from '../../storage/free-space.ts';
 import { quorumOf } from './registry.ts';
 
 /** etcd allocates its log in files of this size. Those of the bundled one are smaller. */

@@ -5,7 +5,7 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdEngine } from '../../storage/etcd/engine.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
-import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
+import { OUTAGE_WAIT_MS_MAX } from '../../storage/remote-engine.ts';
 import { raiseToLog } from '../log/format.ts';
 
 export type EtcdRows = OldRows & { readonly engine: EtcdEngine };
@@ -32,7 +32,7 @@ export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type
       const spans = [{ key: layout.row(from), rangeEnd: layout.row(to) }, ...largeValues];
       await client.txn(
         { success: spans.map((span) => ({ delete: span })) },
-        { timeoutMs: AWAY_MS_MAX, repeatable: true },
+        { timeoutMs: OUTAGE_WAIT_MS_MAX, repeatable: true },
       );
     },
   };

@@ -71,7 +71,7 @@ test('without a leader, writes are known to have had no effect, and serializable
   assert.equal((await world.run(client.range({ key, serializable: true }))).count, 0);
 });
 
-test('a call that fails beside learners names the trouble of the voter', async () => {
+test("a call that fails at the voter and at learners reports the voter's error", async () => {
   for (const [trouble, message] of [
     [() => NO_ANSWER, 'etcd did not respond in time'],
     [fails('etcdserver: no leader'), 'b: etcdserver: no leader'],

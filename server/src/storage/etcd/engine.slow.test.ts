@@ -62,7 +62,7 @@ test('a commit whose outcome stays unknown is a fault, and ends all writing', as
   await assert.rejects(engine.commit([put('k')], fence), FencedError);
 });
 
-test('a commit that no member took is refused, and the next one succeeds', async () => {
+test('a commit that no member accepted is refused, and the next one succeeds', async () => {
   const { world, engine, fence } = await writer();
   world.behavior = () => Promise.reject(statusProblem(14, 'etcdserver: no leader'));
   await assert.rejects(world.run(engine.commit([put('refused')], fence)), NoFreeSpace);
@@ -93,7 +93,7 @@ test('a slow commit succeeds although its repetition is refused', async () => {
   assert.deepEqual(await engine.get('k'), utf8('k'));
 });
 
-test('at the size limit only deletions and urgent commits are taken', async () => {
+test('at the size limit only deletions and urgent commits are accepted', async () => {
   const { engine, fence } = await writer();
   engine.limitGrowth(0, 'full');
   await assert.rejects(

@@ -13,11 +13,11 @@ import {
   type SpacePriority,
 } from '@holdfast/core/storage/engine/engine';
 import {
-  AWAY_MS_MAX,
   type Changes,
   type Consistency,
+  OUTAGE_WAIT_MS_MAX,
+  READ_ONLY_WAIT_MS_MAX,
   RemoteEngine,
-  STILL_AWAY_MS_MAX,
 } from '../remote-engine.ts';
 import type { WriterRow } from '../writer-row.ts';
 import type { Operation } from './api.ts';
@@ -79,7 +79,7 @@ export class EtcdEngine extends RemoteEngine {
     this.#stop = new WriteStop(options.log);
     this.#layout = new Layout(options.prefix);
     this.#ranges = new RangeReader(this.#layout);
-    this.#views = new Views(client, this.#layout, options.timeoutMs ?? AWAY_MS_MAX, (reason) => {
+    this.#views = new Views(client, this.#layout, options.timeoutMs ?? OUTAGE_WAIT_MS_MAX, (reason) => {
       this.#writing = undefined;
       options.lost?.(reason);
     });
@@ -194,7 +194,7 @@ export class EtcdEngine extends RemoteEngine {
     await step([{ put: { key: layout.staged } }, { delete: leftOver }]);
     try {
       this.#views.observeRevision(
-        await applyStaged(this.#client, layout, { ...waiting, timeoutMs: AWAY_MS_MAX }),
+        await applyStaged(this.#client, layout, { ...waiting, timeoutMs: OUTAGE_WAIT_MS_MAX }),
       );
     } catch (error) {
       throw new Fault(
@@ -205,9 +205,9 @@ export class EtcdEngine extends RemoteEngine {
   }
 
   #waitOptions(): WaitOptions {
-    const { timeoutMs = AWAY_MS_MAX } = this.#options;
+    const { timeoutMs = OUTAGE_WAIT_MS_MAX } = this.#options;
     const signal = this.retreated;
-    return { timeoutMs: this.#stop.isStopped ? STILL_AWAY_MS_MAX : timeoutMs, signal };
+    return { timeoutMs: this.#stop.isStopped ? READ_ONLY_WAIT_MS_MAX : timeoutMs, signal };
   }
 }
 

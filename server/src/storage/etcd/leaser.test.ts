@@ -35,7 +35,7 @@ test('a released lease is free at once', async () => {
   assert.ok(await b.acquire(info('b')));
 });
 
-test('a lease is won even if the answer is lost', async () => {
+test('a lease is won even if the response is lost', async () => {
   const { world, a } = nodes();
   world.behavior = ({ method, answer }) => {
     if (method !== 'txn') return answer();

@@ -9,7 +9,7 @@ import { EtcdWorld, NO_ANSWER } from './testing/world.ts';
 const MIB = 1024 * 1024;
 const SLOW_MS = 15_000;
 
-/** Maintains three members with a quota of 1000 MiB for a while, and tells what was done to them. */
+/** Maintains three members with a quota of 1000 MiB for a while, and returns what was done to them. */
 async function maintain(
   state: {
     size: number;
@@ -126,7 +126,7 @@ test('a learner, which refuses defragmentation, holds up no other member', async
   assert.deepEqual((await maintain({ ...full, learnerSize: 1001 })).done, ['compact', ...voters]);
 });
 
-test('an alarm stays while there is no room', async () => {
+test('an alarm stays while there is no free space', async () => {
   assert.deepEqual((await maintain({ size: 1001, used: 1001, alarmed: true })).done, [
     'compact',
     'defragment a',
@@ -145,7 +145,7 @@ test('no member is defragmented while another is down, or without disk space for
   assert.deepEqual((await maintain({ size: 500, used: 50 }, { hasDiskRoom })).done, ['defragment b']);
 });
 
-test("a follower's node, and a node on someone else's cluster, only measure", async () => {
+test("a follower's node, and a node on an externally managed cluster, only measure", async () => {
   const full = { size: 990, used: 900 };
   for (const { done, room } of [
     await maintain({ ...full, leader: 'b' }),

@@ -6,7 +6,7 @@
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { FencedError } from '@holdfast/core/storage/engine/engine';
-import { TAKE_OVERS_MAX, UNSURE_MS_MAX } from '../remote-engine.ts';
+import { TAKE_OVERS_MAX, UNKNOWN_OUTCOME_MS_MAX } from '../remote-engine.ts';
 import {
   afterCommit,
   afterTakeOver,
@@ -94,7 +94,7 @@ export async function guardedWrite(
   };
   const bytes = operations.reduce((sum, operation) => sum + sizeOf(operation), 0);
   const options = repeatableCall(waiting, bytes);
-  const { unsureMsMax = UNSURE_MS_MAX } = waiting;
+  const { unsureMsMax = UNKNOWN_OUTCOME_MS_MAX } = waiting;
   const begun = client.time.now();
   let unsure = false;
   const onUnsure = () => {

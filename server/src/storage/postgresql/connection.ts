@@ -1,9 +1,9 @@
 /**
- * One connection to the database, made when it is needed and anew when it was lost. Statements go out at once, one behind
- * the other, and are answered in order; each is a transaction of its own. Through a pooler each waits for the answer to the one
- * before it, because a pooler may give the session away while the next statement is still arriving.
+ * One connection to the database, opened on demand and reopened when it is lost. Statements are pipelined and answered in order,
+ * and each is its own transaction. Through a pooler, each statement waits for the previous response, because the pooler may
+ * reassign the session while the next statement is still arriving.
  *
- * Of several hosts the one that takes writes is used (hosts.ts): a replica may lack what was just written.
+ * Of several hosts, the writable one is used (hosts.ts): a replica may lack the latest writes.
  */
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
@@ -15,7 +15,7 @@ import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
 import { dial, type TlsOptions, withName } from '../../outside/dial.ts';
 import { type Trust, tlsOptions } from '../../outside/trust.ts';
-import { Hosts, mostTelling, type Reached } from './hosts.ts';
+import { type HostSession, Hosts, mostInformative } from './hosts.ts';
 import { logIn } from './login.ts';
 import { passwordFromFile } from './password-file.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
@@ -24,31 +24,33 @@ import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts'
 export type Parameter = Buffer | string | number;
 export type Row = readonly unknown[];
 
-export type Ask = (asked: string, values: readonly Parameter[]) => Promise<readonly Row[]>;
+/** Runs one SQL statement and returns its rows. */
+export type RunQuery = (sql: string, values: readonly Parameter[]) => Promise<readonly Row[]>;
 
 const KEEP_ALIVE_MS = 10_000;
-/** Time for the last answers and the farewell, ms: a silent host must not hold up a shutdown. */
+/** Time for pending responses and the Terminate message, ms. A silent host must not delay a shutdown. */
 const CLOSE_MS_MAX = 1000;
 const BYTEA = 17;
 
-const FACTS = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on', pg_backend_pid()";
+const SESSION_INFO =
+  "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on', pg_backend_pid()";
 
-/** A host, and whether to speak TLS with it. */
-type Way = DatabaseHost & { readonly tls: boolean };
+/** A host, and whether to use TLS with it. */
+type Target = DatabaseHost & { readonly tls: boolean };
 
-type Session = Reached & { readonly client: pg.Client };
+type Session = HostSession & { readonly client: pg.Client };
 
 export class Connection {
   readonly #address: DatabaseAddress;
   readonly #log: Log | undefined;
   readonly #hosts: Hosts;
   #client: Promise<pg.Client> | undefined;
-  /** For each client that speaks to a pooler, the end of its last statement. */
+  /** For each client that is connected to a pooler, a promise that settles when its last statement has finished. */
   readonly #pooled = new WeakMap<pg.Client, Promise<unknown>>();
   readonly #closing = new AbortController();
-  /** Whether the log has said that the connection is not encrypted. */
+  /** Whether the warning about an unencrypted connection has been logged. */
   #warned = false;
-  #opened: (ask: Ask) => Promise<void> = async () => undefined;
+  #opened: (ask: RunQuery) => Promise<void> = async () => undefined;
 
   constructor(address: DatabaseAddress, log?: Log) {
     this.#address = address;
@@ -56,37 +58,37 @@ export class Connection {
     this.#hosts = Hosts.of(address);
   }
 
-  /** Sets what is to be done first on each new connection. When it rejects, the connection is given up. */
-  onOpen(opened: (ask: Ask) => Promise<void>): void {
+  /** Sets a hook that runs first on each new connection. If it rejects, the connection is closed. */
+  onOpen(opened: (ask: RunQuery) => Promise<void>): void {
     this.#opened = opened;
   }
 
   /**
-   * Runs a statement; rejects with DatabaseProblem. `msMax` counts for the way to the database and for the answer: a
-   * connection that does not answer is given up, one that is being made is there for the next statement.
+   * Runs a statement, and rejects with DatabaseProblem. `msMax` covers both connecting and the response. On a timeout an open
+   * connection is dropped, while one that is still being opened is kept for the next statement.
    */
-  async run(asked: string, values: readonly Parameter[], msMax: number): Promise<readonly Row[]> {
+  async run(sql: string, values: readonly Parameter[], msMax: number): Promise<readonly Row[]> {
     const until = performance.now() + msMax;
     const msLeft = () => Math.max(1, Math.ceil(until - performance.now()));
     const client = await this.#within(msMax, this.#connected());
     const earlier = this.#pooled.get(client);
-    if (earlier === undefined) return this.#send(client, asked, values, msLeft());
-    const answer = this.#within(msLeft(), earlier).then(() => this.#send(client, asked, values, msLeft()));
+    if (earlier === undefined) return this.#send(client, sql, values, msLeft());
+    const response = this.#within(msLeft(), earlier).then(() => this.#send(client, sql, values, msLeft()));
     this.#pooled.set(
       client,
-      Promise.allSettled([earlier, answer]).then(() => undefined),
+      Promise.allSettled([earlier, response]).then(() => undefined),
     );
-    return answer;
+    return response;
   }
 
   async #send(
     client: pg.Client,
-    asked: string,
+    sql: string,
     values: readonly Parameter[],
     msMax: number,
   ): Promise<readonly Row[]> {
     try {
-      return await ask(client, asked, values, msMax);
+      return await runQuery(client, sql, values, msMax);
     } catch (error) {
       const problem = statementProblem(error);
       if (problem.kind === 'lost') this.#drop(client);
@@ -97,18 +99,18 @@ export class Connection {
   async close(): Promise<void> {
     this.#closing.abort(new DatabaseProblem('unreached', 'the connection is closed'));
     const client = await this.#client?.catch(() => undefined);
-    if (client !== undefined) await leave(client);
+    if (client !== undefined) await closeClient(client);
   }
 
-  async #within<T>(msMax: number, wanted: Promise<T>): Promise<T> {
+  async #within<T>(msMax: number, work: Promise<T>): Promise<T> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const late = new Promise<never>((_, reject) => {
-      const places = this.#address.hosts.map(placeText).join(', ');
-      const text = `cannot reach the database at ${places} within ${msMax} ms`;
+      const hostList = this.#address.hosts.map(hostPortText).join(', ');
+      const text = `cannot reach the database at ${hostList} within ${msMax} ms`;
       timer = setTimeout(() => reject(new DatabaseProblem('unreached', text)), msMax);
     });
     try {
-      return await Promise.race([wanted, late]);
+      return await Promise.race([work, late]);
     } finally {
       clearTimeout(timer);
     }
@@ -117,7 +119,7 @@ export class Connection {
   async #connected(): Promise<pg.Client> {
     this.#closing.signal.throwIfAborted();
     if (this.#client === undefined) {
-      const opening = this.#open().then((client) => this.#greet(client));
+      const opening = this.#open().then((client) => this.#runOpenHook(client));
       this.#client = opening;
       opening.catch(() => {
         if (this.#client === opening) this.#client = undefined;
@@ -126,13 +128,13 @@ export class Connection {
     return this.#client;
   }
 
-  async #greet(client: pg.Client): Promise<pg.Client> {
+  async #runOpenHook(client: pg.Client): Promise<pg.Client> {
     try {
       const { connectMsMax } = this.#address;
-      await this.#opened((asked, values) => ask(client, asked, values, connectMsMax));
+      await this.#opened((sql, values) => runQuery(client, sql, values, connectMsMax));
       return client;
     } catch (error) {
-      void leave(client);
+      void closeClient(client);
       throw connectProblem(error);
     }
   }
@@ -145,77 +147,83 @@ export class Connection {
       },
       () => undefined,
     );
-    void leave(client);
+    void closeClient(client);
   }
 
   async #open(): Promise<pg.Client> {
-    const session = await this.#hosts.find((host, signal) => this.#reach(host, signal), this.#closing.signal);
+    const session = await this.#hosts.find(
+      (host, signal) => this.#connectToHost(host, signal),
+      this.#closing.signal,
+    );
     session.client.once('end', () => this.#hosts.forget(session));
     return session.client;
   }
 
-  async #reach(host: DatabaseHost, signal: AbortSignal): Promise<Session> {
+  async #connectToHost(host: DatabaseHost, signal: AbortSignal): Promise<Session> {
     const problems: DatabaseProblem[] = [];
-    for (const way of waysTo(host, this.#address.tls.mode)) {
+    for (const attempt of targetsFor(host, this.#address.tls.mode)) {
       signal.throwIfAborted();
       try {
-        const { client, readOnly } = await this.#enter(way, signal);
+        const { client, readOnly } = await this.#connectAndLogIn(attempt, signal);
         return { host, client, readOnly, end: () => this.#drop(client) };
       } catch (error) {
         problems.push(connectProblem(error));
       }
     }
-    // Of two ways to one host the second is the one without TLS, which says more about why.
-    throw mostTelling(problems);
+    // Unless a login was rejected, report the last attempt: with "prefer" that is the one without TLS, whose error says more.
+    throw mostInformative(problems);
   }
 
-  /** Logs in at a server that is no replica. */
-  async #enter(way: Way, signal: AbortSignal): Promise<Pick<Session, 'client' | 'readOnly'>> {
-    const ssl = way.tls && withName(way.host, await sslOptions(this.#address.tls));
-    const database = placeText(way);
+  /** Connects and logs in. Rejects if the server is a replica. */
+  async #connectAndLogIn(
+    attempt: Target,
+    signal: AbortSignal,
+  ): Promise<Pick<Session, 'client' | 'readOnly'>> {
+    const ssl = attempt.tls && withName(attempt.host, await sslOptions(this.#address.tls));
+    const database = hostPortText(attempt);
     const unreached = (error: unknown): never => {
       const { kind, message, state } = connectProblem(error);
       throw new DatabaseProblem(kind, `cannot reach the database at ${database}: ${message}`, state);
     };
-    const host = dialledAddress(way);
-    const target = host.startsWith('/') ? { path: host } : { host, port: way.port };
+    const host = dialledAddress(attempt);
+    const target = host.startsWith('/') ? { path: host } : { host, port: attempt.port };
     const socket = await dial(target, { signal, msMax: this.#address.connectMsMax }).catch(unreached);
-    const client = this.#clientFor(socket, way, ssl);
-    const giveUp = () => client.connection.stream.destroy();
-    signal.addEventListener('abort', giveUp);
+    const client = this.#clientFor(socket, attempt, ssl);
+    const abort = () => client.connection.stream.destroy();
+    signal.addEventListener('abort', abort);
     try {
-      const [facts] = await logIn(client, this.#address.auth)
-        .then(() => ask(client, FACTS, [], this.#address.connectMsMax))
+      const [info] = await logIn(client, this.#address.auth)
+        .then(() => runQuery(client, SESSION_INFO, [], this.#address.connectMsMax))
         .catch(unreached);
-      const [replica, readOnly, processId] = facts ?? [true, true];
+      const [replica, readOnly, processId] = info ?? [true, true];
       // A pooler announces a process ID of its own at the login.
       if (processId !== Reflect.get(client, 'processID')) this.#pooled.set(client, Promise.resolve());
       if (replica) {
         throw new DatabaseProblem('unreached', `the database at ${database} is a read-only replica`);
       }
-      if (!way.tls && !isNear(way.host) && !this.#warned) {
+      if (!attempt.tls && !isLocal(attempt.host) && !this.#warned) {
         this.#warned = true;
         this.#log?.write('warn', 'the connection to the database is not encrypted', { database });
       }
       return { client, readOnly: readOnly === true };
     } catch (error) {
-      void leave(client);
+      void closeClient(client);
       throw error;
     } finally {
-      signal.removeEventListener('abort', giveUp);
+      signal.removeEventListener('abort', abort);
     }
   }
 
-  #clientFor(socket: Socket, way: Way, ssl: TlsOptions | false): pg.Client {
+  #clientFor(socket: Socket, attempt: Target, ssl: TlsOptions | false): pg.Client {
     const client = clientOver(socket, this.#address, {
-      password: () => this.#password(way),
+      password: () => this.#password(attempt),
       ssl,
       keepAlive: true,
       keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
       pipeline: true,
       types: { getTypeParser },
     });
-    // What ends a connection shows in the statements on it, and in the next one.
+    // The error itself is reported by the statements on this connection, and by the next one.
     client.on('error', () => this.#drop(client));
     return client;
   }
@@ -230,10 +238,10 @@ export class Connection {
 }
 
 /**
- * Never as a prepared statement with a name: its plan would be that of the small table which it met first, and a pooler
- * that gives each transaction another session would not know it.
+ * Runs a statement. It is never a named prepared statement: its plan would stay that of the small table at its first use, and a
+ * pooler that gives each transaction another session would not know the name.
  */
-async function ask(
+async function runQuery(
   client: pg.Client,
   text: string,
   values: readonly Parameter[],
@@ -244,14 +252,17 @@ async function ask(
   return rows;
 }
 
-/** A client on an open connection. Only `address` counts: the driver would fill each gap from PGOPTIONS and its like. */
+/**
+ * Creates a driver client on an open socket. All settings come from `address`: the driver would fill any gap from PGOPTIONS and
+ * similar variables.
+ */
 export function clientOver(socket: Socket, address: DatabaseAddress, config: pg.ClientConfig): pg.Client {
   const { user, database, options, applicationName, connectMsMax, tls, auth } = address;
   const connect = () => process.nextTick(() => socket.emit('connect'));
   const client = new pg.Client({
     ...config,
     stream: () => Object.assign(socket, { connect }),
-    // It is not dialled. A name would replace the server name of `config.ssl`.
+    // A placeholder that is never dialled. A host name would replace the server name of `config.ssl`.
     host: '0.0.0.0',
     application_name: applicationName ?? 'holdfast',
     client_encoding: 'utf8',
@@ -259,7 +270,7 @@ export function clientOver(socket: Socket, address: DatabaseAddress, config: pg.
     enableChannelBinding: auth.bindsChannel,
     connectionTimeoutMillis: connectMsMax,
   });
-  // The constructor takes an empty setting for a missing one.
+  // The constructor treats an empty setting as a missing one.
   Object.assign(Reflect.get(client, 'connectionParameters'), {
     user,
     database,
@@ -269,18 +280,20 @@ export function clientOver(socket: Socket, address: DatabaseAddress, config: pg.
   return Object.assign(client, { user, database });
 }
 
-/** A name, an IP address, or the path of the socket in a folder. */
+/** The address to dial: a host name, an IP address, or the path of a Unix socket. */
 export function dialledAddress({ host, port, address = host }: DatabaseHost): string {
   return address.startsWith('/') ? `${address}/.s.PGSQL.${port}` : address;
 }
 
-export async function leave(client: pg.Client): Promise<void> {
+/** Closes a client gracefully, and destroys its socket if that takes too long. */
+export async function closeClient(client: pg.Client): Promise<void> {
   const late = setTimeout(() => client.connection.stream.destroy(), CLOSE_MS_MAX);
   await client.end().catch(() => undefined);
   clearTimeout(late);
 }
 
-export function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): readonly Way[] {
+/** The connection attempts for a host under an `sslmode`, in order. */
+export function targetsFor(host: DatabaseHost, mode: DatabaseAddress['tls']['mode']): readonly Target[] {
   const plain = { ...host, tls: false };
   const encrypted = { ...host, tls: true };
   if (host.host.startsWith('/') || mode === 'disable') return [plain];
@@ -288,7 +301,10 @@ export function waysTo(host: DatabaseHost, mode: DatabaseAddress['tls']['mode'])
   return mode === 'prefer' ? [encrypted, plain] : [encrypted];
 }
 
-/** Read for each connection, so that renewed files are used. The modes mean what they mean to PostgreSQL's programs. */
+/**
+ * Builds the TLS options. The files are read for each connection, so that renewed ones are used. The modes mean the same as in
+ * libpq.
+ */
 export async function sslOptions(tls: DatabaseAddress['tls'], inline: Trust = {}): Promise<TlsOptions> {
   const own = tls.rootCertificate !== undefined && tls.rootCertificate !== 'system';
   const checksChain = tls.mode.startsWith('verify') || (tls.mode === 'require' && own);
@@ -323,15 +339,18 @@ function readTlsFile(setting: string, path = ''): string {
   }
 }
 
-function isNear(host: string): boolean {
+function isLocal(host: string): boolean {
   return host.startsWith('/') || host === 'localhost' || host === '::1' || /^127\./.test(host);
 }
 
-function placeText({ host, port }: DatabaseHost): string {
+function hostPortText({ host, port }: DatabaseHost): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Bytes come as text, in the form that `bytea_output` names. No setting is changed: a pooler would not keep it. */
+/**
+ * Parses `bytea` in either text form that `bytea_output` can select. The setting is not changed, because a pooler would not keep
+ * it.
+ */
 function getTypeParser(type: number): (text: string) => unknown {
   if (type !== BYTEA) return pg.types.getTypeParser(type);
   return (text) => {

@@ -1,9 +1,9 @@
 /**
- * The storage engine in PostgreSQL. A commit is one statement, which first moves on the row that says whose turn it is:
- * whatever happened to the database or to this process, a commit that does not build on the newest one writes nothing.
+ * The storage engine in PostgreSQL. A commit is one statement, which first advances the writer row by compare-and-swap. Whatever
+ * happened to the database or to this process, a commit that is not based on the newest one writes nothing.
  *
- * When the connection ends before the answer, the very same commit is sent again. It finds either the row that it builds on,
- * then it had not happened; or the row that it would have left, then it had.
+ * If the connection ends before the response, the same commit is sent again. It finds either the row that it is based on, and is
+ * applied, or the row that it would have written, and was applied before.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '@holdfast/api/retry';
@@ -19,12 +19,12 @@ import {
   type Range,
 } from '@holdfast/core/storage/engine/engine';
 import {
-  AWAY_MS_MAX,
   type Changes,
+  OUTAGE_WAIT_MS_MAX,
+  READ_ONLY_WAIT_MS_MAX,
   RemoteEngine,
-  STILL_AWAY_MS_MAX,
   TAKE_OVERS_MAX,
-  UNSURE_MS_MAX,
+  UNKNOWN_OUTCOME_MS_MAX,
 } from '../remote-engine.ts';
 import {
   afterCommit,
@@ -36,27 +36,27 @@ import {
   revertedMessage,
   type WriterRow,
 } from '../writer-row.ts';
-import type { Ask, Connection, Parameter, Row } from './connection.ts';
+import type { Connection, Parameter, Row, RunQuery } from './connection.ts';
 import { bytesArray, textArray } from './parameter-array.ts';
-import { DatabaseProblem, passing, statementProblem } from './problem.ts';
+import { DatabaseProblem, statementProblem, transientReason } from './problem.ts';
 import { readRange } from './range.ts';
 import { readKey, readLongRow, storedKey, storedValue } from './row-key.ts';
 import { SLICE_BYTES, type Statements, statementsFor } from './statements.ts';
 
 const MIB = 1024 * 1024;
 
-/** Time for one try, and for each MiB that it carries, ms. */
-const TRY_MS_MAX = 10_000;
+/** Timeout of one attempt, and the extra time for each MiB that it sends, ms. */
+const ATTEMPT_MS_MAX = 10_000;
 const MIB_MS_MAX = 1000;
 const PAUSE_MS_MIN = 20;
 const PAUSE_MS_MAX = 1000;
-/** Tries of a statement that the database cancels or rolls back. */
+/** Attempts of a statement that the database cancels or rolls back. */
 const REFUSALS_MAX = 3;
 
 export type EngineConnection = Pick<Connection, 'run' | 'onOpen' | 'close'>;
 
 export type EngineConnections = {
-  /** One for commits, so that no read holds them up. */
+  /** A dedicated connection for commits, so that no read delays them. */
   readonly writing: EngineConnection;
   readonly reading: readonly EngineConnection[];
 };
@@ -64,16 +64,16 @@ export type EngineConnections = {
 export type EngineOptions = {
   readonly table: string;
   readonly log?: Log;
-  /** Told when the database lacks what this engine wrote, before any commit meets it. Reads fail until `retreat`. */
+  /** Called when the database has lost this engine's writes, before any commit detects it. Reads then fail until `retreat`. */
   readonly lost?: (reason: string) => void;
-  /** The time in which it waits, for the simulation; otherwise that of this machine. */
+  /** The clock and timers, for the simulation. Defaults to real time. */
   readonly time?: EngineTime;
 };
 
 export type EngineTime = {
   /** Monotonic, ms. */
   now(): number;
-  /** Rejects when `signal` ends it. */
+  /** Rejects when `signal` is aborted. */
   sleep(ms: number, signal?: Signal): Promise<void>;
 };
 
@@ -89,14 +89,14 @@ export class PostgresqlEngine extends RemoteEngine {
   readonly #log: Log | undefined;
   readonly #lost: (reason: string) => void;
   readonly #time: EngineTime;
-  /** Reads under way on each connection for reading. */
+  /** The number of reads in progress on each read connection. */
   readonly #busy: number[];
-  /** Whose turn it is as far as this engine knows: its own. Undefined when it may not write. */
-  #turn: WriterRow | undefined;
-  /** Set when the database lacks what this engine wrote, until writing is given up or taken anew. */
-  #behind: Fault | undefined;
-  /** Why no writes are taken now, as the log was told. */
-  #stopped: string | undefined;
+  /** The writer row that this engine wrote last. Undefined while it may not write. */
+  #writerRow: WriterRow | undefined;
+  /** Set when the database has lost this engine's writes, until the engine stops writing or takes over again. */
+  #reverted: Fault | undefined;
+  /** Why writes are currently refused, as last logged. */
+  #readOnlyReason: string | undefined;
 
   constructor(connections: EngineConnections, options: EngineOptions) {
     super();
@@ -106,13 +106,13 @@ export class PostgresqlEngine extends RemoteEngine {
     this.#lost = options.lost ?? (() => undefined);
     this.#time = options.time ?? REAL_TIME;
     this.#busy = connections.reading.map(() => 0);
-    for (const connection of connections.reading) connection.onOpen((ask) => this.#compare(ask));
+    for (const connection of connections.reading) connection.onOpen((query) => this.#checkNotReverted(query));
   }
 
   override retreat(): void {
     super.retreat();
-    this.#turn = undefined;
-    this.#behind = undefined;
+    this.#writerRow = undefined;
+    this.#reverted = undefined;
   }
 
   override async close(): Promise<void> {
@@ -122,7 +122,7 @@ export class PostgresqlEngine extends RemoteEngine {
   }
 
   protected readRange(range: Range): Promise<readonly Entry[]> {
-    return readRange(range, this.#statements, (asked, values) => this.#readRows(asked, values));
+    return readRange(range, this.#statements, (sql, values) => this.#readRows(sql, values));
   }
 
   protected prepare(changes: Changes, fence: FencingToken): () => Promise<void> {
@@ -132,8 +132,8 @@ export class PostgresqlEngine extends RemoteEngine {
 
   protected async takeOver(): Promise<WriterRow> {
     const { writer, makeWriter, takeOver } = this.#statements;
-    const write = (asked: string, ...values: readonly Parameter[]) =>
-      this.#patiently(() => this.#connections.writing.run(asked, values, TRY_MS_MAX));
+    const write = (sql: string, ...values: readonly Parameter[]) =>
+      this.#withRetries(() => this.#connections.writing.run(sql, values, ATTEMPT_MS_MAX));
     let mine: WriterRow | undefined;
     for (let i = 0; i < TAKE_OVERS_MAX; i++) {
       const [row] = await write(writer);
@@ -142,116 +142,117 @@ export class PostgresqlEngine extends RemoteEngine {
         continue;
       }
       const found = decodeWriterRow(row[0] as Bytes);
-      // The answer to the last try was lost, and it had happened.
+      // The last attempt was applied, but its response was lost.
       if (mine !== undefined && isSameWriterRow(found, mine)) break;
       mine = afterTakeOver(found);
       const [taken] = await write(takeOver, encodeWriterRow(found), encodeWriterRow(mine));
       if (taken !== undefined) break;
     }
     if (mine === undefined) throw new Fault('other nodes keep taking over the storage');
-    this.#turn = mine;
-    this.#behind = undefined;
+    this.#writerRow = mine;
+    this.#reverted = undefined;
     return mine;
   }
 
   async #commit(values: CommitValues, fence: FencingToken): Promise<void> {
-    const turn = this.#turn;
-    if (turn === undefined || turn.fence !== fence.token)
+    const current = this.#writerRow;
+    if (current === undefined || current.fence !== fence.token)
       throw fenced('another writer has taken over the storage');
-    const next = afterCommit(turn);
+    const next = afterCommit(current);
     const { retreated } = this;
     const begun = this.#time.now();
-    const msMax = TRY_MS_MAX + (values.bytes / MIB) * MIB_MS_MAX;
-    /** Whether an answer was lost. */
+    const msMax = ATTEMPT_MS_MAX + (values.bytes / MIB) * MIB_MS_MAX;
+    /** Whether a response was lost. */
     let unsure = false;
     let refusals = 0;
     for (let retry = 0; ; retry++) {
       try {
         const parameters = [
-          encodeWriterRow(turn),
+          encodeWriterRow(current),
           encodeWriterRow(next),
           values.deleted,
           values.keys,
           values.values,
         ];
         const [row] = await this.#connections.writing.run(this.#statements.commit, parameters, msMax);
-        if (row?.[0] !== 1) await this.#confirm(turn, next, unsure);
-        this.#turn = next;
-        this.#goesOn();
+        if (row?.[0] !== 1) await this.#confirm(current, next, unsure);
+        this.#writerRow = next;
+        this.#markWritable();
         return;
       } catch (error) {
         if (error instanceof FencedError || error instanceof Fault) {
-          this.#turn = undefined;
+          this.#writerRow = undefined;
           throw error;
         }
         const problem = statementProblem(error);
         unsure ||= problem.kind === 'lost';
         refusals += problem.kind === 'refused' ? 1 : 0;
         const waited = this.#time.now() - begun;
-        if (unsure && (retreated.aborted || waited > UNSURE_MS_MAX)) {
-          this.#turn = undefined;
+        if (unsure && (retreated.aborted || waited > UNKNOWN_OUTCOME_MS_MAX)) {
+          this.#writerRow = undefined;
           throw new Fault(
             `the database did not confirm whether it stored the last writes: ${problem.message}`,
             problem,
           );
         }
         if (!unsure && (retreated.aborted || this.#isFinal(problem, refusals, waited)))
-          throw this.#stop(problem);
+          throw this.#refuseWrites(problem);
       }
       await this.#time.sleep(backoffMs(retry, PAUSE_MS_MIN, PAUSE_MS_MAX), retreated).catch(() => undefined);
     }
   }
 
   /**
-   * Resolves when the commit from `turn` to `next` had happened, after a try that did not find `turn`. The question writes
-   * the row, so that it waits for other sessions that hold it, and for the replicas that a commit waits for.
+   * Resolves if the commit from `current` to `next` was already applied, after an attempt that did not find `current`. The query
+   * rewrites the row, so that it waits for other sessions that hold it, and for the replicas that a commit waits for.
    */
-  async #confirm(turn: WriterRow, next: WriterRow, unsure: boolean): Promise<void> {
-    const [row] = await this.#connections.writing.run(this.#statements.confirm, [], TRY_MS_MAX);
+  async #confirm(current: WriterRow, next: WriterRow, unsure: boolean): Promise<void> {
+    const [row] = await this.#connections.writing.run(this.#statements.confirm, [], ATTEMPT_MS_MAX);
     const found = row === undefined ? INITIAL_WRITER_ROW : decodeWriterRow(row[0] as Bytes);
     if (isSameWriterRow(found, next)) return;
-    if (isSameWriterRow(found, turn))
+    if (isSameWriterRow(found, current))
       throw new DatabaseProblem('refused', 'the writer row was locked by another session');
-    // A standby may have seen an unanswered commit before the database lost it, and then writes it again.
-    if (found.commits < turn.commits) throw new (unsure ? Fault : FencedError)(revertedMessage(turn, found));
+    // A standby node may have seen an unanswered commit before the database lost it, and then writes it again.
+    if (found.commits < current.commits)
+      throw new (unsure ? Fault : FencedError)(revertedMessage(current, found));
     if (unsure) throw new Fault('another writer took over the storage; the last writes may have been stored');
     throw fenced('another writer has taken over the storage');
   }
 
-  /** Whether nothing is gained by waiting longer. Nothing was written so far. */
+  /** Whether further retries are pointless. Nothing has been written so far. */
   #isFinal(problem: DatabaseProblem, refusals: number, waited: number): boolean {
     if (problem.kind === 'refused') return refusals >= REFUSALS_MAX || problem.state === '53100';
-    return waited > (this.#stopped === undefined ? AWAY_MS_MAX : STILL_AWAY_MS_MAX);
+    return waited > (this.#readOnlyReason === undefined ? OUTAGE_WAIT_MS_MAX : READ_ONLY_WAIT_MS_MAX);
   }
 
-  /** Says that no write is taken now, in the log only once. */
-  #stop(problem: DatabaseProblem): NoFreeSpace {
-    const reason = passing(problem) ?? problem.message;
-    if (this.#stopped !== reason) {
+  /** Marks the storage read-only and returns the error to throw. Logs each reason only once. */
+  #refuseWrites(problem: DatabaseProblem): NoFreeSpace {
+    const reason = transientReason(problem) ?? problem.message;
+    if (this.#readOnlyReason !== reason) {
       this.#log?.write('error', 'the storage is read-only until the database is writable again', { reason });
     }
-    this.#stopped = reason;
+    this.#readOnlyReason = reason;
     return new NoFreeSpace(reason, 'the database is writable again');
   }
 
-  #goesOn(): void {
-    if (this.#stopped !== undefined) this.#log?.write('info', 'the database is writable again');
-    this.#stopped = undefined;
+  #markWritable(): void {
+    if (this.#readOnlyReason !== undefined) this.#log?.write('info', 'the database is writable again');
+    this.#readOnlyReason = undefined;
   }
 
   /**
-   * A new connection may lead to a database that lacks what this engine wrote: a replica that took over. Then it may
-   * show nothing as if it were the newest.
+   * Checks the writer row on each new read connection. It may lead to a promoted replica that lacks this engine's writes, whose
+   * stale data must not be served as current.
    */
-  async #compare(ask: Ask): Promise<void> {
-    const turn = this.#turn;
-    if (turn === undefined) return;
-    const [row] = await ask(this.#statements.writer, []);
+  async #checkNotReverted(query: RunQuery): Promise<void> {
+    const current = this.#writerRow;
+    if (current === undefined) return;
+    const [row] = await query(this.#statements.writer, []);
     const found = row === undefined ? INITIAL_WRITER_ROW : decodeWriterRow(row[0] as Bytes);
-    if (found.commits >= turn.commits || this.#behind !== undefined) return;
-    this.#behind = new Fault(revertedMessage(turn, found));
-    this.#turn = undefined;
-    this.#lost(this.#behind.message);
+    if (found.commits >= current.commits || this.#reverted !== undefined) return;
+    this.#reverted = new Fault(revertedMessage(current, found));
+    this.#writerRow = undefined;
+    this.#lost(this.#reverted.message);
   }
 
   protected async readMany(keys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
@@ -266,10 +267,13 @@ export class PostgresqlEngine extends RemoteEngine {
     return keys.map((key) => found.get(key));
   }
 
-  /** Rows with whole values. When one is replaced while its slices are read, all are read again: they show one moment. */
-  async #readRows(asked: string, values: readonly Parameter[]): Promise<readonly Row[]> {
+  /**
+   * Reads rows with their complete values. If a row is replaced while its slices are read, all rows are read again, so that they
+   * show one point in time.
+   */
+  async #readRows(sql: string, values: readonly Parameter[]): Promise<readonly Row[]> {
     for (;;) {
-      const found = await this.#read(asked, values);
+      const found = await this.#read(sql, values);
       const rows: Row[] = [];
       for (const row of found) {
         const [key, value, size, version] = row as readonly [
@@ -286,7 +290,7 @@ export class PostgresqlEngine extends RemoteEngine {
     }
   }
 
-  /** A large value; undefined when the row is another version now. */
+  /** Reads a large value in slices. Returns undefined if the row has changed to another version. */
   async #readSlices(key: string, version: string, size: number): Promise<Bytes | undefined> {
     const whole = new Uint8Array(size);
     for (let at = 0; at < size; at += SLICE_BYTES) {
@@ -297,16 +301,16 @@ export class PostgresqlEngine extends RemoteEngine {
     return whole;
   }
 
-  /** Reads on the connection that has the least to do. */
-  async #read(asked: string, values: readonly Parameter[]): Promise<readonly Row[]> {
-    return this.#patiently(async () => {
-      if (this.#behind !== undefined) throw this.#behind;
+  /** Reads on the least busy connection. */
+  async #read(sql: string, values: readonly Parameter[]): Promise<readonly Row[]> {
+    return this.#withRetries(async () => {
+      if (this.#reverted !== undefined) throw this.#reverted;
       const least = this.#busy.indexOf(Math.min(...this.#busy));
       const connection = this.#connections.reading[least] as EngineConnection;
       this.#busy[least] = (this.#busy[least] ?? 0) + 1;
       try {
-        const rows = await connection.run(asked, values, TRY_MS_MAX);
-        if (this.#behind !== undefined) throw this.#behind;
+        const rows = await connection.run(sql, values, ATTEMPT_MS_MAX);
+        if (this.#reverted !== undefined) throw this.#reverted;
         return rows;
       } finally {
         this.#busy[least] = (this.#busy[least] ?? 1) - 1;
@@ -314,8 +318,8 @@ export class PostgresqlEngine extends RemoteEngine {
     });
   }
 
-  /** Does what may be done twice again while the database is away. */
-  async #patiently<T>(work: () => Promise<T>): Promise<T> {
+  /** Retries idempotent work while the database is unavailable. */
+  async #withRetries<T>(work: () => Promise<T>): Promise<T> {
     const begun = this.#time.now();
     for (let retry = 0; ; retry++) {
       try {
@@ -323,8 +327,8 @@ export class PostgresqlEngine extends RemoteEngine {
       } catch (error) {
         if (error instanceof Fault) throw error;
         const problem = statementProblem(error);
-        const passes = problem.kind !== 'refused' || passing(problem) !== undefined;
-        if (!passes || this.isClosed || this.#time.now() - begun > AWAY_MS_MAX) {
+        const isTransient = problem.kind !== 'refused' || transientReason(problem) !== undefined;
+        if (!isTransient || this.isClosed || this.#time.now() - begun > OUTAGE_WAIT_MS_MAX) {
           throw new Fault(`the database did not respond: ${problem.message}`, problem);
         }
       }
@@ -340,7 +344,7 @@ type CommitValues = {
   readonly bytes: number;
 };
 
-/** The values are copied here: they are the caller's. */
+/** Encodes a commit as statement parameters. The values are copied, because the caller owns them. */
 function commitValues(changes: Changes): CommitValues {
   const deleted: string[] = [];
   const keys: string[] = [];

@@ -1,25 +1,26 @@
 /**
- * Finds the host of a database that takes writes. A machine that has died answers nothing, not even a refusal, so no host
- * holds up the others for long. All connections to one address share what one of them finds: they leave a replaced host
- * together, before each has waited for an answer of its own.
+ * Finds the writable host of a database. A dead machine sends nothing, not even a refusal, so attempts are staggered and no host
+ * delays the others for long. All connections to one address share the result: they leave a replaced host together, without each
+ * waiting for its own timeout.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
 import { connectProblem, type DatabaseProblem } from './problem.ts';
 
-/** The lead of a host over the next one, and the pause before a replica is asked again, ms. */
-const LEAD_MS = 500;
+/** The head start of a host over the next one, and the pause before a replica is tried again, ms. */
+const STAGGER_MS = 500;
 
-export type Reached = { readonly host: DatabaseHost; readonly readOnly: boolean; end(): void };
+/** An open session with one host. */
+export type HostSession = { readonly host: DatabaseHost; readonly readOnly: boolean; end(): void };
 
-/** One try. It rejects soon after `signal` has ended it. */
-export type Reach<T> = (host: DatabaseHost, signal: AbortSignal) => Promise<T>;
+/** Makes one connection attempt. It rejects soon after `signal` is aborted. */
+export type ConnectToHost<T> = (host: DatabaseHost, signal: AbortSignal) => Promise<T>;
 
 export class Hosts {
   static readonly #known = new WeakMap<DatabaseAddress, Hosts>();
-  /** The one that took writes last comes first. */
+  /** The hosts, with the most recently writable one first. */
   #order: readonly DatabaseHost[];
-  readonly #sessions = new Set<Reached>();
+  readonly #sessions = new Set<HostSession>();
 
   private constructor(order: readonly DatabaseHost[]) {
     this.#order = order;
@@ -31,9 +32,9 @@ export class Hosts {
     return hosts;
   }
 
-  /** A session with a host that takes writes; else with one that is read-only for now. Rejects with DatabaseProblem. */
-  async find<T extends Reached>(reach: Reach<T>, signal: AbortSignal): Promise<T> {
-    const found = await search(this.#order, reach, signal);
+  /** Returns a session with a writable host, or else with one that is currently read-only. Rejects with DatabaseProblem. */
+  async find<T extends HostSession>(connect: ConnectToHost<T>, signal: AbortSignal): Promise<T> {
+    const found = await search(this.#order, connect, signal);
     if (!found.readOnly) {
       this.#order = [found.host, ...this.#order.filter((host) => host !== found.host)];
       for (const session of this.#sessions) if (session.host !== found.host) session.end();
@@ -42,29 +43,29 @@ export class Hosts {
     return found;
   }
 
-  /** For a session that has ended. */
-  forget(session: Reached): void {
+  /** Stops tracking a session that has ended. */
+  forget(session: HostSession): void {
     this.#sessions.delete(session);
   }
 }
 
-/** Ends at the first host that takes writes, or when each has had one whole try. */
-async function search<T extends Reached>(
+/** Tries the hosts until one is writable, or until each has had one complete attempt. */
+async function search<T extends HostSession>(
   hosts: readonly DatabaseHost[],
-  reach: Reach<T>,
+  connect: ConnectToHost<T>,
   outer: AbortSignal,
 ): Promise<T> {
   const over = new AbortController();
   const signal = AbortSignal.any([outer, over.signal]);
-  const pause = () => sleep(LEAD_MS, undefined, { signal }).catch(() => undefined);
-  const reached: T[] = [];
+  const pause = () => sleep(STAGGER_MS, undefined, { signal }).catch(() => undefined);
+  const sessions: T[] = [];
   const problems = new Map<DatabaseHost, DatabaseProblem>();
   const untried = new Set(hosts);
 
-  /** Tells whether another try may end better: a replica may be promoted while its primary is silent. */
+  /** Returns whether a retry may succeed: a replica may be promoted while its primary is silent. */
   const attempt = async (host: DatabaseHost): Promise<boolean> => {
     try {
-      reached.push(await reach(host, signal));
+      sessions.push(await connect(host, signal));
       return false;
     } catch (error) {
       const problem = connectProblem(error);
@@ -72,29 +73,29 @@ async function search<T extends Reached>(
       return problem.kind !== 'rejected';
     } finally {
       untried.delete(host);
-      if (untried.size === 0 || reached.some(({ readOnly }) => !readOnly)) over.abort();
+      if (untried.size === 0 || sessions.some(({ readOnly }) => !readOnly)) over.abort();
     }
   };
   const persist = async (host: DatabaseHost, first: Promise<boolean>): Promise<void> => {
     for (let again = await first; again; again = !signal.aborted && (await attempt(host))) await pause();
   };
 
-  const asking: Promise<void>[] = [];
+  const attempts: Promise<void>[] = [];
   for (const host of hosts) {
     if (signal.aborted) break;
     const first = attempt(host);
-    asking.push(persist(host, first));
+    attempts.push(persist(host, first));
     await Promise.race([first, pause()]);
   }
-  await Promise.all(asking);
+  await Promise.all(attempts);
 
-  const best = reached.find(({ readOnly }) => !readOnly) ?? reached[0];
-  for (const other of reached) if (other !== best) other.end();
+  const best = sessions.find(({ readOnly }) => !readOnly) ?? sessions[0];
+  for (const other of sessions) if (other !== best) other.end();
   if (best !== undefined) return best;
-  throw mostTelling([...problems.values()]) ?? connectProblem(outer.reason);
+  throw mostInformative([...problems.values()]) ?? connectProblem(outer.reason);
 }
 
-/** A problem that waiting does not mend, or else the last. */
-export function mostTelling(problems: readonly DatabaseProblem[]): DatabaseProblem | undefined {
+/** Picks the problem to report: one that retrying cannot fix, or else the last. */
+export function mostInformative(problems: readonly DatabaseProblem[]): DatabaseProblem | undefined {
   return problems.find(({ kind }) => kind === 'rejected') ?? problems.at(-1);
 }

@@ -1,7 +1,7 @@
 /**
- * The lease of a cluster as a row beside the one of the writer, so that every node over the same data meets it, whatever its
- * settings say. Where several nodes are wanted each has a row in Vault's table of locks, too, as long as it lives. What has
- * expired is decided by the database's clock alone; a holder counts on its own, from before it asked, so it stops first.
+ * The leader lease, stored as a row beside the writer row, so that every node on the same data competes for it regardless of its
+ * settings. With HA enabled, each live node also has a row in Vault's lock table. Only the database's clock decides expiry. A
+ * holder counts on its own clock from before it sent the request, so it stops first.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,22 +16,22 @@ import { statementProblem } from './problem.ts';
 import { quoted, WRITER_PATH } from './statements.ts';
 
 const NODES = 'holdfast/node/';
-/** How long a node that says nothing is still listed, ms. */
+/** How long a node stays listed after its last heartbeat, ms. */
 const MEMBER_MS = 60_000;
 /**
- * A renewal waits for as long as the lease lasts, and this long at least, ms. A busy database answers sooner on the
- * connection that stands than on a new one.
+ * The minimum timeout of a renewal, which otherwise waits for the rest of the lease, ms. A busy database responds sooner on the
+ * existing connection than on a new one.
  */
 const RENEW_MS_MIN = 500;
-const ASK_MS_MAX = 2000;
+const QUERY_MS_MAX = 2000;
 const PAUSE_MS = 25;
 
 /**
- * A condition that always holds, and bounds the statement's wait for a row. A commit keeps its rows while its synchronous
- * replica is away, and a session that waits behind it does not notice that its client has left: try after try would
- * use up the connections of the database.
+ * A condition that is always true, and limits the statement's wait for a row lock. A commit keeps its locks while its synchronous
+ * replica is unavailable, and a session that waits behind it does not notice that its client has left. Retries would then use up
+ * the database's connections.
  */
-const WAITS_BRIEFLY = `set_config('lock_timeout', '${ASK_MS_MAX}', true) IS NOT NULL`;
+const WITH_LOCK_TIMEOUT = `set_config('lock_timeout', '${QUERY_MS_MAX}', true) IS NOT NULL`;
 
 type LeaseStatements = {
   readonly take: string;
@@ -40,7 +40,7 @@ type LeaseStatements = {
   readonly holder: string;
 };
 
-/** $1 is the identity of the lease, $2 the node as JSON, $3 the ms that it lasts. */
+/** $1 is the identity of the lease, $2 the node as JSON, $3 its duration in ms. */
 function leaseStatements(name: string): LeaseStatements {
   const table = quoted(name);
   // An integer: the text of a float depends on `extra_float_digits`.
@@ -50,15 +50,15 @@ function leaseStatements(name: string): LeaseStatements {
   const until = (of = '') => `(${field(of, 'until')})::float8`;
   const value = `convert_to(json_build_object('holder', $1::text, 'until', ${now} + $3::int, 'node', $2::json)::text, 'UTF8')`;
   return {
-    // $4 is this process: a lease whose winning it never heard of is its own.
+    // $4 identifies this process, which may retake a lease that it won without learning of it.
     take: `
       INSERT INTO ${table} AS held (parent_path, path, key, value)
-      SELECT '', '${WRITER_PATH}', 'lease', ${value} WHERE ${WAITS_BRIEFLY}
+      SELECT '', '${WRITER_PATH}', 'lease', ${value} WHERE ${WITH_LOCK_TIMEOUT}
       ON CONFLICT (path, key) DO UPDATE SET value = excluded.value
       WHERE ${until('held.')} < ${now} OR starts_with(${field('held.', 'holder')}, $4)
       RETURNING true`,
-    renew: `UPDATE ${table} SET value = ${value} WHERE ${row} AND ${field('', 'holder')} = $1 AND ${WAITS_BRIEFLY} RETURNING true`,
-    release: `DELETE FROM ${table} WHERE ${row} AND ${field('', 'holder')} = $1 AND ${WAITS_BRIEFLY}`,
+    renew: `UPDATE ${table} SET value = ${value} WHERE ${row} AND ${field('', 'holder')} = $1 AND ${WITH_LOCK_TIMEOUT} RETURNING true`,
+    release: `DELETE FROM ${table} WHERE ${row} AND ${field('', 'holder')} = $1 AND ${WITH_LOCK_TIMEOUT}`,
     holder: `SELECT ${field('', 'node')} FROM ${table} WHERE ${row} AND ${until()} >= ${now}`,
   };
 }
@@ -70,10 +70,10 @@ function memberStatements(name: string): MemberStatements {
   return {
     echo: `
       INSERT INTO ${table} (ha_key, ha_identity, ha_value, valid_until)
-      SELECT '${NODES}' || $1::text, $1::text, $2::text, now() + $3 * interval '1 millisecond' WHERE ${WAITS_BRIEFLY}
+      SELECT '${NODES}' || $1::text, $1::text, $2::text, now() + $3 * interval '1 millisecond' WHERE ${WITH_LOCK_TIMEOUT}
       ON CONFLICT (ha_key) DO UPDATE
       SET ha_identity = excluded.ha_identity, ha_value = excluded.ha_value, valid_until = excluded.valid_until`,
-    forget: `DELETE FROM ${table} WHERE starts_with(ha_key, '${NODES}') AND valid_until < now() AND ${WAITS_BRIEFLY}`,
+    forget: `DELETE FROM ${table} WHERE starts_with(ha_key, '${NODES}') AND valid_until < now() AND ${WITH_LOCK_TIMEOUT}`,
     members: `
       SELECT ha_value, (extract(epoch FROM now() - valid_until) * 1000)::int + $1
       FROM ${table} WHERE starts_with(ha_key, '${NODES}') AND valid_until >= now() ORDER BY ha_key`,
@@ -82,7 +82,7 @@ function memberStatements(name: string): MemberStatements {
 
 export type PostgresqlLeaser = Leaser & { close(): Promise<void> };
 
-/** Its methods reject with Fault when the database gives no answer; `renew` gives false then. */
+/** Creates the leaser. Its methods reject with Fault when the database does not respond, except `renew`, which returns false. */
 export function postgresqlLeaser(
   storage: Pick<PostgresqlConfig, 'address' | 'table' | 'haTable'>,
   { clock, log }: { readonly clock: Clock; readonly log?: Log },
@@ -93,10 +93,10 @@ export function postgresqlLeaser(
   const process = `${randomBytes(16).toString('hex')}/`;
   let leases = 0;
 
-  const ask = async (
+  const query = async (
     asked: string,
     values: readonly Parameter[],
-    msMax = ASK_MS_MAX,
+    msMax = QUERY_MS_MAX,
   ): Promise<readonly Row[]> => {
     try {
       return await connection.run(asked, values, msMax);
@@ -112,12 +112,12 @@ export function postgresqlLeaser(
     return {
       until: () => (ended ? Number.NEGATIVE_INFINITY : until),
       async renew() {
-        // A lost connection is made anew for as long as the lease lasts; after that, once more.
+        // Retry on a new connection while the lease lasts. An expired lease still gets one attempt.
         for (let first = true; !ended && (first || clock.monotonic() < until); first = false) {
           const asked = clock.monotonic();
           const msMax = Math.max(RENEW_MS_MIN, until - asked);
-          const asking = ask(statements.renew, [identity, info, LEASE_MS], msMax);
-          const rows = await asking.catch(() => undefined);
+          const pending = query(statements.renew, [identity, info, LEASE_MS], msMax);
+          const rows = await pending.catch(() => undefined);
           if (rows === undefined) {
             await sleep(PAUSE_MS);
             continue;
@@ -131,13 +131,13 @@ export function postgresqlLeaser(
       async release() {
         if (ended) return;
         ended = true;
-        await ask(statements.release, [identity]);
+        await query(statements.release, [identity]);
       },
     };
   };
 
   const holder = async (): Promise<NodeInfo | undefined> => {
-    const [row] = await ask(statements.holder, []);
+    const [row] = await query(statements.holder, []);
     return row && (JSON.parse(row[0] as string) as NodeInfo);
   };
 
@@ -147,20 +147,20 @@ export function postgresqlLeaser(
       const identity = `${process}${leases}`;
       const text = JSON.stringify(info);
       const asked = clock.monotonic();
-      const rows = await ask(statements.take, [identity, text, LEASE_MS, process]);
+      const rows = await query(statements.take, [identity, text, LEASE_MS, process]);
       if (rows.length === 0) return undefined;
-      if (nodes !== undefined) await ask(nodes.forget, []);
+      if (nodes !== undefined) await query(nodes.forget, []);
       return leaseFrom(identity, text, asked);
     },
     holder,
     async echo(info) {
-      if (nodes !== undefined) await ask(nodes.echo, [info.id, JSON.stringify(info), MEMBER_MS]);
+      if (nodes !== undefined) await query(nodes.echo, [info.id, JSON.stringify(info), MEMBER_MS]);
     },
     async members() {
       const active = await holder();
       if (nodes === undefined)
         return active === undefined ? [] : [{ ...active, active: true, lastEchoAgoMs: 0 }];
-      const rows = (await ask(nodes.members, [MEMBER_MS])) as readonly [string, number][];
+      const rows = (await query(nodes.members, [MEMBER_MS])) as readonly [string, number][];
       return rows.map(([text, lastEchoAgoMs]): Member => {
         const info = JSON.parse(text) as NodeInfo;
         return { ...info, active: info.id === active?.id, lastEchoAgoMs };

@@ -1,4 +1,4 @@
-/** Opens a database as a storage engine: connections, tables, engine. Waits for a database that is not there yet. */
+/** Opens a database as a storage engine: connections, tables, engine. Waits for a database that is not reachable yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '@holdfast/api/retry';
 import type { Env, Log } from '@holdfast/core/base/env';
@@ -12,23 +12,23 @@ import { postgresqlLeaser } from './leaser.ts';
 import { type DatabaseProblem, statementProblem } from './problem.ts';
 import { prepareTables } from './tables.ts';
 
-/** Connections that read at the same time: with reads gathered and sent one behind the other, more bring nothing. */
+/** The most read connections. Reads are batched and pipelined, so more would not help. */
 const READING_MAX = 4;
-/** Pauses between tries while the database is away, ms: doubled from the first to the last. */
+/** Backoff while the database is unavailable, ms. It doubles from the minimum to the maximum. */
 const PAUSE_MS_MIN = 15;
 const PAUSE_MS_MAX = 5000;
-/** How often the log says so, ms. */
-const SAY_MS = 30_000;
+/** How often to log that startup is waiting, ms. */
+const LOG_INTERVAL_MS = 30_000;
 
 export type OpenOptions = {
   readonly log?: Log;
-  /** Told when the start has to wait for the database. */
+  /** Called when startup has to wait for the database. */
   readonly waiting?: () => void;
-  /** Told when the database lacks what this engine wrote: it went back to an older state. */
+  /** Called when the database has lost this engine's writes, because it was reverted to an older state. */
   readonly lost?: (reason: string) => void;
 };
 
-/** Throws Fault with a sentence for the operator when waiting longer would not help, or is not wanted. */
+/** Opens the engine. Throws a Fault for the operator if waiting would not help, or the configured retries are used up. */
 export async function openPostgresqlEngine(
   storage: PostgresqlConfig,
   options: OpenOptions = {},
@@ -37,7 +37,7 @@ export async function openPostgresqlEngine(
   const connect = () => new Connection(address, options.log);
   const writing = connect();
   try {
-    await whenThere(storage, options, () => prepareTables(writing, storage, options.log));
+    await retryUntilReachable(storage, options, () => prepareTables(writing, storage, options.log));
   } catch (error) {
     await writing.close();
     throw error;
@@ -56,12 +56,12 @@ export function sharePostgresql(storage: PostgresqlConfig, engine: RowEngine, en
   return { engine, leaser, alone: storage.haTable === undefined, close };
 }
 
-async function whenThere(
+async function retryUntilReachable(
   { connectRetriesMax }: PostgresqlConfig,
   { log, waiting }: OpenOptions,
   work: () => Promise<void>,
 ): Promise<void> {
-  let said = Number.NEGATIVE_INFINITY;
+  let loggedAt = Number.NEGATIVE_INFINITY;
   for (let tries = 1; ; tries++) {
     let problem: DatabaseProblem;
     try {
@@ -70,14 +70,14 @@ async function whenThere(
       if (error instanceof Fault) throw error;
       problem = statementProblem(error);
     }
-    const passes = problem.kind === 'unreached' || problem.kind === 'lost';
-    if (!passes || (connectRetriesMax > 0 && tries > connectRetriesMax)) {
+    const isTransient = problem.kind === 'unreached' || problem.kind === 'lost';
+    if (!isTransient || (connectRetriesMax > 0 && tries > connectRetriesMax)) {
       throw new Fault(`cannot open the storage: ${problem.message}`, problem);
     }
-    if (performance.now() - said > SAY_MS) {
+    if (performance.now() - loggedAt > LOG_INTERVAL_MS) {
       waiting?.();
       log?.write('warn', 'waiting for the database', { reason: problem.message });
-      said = performance.now();
+      loggedAt = performance.now();
     }
     await sleep(backoffMs(tries - 1, PAUSE_MS_MIN, PAUSE_MS_MAX));
   }

@@ -1,4 +1,4 @@
-/** Arrays as parameters in PostgreSQL's binary form: bytes go out as they are, not as twice as many digits. */
+/** Encodes array parameters in PostgreSQL's binary format, so that bytes are sent as they are rather than in hex. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 
 const TEXT = 25;
@@ -16,7 +16,7 @@ export function bytesArray(items: readonly Bytes[]): Buffer {
   return array(BYTEA, items);
 }
 
-/** One dimension: their number, then each behind its length. */
+/** Encodes a one-dimensional array: a header, then each item preceded by its length. */
 function array(type: number, items: readonly Bytes[]): Buffer {
   const bytes = items.reduce((sum, item) => sum + 4 + item.length, HEADER_BYTES);
   const out = Buffer.allocUnsafe(bytes);

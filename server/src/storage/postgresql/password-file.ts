@@ -1,4 +1,4 @@
-/** The password file of PostgreSQL's programs: `host:port:database:user:password`, where `*` fits everything. */
+/** Reads libpq's password file. Each line is `host:port:database:user:password`, where `*` matches anything. */
 import { readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -10,14 +10,14 @@ type Login = {
   readonly user: string;
 };
 
-/** The password of the first line that fits. Throws Error when others could read the file. */
+/** The password of the first line that matches. Throws Error when others could read the file. */
 export function passwordFromFile(path: string | undefined, login: Login): string | undefined {
   const file = path ?? join(homedir(), '.pgpass');
   const mode = statSync(file, { throwIfNoEntry: false })?.mode;
   if (mode === undefined) return undefined;
   if ((mode & 0o077) !== 0)
     throw new Error(`the password file ${file} can be read by others: chmod 600 ${file}`);
-  // The folder of a socket is written as localhost there.
+  // In this file, localhost stands for a Unix socket directory.
   const host = login.host.startsWith('/') ? 'localhost' : login.host;
   const wanted = [host, String(login.port), login.database, login.user];
   for (const line of readFileSync(file, 'utf8').split('\n')) {

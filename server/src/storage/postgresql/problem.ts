@@ -1,12 +1,12 @@
-/** What it means when the database gives no good answer. Nothing here repeats more than the first line of its message. */
+/** Classifies database errors. Only the first line of the database's message is kept. */
 import { DatabaseError } from 'pg';
 
 export type ProblemKind =
-  /** No connection came about: nothing was asked of the database. */
+  /** No connection was established, so nothing was sent. */
   | 'unreached'
-  /** The server answered that it does not let us in, and will not by itself: a wrong password, no such database. */
+  /** The server rejected the login, and a retry will not help: a wrong password, no such database. */
   | 'rejected'
-  /** The connection ended before the answer: nobody knows whether it happened. */
+  /** The connection ended before the response, so the outcome is unknown. */
   | 'lost'
   /** The database refused the statement and changed nothing. */
   | 'refused';
@@ -14,7 +14,7 @@ export type ProblemKind =
 export class DatabaseProblem extends Error {
   override readonly name = 'DatabaseProblem';
   readonly kind: ProblemKind;
-  /** The five letters of the SQL standard, when the server answered. */
+  /** The SQLSTATE code, if the server responded. */
   readonly state: string | undefined;
   constructor(kind: ProblemKind, message: string, state?: string) {
     super(message);
@@ -23,8 +23,8 @@ export class DatabaseProblem extends Error {
   }
 }
 
-/** States of a refusal that passes by itself, with what to call it. */
-const PASSING: readonly (readonly [RegExp, string])[] = [
+/** The SQLSTATE codes of transient refusals, with their descriptions. */
+const TRANSIENT_STATES: readonly (readonly [RegExp, string])[] = [
   [/^53100$/, 'no space left on the disk of the database'],
   [/^53[0-9]{3}$/, 'the database is short of memory or connections'],
   [/^25006$/, 'the database is read-only'],
@@ -34,33 +34,37 @@ const PASSING: readonly (readonly [RegExp, string])[] = [
   [/^58/, 'the database has trouble with its disk'],
 ];
 
-/** Why the database takes no writes now, when it may take them later. */
-export function passing(problem: DatabaseProblem): string | undefined {
-  const found = PASSING.find(([states]) => states.test(problem.state ?? ''));
+/** Describes a transient refusal. Returns undefined for any other problem. */
+export function transientReason(problem: DatabaseProblem): string | undefined {
+  const found = TRANSIENT_STATES.find(([states]) => states.test(problem.state ?? ''));
   return found?.[1];
 }
 
-/** What Node.js calls a certificate that it does not take. */
+/** Node.js error codes for a rejected certificate. */
 const CERTIFICATE = /^(?:CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO|ERR_TLS|ERR_OSSL|ERR_SSL|HOSTNAME_MISMATCH)/;
 
-/** A failure on the way to a connection. */
+/** Classifies an error that occurred while connecting. */
 export function connectProblem(error: unknown): DatabaseProblem {
   if (error instanceof DatabaseProblem) return error;
-  const { state, text } = facts(error);
-  // Authorisation, an unknown database, a right that is missing; or a certificate that does not fit.
+  const { state, text } = parseError(error);
+  // Failed authorization, an unknown database, a missing privilege, or an invalid certificate.
   const rejected =
     state === undefined ? CERTIFICATE.test(codeOf(error)) : /^(?:28|3D000|42501|0A000)/.test(state);
   return new DatabaseProblem(rejected ? 'rejected' : 'unreached', text, state);
 }
 
-/** A failure of a statement on a connection that stood. */
+/** Classifies an error of a statement on an established connection. */
 export function statementProblem(error: unknown): DatabaseProblem {
   if (error instanceof DatabaseProblem) return error;
-  const { state, text, ended } = facts(error);
+  const { state, text, ended } = parseError(error);
   return new DatabaseProblem(state === undefined || ended ? 'lost' : 'refused', text, state);
 }
 
-function facts(error: unknown): { readonly state?: string; readonly text: string; readonly ended: boolean } {
+function parseError(error: unknown): {
+  readonly state?: string;
+  readonly text: string;
+  readonly ended: boolean;
+} {
   const message = error instanceof Error ? error.message || codeOf(error) || error.name : String(error);
   const text = message.split('\n')[0] ?? '';
   if (!(error instanceof DatabaseError)) return { text, ended: true };

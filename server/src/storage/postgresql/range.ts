@@ -1,12 +1,12 @@
 /**
- * Reads a range. Rows with long keys stand in the table by groups and not in order (row-key.ts): each group is read whole,
- * sorted and put in its place. A range without any is one statement, and so shows one moment.
+ * Reads a range. Rows with long keys are stored in groups, unordered within a group (row-key.ts), so each group is read
+ * completely, sorted and merged in. A range without long keys is one statement, and so shows one point in time.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Entry, Key, Range } from '@holdfast/core/storage/engine/engine';
 import { compareKeys } from '@holdfast/core/storage/engine/key-order';
-import type { Ask, Row } from './connection.ts';
+import type { Row, RunQuery } from './connection.ts';
 import { type Group, readKey, readLongRow, storedBound } from './row-key.ts';
 import type { Statements } from './statements.ts';
 
@@ -14,14 +14,18 @@ import type { Statements } from './statements.ts';
 const GROUP_ROWS = 256;
 
 /** What is still to be read of a range: stored keys, `from` inclusive, `to` exclusive. */
-type Rest = {
+type Remainder = {
   readonly from: string;
   readonly to: string | undefined;
   readonly limit: number;
   readonly bytesMax: number;
 };
 
-export async function readRange(range: Range, statements: Statements, ask: Ask): Promise<readonly Entry[]> {
+export async function readRange(
+  range: Range,
+  statements: Statements,
+  query: RunQuery,
+): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
   let bytes = 0;
   const full = () => entries.length === range.limit || bytes >= (range.bytesMax ?? Number.POSITIVE_INFINITY);
@@ -35,7 +39,7 @@ export async function readRange(range: Range, statements: Statements, ask: Ask):
   while (!full()) {
     const limit = range.limit - entries.length;
     const bytesMax = (range.bytesMax ?? Number.POSITIVE_INFINITY) - bytes;
-    const rows = await readRows(range, { from, to, limit, bytesMax }, statements, ask);
+    const rows = await readRows(range, { from, to, limit, bytesMax }, statements, query);
     let group: Group | undefined;
     for (const [stored, value] of rows as readonly (readonly [string, Bytes?])[]) {
       const read = readKey(stored);
@@ -46,7 +50,7 @@ export async function readRange(range: Range, statements: Statements, ask: Ask):
       take({ key: read.key, value: value ?? EMPTY });
     }
     if (group === undefined) return entries;
-    for (const entry of await readGroup(range, group, statements, ask)) {
+    for (const entry of await readGroup(range, group, statements, query)) {
       if (full()) break;
       take(entry);
     }
@@ -56,17 +60,22 @@ export async function readRange(range: Range, statements: Statements, ask: Ask):
   return entries;
 }
 
-function readRows(range: Range, rest: Rest, statements: Statements, ask: Ask): Promise<readonly Row[]> {
+function readRows(
+  range: Range,
+  rest: Remainder,
+  statements: Statements,
+  query: RunQuery,
+): Promise<readonly Row[]> {
   const { from, to, limit, bytesMax } = rest;
   const keysOnly = range.keysOnly === true;
   const bounded = !keysOnly && Number.isFinite(bytesMax);
-  const asked = statements.range({
+  const sql = statements.range({
     ends: to !== undefined,
     reverse: range.reverse === true,
     keysOnly,
     bounded,
   });
-  return ask(asked, [from, limit, ...(to === undefined ? [] : [to]), ...(bounded ? [bytesMax] : [])]);
+  return query(sql, [from, limit, ...(to === undefined ? [] : [to]), ...(bounded ? [bytesMax] : [])]);
 }
 
 /** The entries of a group that are in the range, in its order. */
@@ -74,12 +83,12 @@ async function readGroup(
   range: Range,
   group: Group,
   statements: Statements,
-  ask: Ask,
+  query: RunQuery,
 ): Promise<readonly Entry[]> {
   const found: Entry[] = [];
-  const asked = statements.range({ ends: true, reverse: false, keysOnly: false, bounded: false });
+  const sql = statements.range({ ends: true, reverse: false, keysOnly: false, bounded: false });
   for (let from = group.from; ; ) {
-    const rows = (await ask(asked, [from, GROUP_ROWS, group.to])) as readonly (readonly [string, Bytes])[];
+    const rows = (await query(sql, [from, GROUP_ROWS, group.to])) as readonly (readonly [string, Bytes])[];
     for (const [, value] of rows) {
       const entry = readLongRow(value);
       if (isWithin(range, entry.key)) found.push(entry);

@@ -1,4 +1,4 @@
-/** Makes the tables when they are missing, and refuses those that would not serve. */
+/** Creates the tables if they are missing, and rejects existing ones that are unsuitable. */
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { PostgresqlConfig } from '../../config/database-stanza.ts';
@@ -6,20 +6,20 @@ import type { Connection } from './connection.ts';
 import { DatabaseProblem, statementProblem } from './problem.ts';
 import { quoted } from './statements.ts';
 
-const ASK_MS_MAX = 30_000;
+const QUERY_MS_MAX = 30_000;
 
 type Tables = Pick<PostgresqlConfig, 'table' | 'haTable' | 'createTables'>;
 
 /** Encoding, fsync, and the collation of the column `key`: null when that is missing. */
-const FACTS = `
+const TABLE_INFO = `
   SELECT current_setting('server_encoding'), current_setting('fsync'), (
     SELECT CASE WHEN c.collname = 'default' THEN d.datcollate ELSE c.collname END
     FROM pg_attribute a JOIN pg_collation c ON c.oid = a.attcollation, pg_database d
     WHERE a.attrelid = to_regclass($1) AND a.attname = 'key' AND d.datname = current_database()
   ), to_regclass($1) IS NOT NULL, to_regclass($2) IS NOT NULL`;
 
-/** Which rights the role of this session lacks on a table. */
-const RIGHTS = `
+/** Selects the privileges that the session's role lacks on a table. */
+const MISSING_PRIVILEGES = `
   SELECT needed, current_user::text, quote_ident(current_user)
   FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) AS needed
   WHERE NOT has_table_privilege(to_regclass($1), needed)`;
@@ -30,16 +30,16 @@ export function missingTable(name: string): Fault {
   return new Fault(`the table "${name}" ${IS_MISSING}`);
 }
 
-/** By its message, which is all that a witness passes on. */
+/** Recognizes the error of `missingTable` by its message, which is all that a witness passes on. */
 export function isMissingTable(error: unknown): boolean {
   return error instanceof Fault && error.message.endsWith(IS_MISSING);
 }
 
 export async function prepareTables(connection: Connection, tables: Tables, log?: Log): Promise<void> {
   const { table, haTable } = tables;
-  const facts = async () => {
+  const inspect = async () => {
     const names = [quoted(table), quoted(haTable ?? table)];
-    const [row = []] = await connection.run(FACTS, names, ASK_MS_MAX);
+    const [row = []] = await connection.run(TABLE_INFO, names, QUERY_MS_MAX);
     const [encoding, fsync, collation, found, haFound] = row as readonly [
       string,
       string,
@@ -49,38 +49,38 @@ export async function prepareTables(connection: Connection, tables: Tables, log?
     ];
     return { encoding, fsync, collation, found, haFound };
   };
-  let now = await facts();
-  if (!now.found || !now.haFound) {
+  let info = await inspect();
+  if (!info.found || !info.haFound) {
     if (!tables.createTables) {
-      const missing = now.found ? haTable : table;
+      const missing = info.found ? haTable : table;
       throw missingTable(missing ?? table);
     }
-    if (!now.found) await createTable(connection, storeText(table));
-    if (haTable !== undefined && !now.haFound) await createTable(connection, lockText(haTable));
+    if (!info.found) await createTable(connection, storeTableSql(table));
+    if (haTable !== undefined && !info.haFound) await createTable(connection, lockTableSql(haTable));
   }
   // `to_regclass` also finds a table that another node has created since the statement's snapshot, which lacks its columns.
-  if (now.collation === null) now = await facts();
-  if (now.collation === null)
+  if (info.collation === null) info = await inspect();
+  if (info.collation === null)
     throw new Fault(`the table "${table}" has no text column "key": give another "table"`);
   for (const name of haTable === undefined ? [table] : [table, haTable])
-    await refuseWithoutRights(connection, name);
-  if (now.encoding !== 'UTF8') {
-    throw new Fault(`the database has the encoding ${now.encoding}: create one with ENCODING 'UTF8'`);
+    await requirePrivileges(connection, name);
+  if (info.encoding !== 'UTF8') {
+    throw new Fault(`the database has the encoding ${info.encoding}: create one with ENCODING 'UTF8'`);
   }
-  if (!/^(?:C|POSIX|C\.UTF-?8|ucs_basic)$/i.test(now.collation)) {
+  if (!/^(?:C|POSIX|C\.UTF-?8|ucs_basic)$/i.test(info.collation)) {
     throw new Fault(
-      `the column "key" of the table "${table}" sorts by "${now.collation}": it needs COLLATE "C"`,
+      `the column "key" of the table "${table}" sorts by "${info.collation}": it needs COLLATE "C"`,
     );
   }
-  if (now.fsync === 'off') {
+  if (info.fsync === 'off') {
     log?.write('warn', 'the database runs with fsync = off: a power cut can lose acknowledged writes');
   }
-  await refuseOthers(connection, table);
+  await requireNoVaultData(connection, table);
 }
 
-/** A right that is missing would show only in the middle of the work. */
-async function refuseWithoutRights(connection: Connection, table: string): Promise<void> {
-  const rows = await connection.run(RIGHTS, [quoted(table)], ASK_MS_MAX);
+/** Checks the privileges now, because a missing one would otherwise show only in the middle of an operation. */
+async function requirePrivileges(connection: Connection, table: string): Promise<void> {
+  const rows = await connection.run(MISSING_PRIVILEGES, [quoted(table)], QUERY_MS_MAX);
   if (rows.length === 0) return;
   const missing = rows.map(([right]) => right).join(', ');
   throw new Fault(
@@ -88,10 +88,10 @@ async function refuseWithoutRights(connection: Connection, table: string): Promi
   );
 }
 
-/** Rows of Vault and OpenBao have paths that begin with a slash. */
-async function refuseOthers(connection: Connection, table: string): Promise<void> {
+/** Rejects a table with rows of Vault or OpenBao, whose paths begin with a slash. */
+async function requireNoVaultData(connection: Connection, table: string): Promise<void> {
   const others = `SELECT path FROM ${quoted(table)} WHERE path >= '/' AND path < '0' LIMIT 1`;
-  const rows = await connection.run(others, [], ASK_MS_MAX);
+  const rows = await connection.run(others, [], QUERY_MS_MAX);
   if (rows.length === 0) return;
   throw new Fault(
     `the table "${table}" contains data of Vault or OpenBao, which is left as it is: give another "table", and see docs/moving-in.md for how to migrate`,
@@ -101,10 +101,10 @@ async function refuseOthers(connection: Connection, table: string): Promise<void
 export async function createTable(connection: Connection, texts: readonly string[]): Promise<void> {
   for (const text of texts) {
     try {
-      await connection.run(text, [], ASK_MS_MAX);
+      await connection.run(text, [], QUERY_MS_MAX);
     } catch (error) {
       const problem = statementProblem(error);
-      // Another node made it at the same time: the table, its row type, or their entry in the catalog.
+      // Another node created it at the same time: the table, its row type, or their entry in the catalog.
       if (/^(?:42P07|42710|23505)$/.test(problem.state ?? '')) continue;
       const hint =
         problem.state === '42501'
@@ -119,7 +119,7 @@ export async function createTable(connection: Connection, texts: readonly string
   }
 }
 
-function storeText(name: string): readonly string[] {
+function storeTableSql(name: string): readonly string[] {
   const table = quoted(name);
   return [
     `CREATE TABLE IF NOT EXISTS ${table} (
@@ -134,7 +134,7 @@ function storeText(name: string): readonly string[] {
   ];
 }
 
-function lockText(name: string): readonly string[] {
+function lockTableSql(name: string): readonly string[] {
   return [
     `CREATE TABLE IF NOT EXISTS ${quoted(name)} (
       ha_key text COLLATE "C" PRIMARY KEY,

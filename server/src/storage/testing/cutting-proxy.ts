@@ -1,8 +1,8 @@
-/** Stands between a client and a server, and cuts their connection at a chosen moment. */
+/** A proxy that cuts the connection between a client and a server at a chosen moment. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 
-/** Whose bytes are thrown away, with the connection cut then. */
+/** Whether the request ('question') or the response ('answer') is discarded before the connection is cut. */
 export type Cut = 'question' | 'answer';
 
 export class CuttingProxy implements AsyncDisposable {
@@ -11,7 +11,7 @@ export class CuttingProxy implements AsyncDisposable {
   readonly #sockets = new Set<Socket>();
   #armed: { readonly cut: Cut; readonly word: string } | undefined;
   #silencing: { readonly word: string; done(): void } | undefined;
-  /** How often it has cut. */
+  /** How many connections it has cut. */
   cuts = 0;
 
   private constructor(port: number, server: Server) {
@@ -27,15 +27,15 @@ export class CuttingProxy implements AsyncDisposable {
     return proxy;
   }
 
-  /**
-   * The next question in which `word` stands does not reach the server; or it does, and then its answer is lost. Either
-   * way the connection ends.
-   */
+  /** Drops the next request that contains `word`, or delivers it and drops its response. Either way the connection ends. */
   cutNext(cut: Cut, word: string): void {
     this.#armed = { cut, word };
   }
 
-  /** From the next question with `word` on, its connection stays open and carries nothing to the server. Resolves then. */
+  /**
+   * From the next request that contains `word`, its connection stays open but forwards nothing to the server. Resolves at that
+   * moment.
+   */
   silenceNext(word: string): Promise<void> {
     return new Promise((done) => {
       this.#silencing = { word, done };

@@ -1,6 +1,6 @@
 /**
- * A PostgreSQL server of its own for a test: a new data folder, a free port, a user without rights. It can be stopped in
- * every way that a real one dies, and it can have a replica.
+ * A dedicated PostgreSQL server for a test: a new data folder, a free port, an unprivileged user. It can be stopped in every way
+ * that a real one dies, and it can have a replica.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import {
@@ -22,11 +22,11 @@ import { type PostgresqlConfig, withAddress } from '../../config/database-stanza
 
 const OWNER = 'postgres';
 const USER = 'vault';
-/** With letters that mean something in a URL. */
+/** Has a character that is special in a URL. */
 const PASSWORD = 'secret123!';
 const DATABASE = 'vault';
 
-/** Not fsync: what the tests end is the process, never the machine. */
+/** No fsync: the tests kill the process, never the machine. */
 const SETTINGS = ['fsync=off', 'shared_buffers=32MB', 'max_connections=40', 'autovacuum_naptime=10s'];
 
 /** A network namespace for a server. Only root enters one. */
@@ -44,7 +44,7 @@ export type ServerOptions = {
   readonly host?: ServerHost;
   /** Lines of postgresql.conf. */
   readonly settings?: readonly string[];
-  /** Empties the write-ahead log to disk as a real server does. */
+  /** Syncs the write-ahead log to disk as a production server does. */
   readonly durable?: boolean;
 };
 
@@ -74,7 +74,7 @@ export class PostgresqlServer implements AsyncDisposable {
     this.#owner = owner;
   }
 
-  /** Makes a server and starts it. */
+  /** Creates a server and starts it. */
   static async start(options: ServerOptions = {}): Promise<PostgresqlServer> {
     const server = await PostgresqlServer.#prepare(options.host);
     const passwordFile = join(server.folder, 'password');
@@ -127,7 +127,7 @@ export class PostgresqlServer implements AsyncDisposable {
 
   async start(): Promise<void> {
     const [program = '', ...args] = [
-      ...this.#wayToHost(),
+      ...this.#enterHostCommand(),
       ...[
         join(this.#programs, 'postgres'),
         '-D',
@@ -162,7 +162,7 @@ export class PostgresqlServer implements AsyncDisposable {
     return this.#said;
   }
 
-  /** "fast" ends connections in order, "immediate" is a crash, "killed" one without a last word to clients. */
+  /** "fast" closes connections cleanly, "immediate" is a crash, and "killed" is a crash that clients are not notified of. */
   async stop(how: 'fast' | 'immediate' | 'killed'): Promise<void> {
     const child = this.#child;
     if (how === 'killed') this.signal('SIGKILL');
@@ -176,14 +176,14 @@ export class PostgresqlServer implements AsyncDisposable {
   /** Sends `signal` to every process of the server. Each leads a process group of its own. */
   signal(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
     const child = this.#child;
-    // A parent that stands still neither starts nor buries a child, so the list stays true.
+    // A stopped parent neither starts nor reaps a child, so the list stays accurate.
     if (child === undefined || !child.kill('SIGSTOP')) return;
     const children = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8');
     for (const pid of children.match(/\d+/g) ?? []) process.kill(Number(pid), signal);
     child.kill(signal);
   }
 
-  /** Runs statements with all rights; gives the rows of the last. */
+  /** Runs statements as superuser. Returns the rows of the last one. */
   async sql(text: string, database: string = DATABASE): Promise<readonly Record<string, unknown>[]> {
     const client = new pg.Client({
       ...{ host: this.address, port: this.port, user: OWNER, password: PASSWORD, database },
@@ -222,8 +222,8 @@ export class PostgresqlServer implements AsyncDisposable {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Root enters the host and gives up its rights there. The shared memory of a killed server ends with its namespace. */
-  #wayToHost(): readonly string[] {
+  /** Root enters the host and drops its privileges there. The shared memory of a killed server ends with its namespace. */
+  #enterHostCommand(): readonly string[] {
     if (this.#host === undefined || this.#owner === undefined) return [];
     const { uid, gid } = this.#owner;
     return [...this.#host.enter, 'unshare', '--ipc', `--setuid=${uid}`, `--setgid=${gid}`];
@@ -237,7 +237,7 @@ export class PostgresqlServer implements AsyncDisposable {
   }
 }
 
-/** What the server makes of a storage stanza with this address. */
+/** The parsed configuration of a storage stanza with this address. */
 export function databaseConfig(url: string, changes: Partial<PostgresqlConfig> = {}): PostgresqlConfig {
   const storage = {
     ...{ kind: 'postgresql' as const, type: 'postgresql' as const },

@@ -27,7 +27,7 @@ function rowsOf(name: string): readonly string[] {
   return Array.from({ length: ROWS }, (_, i) => `${name}/${i}`);
 }
 
-/** False if the commit was refused for lack of room. */
+/** False if the commit was refused for lack of space. */
 function isStored(commit: Promise<unknown>): Promise<boolean> {
   return commit.then(
     () => true,
@@ -58,7 +58,7 @@ test("a commit beyond etcd's default limits, with a value of 16 MiB, is stored w
   }
 });
 
-test('maintenance clears the alarm, stops writes before the quota, and takes them again after deletions', async (t) => {
+test('maintenance clears the alarm, stops writes before the quota, and accepts them again after deletions', async (t) => {
   const etcd = await startEtcd(needEtcd(), 3, memberFlags(QUOTA_BYTES));
   t.after(() => etcd.stop());
   const engine = openEtcdEngine(etcd.client, { type: 'raft' });

@@ -30,7 +30,7 @@ export class EtcdModel {
   compacted = 0;
   /** As in etcd, the transaction that crosses the quota is applied and refused, and raises the alarm. */
   space: 'free' | 'exhausted' | 'alarm' = 'free';
-  /** Keys that ranges have passed, which is what they cost etcd. */
+  /** The number of keys that range reads have walked over, which is their cost in etcd. */
   walked = 0;
   applied: (changes: readonly Change[]) => void = () => undefined;
   /** By key in Latin-1, which sorts as its bytes do. */

@@ -6,7 +6,7 @@ import { EtcdClient } from '../client.ts';
 import type { EtcdTime } from '../time.ts';
 import { EtcdModel, endpointTo } from './model.ts';
 
-/** Decides what becomes of a call. `answer` does what a healthy member would. */
+/** Decides how a member handles a call. `answer` responds as a healthy member would. */
 export type Behavior = (call: {
   readonly member: string;
   readonly method: Method;
@@ -52,7 +52,7 @@ export class EtcdWorld implements EtcdTime {
     return () => void this.#timers.delete(timer);
   }
 
-  /** Moves time on until `work` has settled. */
+  /** Advances time until `work` has settled. */
   async run<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = () => {

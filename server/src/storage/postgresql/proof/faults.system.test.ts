@@ -1,4 +1,4 @@
-/** Whatever the database does: nothing that was acknowledged is lost without being told, and nothing is written twice. */
+/** Database faults: no acknowledged write is lost silently, and nothing is written twice. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
@@ -43,7 +43,7 @@ async function dropConnections(): Promise<void> {
   await server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'vault'");
 }
 
-/** What the row of the writer counts. */
+/** The commit count in the writer row. */
 async function commits(): Promise<number> {
   const rows = await server.sql(
     `SELECT convert_from(value, 'UTF8')::json ->> 'commits' AS n FROM "${table}" WHERE path = 'holdfast-writer'`,
@@ -51,7 +51,7 @@ async function commits(): Promise<number> {
   return Number(rows[0]?.['n']);
 }
 
-test('a commit whose answer is lost has happened once', async () => {
+test('a commit whose response is lost is applied once', async () => {
   await using proxy = await CuttingProxy.start(server.port);
   const behind = await open(server.url('?sslmode=disable', proxy.port));
   const own = await behind.acquire();
@@ -67,7 +67,7 @@ test('a commit whose answer is lost has happened once', async () => {
   await behind.close();
 });
 
-test('a writer that was replaced while its answer was lost says that it does not know', async () => {
+test('a writer that was replaced while its response was lost reports an unknown outcome', async () => {
   await using proxy = await CuttingProxy.start(server.port);
   const behind = await open(server.url('?sslmode=disable', proxy.port));
   const own = await behind.acquire();
@@ -77,7 +77,7 @@ test('a writer that was replaced while its answer was lost says that it does not
     // Takes over as soon as the row is free.
     engine.acquire(),
   ]);
-  // Either it was quick enough to hear of its commit, or it hears of the other writer.
+  // It either learned of its commit in time, or it learns of the other writer.
   if (result.status === 'rejected')
     assert.match(String(result.reason), /another writer (?:has taken|took) over/);
   await assert.rejects(put('b', 'late', behind, own), FencedError);
@@ -85,7 +85,7 @@ test('a writer that was replaced while its answer was lost says that it does not
   await behind.close();
 });
 
-test('writers go on over a crash of the database, and every acknowledged write is there', async () => {
+test('writers continue across a database crash, and every acknowledged write is stored', async () => {
   const acknowledged: string[] = [];
   let stop = false;
   const write = async (name: string) => {
@@ -107,7 +107,7 @@ test('writers go on over a crash of the database, and every acknowledged write i
   assert.deepEqual(await keys(), acknowledged.sort());
 });
 
-test('a lost connection costs nobody an error', async () => {
+test('a lost connection causes no error', async () => {
   await put('a');
   for (let i = 0; i < 3; i++) {
     await dropConnections();
@@ -135,7 +135,7 @@ test('a large value is read whole, also while it is replaced', async () => {
   await replaced;
 });
 
-test('a database that is read-only is read, and written as soon as it may be', async () => {
+test('a read-only database serves reads, and writes resume once it is writable', async () => {
   await put('a');
   const readOnly = async (on: boolean) => {
     await server.sql(
@@ -155,11 +155,11 @@ test('a database that is read-only is read, and written as soon as it may be', a
   assert.deepEqual(await keys(), ['a', 'c']);
 });
 
-test('a statement that the database cancels has written nothing, and the next one is taken', async () => {
+test('a statement that the database cancels has written nothing, and the next one succeeds', async () => {
   await put('a');
   await server.sql("ALTER DATABASE vault SET statement_timeout = '100ms'", 'postgres');
   await dropConnections();
-  // Another session holds the row of the writer until its sleep is cancelled.
+  // Another session holds the writer row until its sleep is cancelled.
   const held = assert.rejects(
     server.sql(`
     SET statement_timeout = 0;

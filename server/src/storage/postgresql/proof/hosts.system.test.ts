@@ -1,11 +1,11 @@
-/** A host that answers nothing, as a machine without power. */
+/** Tests a host that never responds, like a machine without power. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
 import { Connection } from '../connection.ts';
 
-/** No wait of the test ends by its limit: a connection that waits for the silent host fails it. */
+/** No timeout expires during the test, so a connection that waits for the silent host fails it. */
 const HOUR_S = 3600;
 
 test('connections leave a silent host together, for a replica that is promoted later', {

@@ -23,7 +23,7 @@ const info = (id: string): NodeInfo => ({
   ...{ clusterAddress: `https://${id}:8201`, version: '1' },
 });
 
-/** Leasers of as many processes, over a table of their own. */
+/** Runs `work` with `count` leasers, as if in separate processes, on a new table. */
 async function leasers(count: number, work: (...all: PostgresqlLeaser[]) => Promise<void>): Promise<void> {
   tables += 1;
   const storage = databaseConfig(server.url(), { table: `store ${tables}`, haTable: `locks ${tables}` });
@@ -55,7 +55,7 @@ test('one node holds the lease, and another has it at once when it is released',
     assert.deepEqual(await a.holder(), info('b'));
   }));
 
-test('of many that try at the same moment one wins', () =>
+test('exactly one of many concurrent attempts wins', () =>
   leasers(8, async (...all) => {
     const won = await Promise.all(all.map((leaser, index) => leaser.acquire(info(String(index)))));
     assert.equal(won.filter((lease) => lease !== undefined).length, 1);
@@ -73,7 +73,7 @@ test('a lease that is not renewed passes to another node, and its old holder lea
     assert.deepEqual(await a?.holder(), info('b'), 'an old holder releases nothing of others');
   }));
 
-test('a process takes its own lease anew, and the old one releases nothing then', () =>
+test('a process retakes its own lease, and releasing the old one then has no effect', () =>
   leasers(1, async (a) => {
     const first = await a?.acquire(info('a'));
     const second = await a?.acquire(info('a'));
@@ -82,7 +82,7 @@ test('a process takes its own lease anew, and the old one releases nothing then'
     assert.equal(await first?.renew(), false);
   }));
 
-test('every node that tells of itself is a member, and the holder is the active one', () =>
+test('every node that sends heartbeats is a member, and the holder is the active one', () =>
   leasers(2, async (a, b) => {
     assert.ok(a && b);
     await Promise.all([a.echo(info('a')), b.echo(info('b'))]);
@@ -98,7 +98,7 @@ test('every node that tells of itself is a member, and the holder is the active 
     for (const { lastEchoAgoMs } of members) assert.ok(lastEchoAgoMs >= 0 && lastEchoAgoMs < 60_000);
   }));
 
-test('nodes over the same data meet one lease, also when they were set up to be alone', async () => {
+test('nodes on the same data share one lease, even if they are configured without HA', async () => {
   const storage = databaseConfig(server.url(), { table: 'mixed', haTable: 'mixed locks' });
   await (await openPostgresqlEngine(storage)).close();
   const one = postgresqlLeaser(storage, { clock });
@@ -133,7 +133,7 @@ test('a lease outlives a lost connection, and a database that is gone', async ()
 test('a database whose commits take a third of the lease renews it', { timeout: 180_000 }, async (t) => {
   const storage = databaseConfig(server.url(), { table: 'slow' });
   await (await openPostgresqlEngine(storage)).close();
-  // The clock stands, so that a busy machine takes nothing from the lease.
+  // The clock is frozen, so that a busy machine does not use up the lease.
   const leaser = postgresqlLeaser(storage, { clock: { ...clock, monotonic: () => 0 } });
   const held = await leaser.acquire(info('a'));
   assert.ok(held);
@@ -144,7 +144,7 @@ test('a database whose commits take a third of the lease renews it', { timeout: 
   assert.equal(await held.renew(), true);
 });
 
-test('tries that were given up leave no sessions behind while a synchronous replica is away', () =>
+test('abandoned attempts leave no sessions behind while a synchronous replica is unavailable', () =>
   leasers(4, async (a, b, c, d) => {
     assert.ok(a && b && c && d);
     const held = await a.acquire(info('a'));
@@ -161,7 +161,7 @@ test('tries that were given up leave no sessions behind while a synchronous repl
     }
   }));
 
-test('a database that does not answer costs a node less time than a connection may take', async () => {
+test('an unresponsive database blocks a node for less than the connect timeout', async () => {
   const silent = createServer();
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const { port } = silent.address() as AddressInfo;

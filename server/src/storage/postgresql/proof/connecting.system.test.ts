@@ -1,4 +1,4 @@
-/** How a database is reached, and which tables serve. */
+/** Tests the ways to connect to a database, and which tables are accepted. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -26,7 +26,7 @@ before(async () => {
 });
 after(() => server[Symbol.asyncDispose]());
 
-/** Writes and reads through an address; gives the warnings on the way. */
+/** Writes and reads through an address. Returns the warnings that were logged. */
 async function works(
   url: string,
   changes: Parameters<typeof databaseConfig>[1] = {},
@@ -42,13 +42,13 @@ async function works(
   return log.lines.filter(({ level }) => level === 'warn').map(({ message }) => message);
 }
 
-test('a Unix socket, a list of hosts and a role with a password lead in', async () => {
+test('connects through a Unix socket, a list of hosts, and a role with a password', async () => {
   await works(`host=${server.folder} port=${server.port} user=vault password='secret123!' dbname=vault`);
   const dead = await freePort();
   await works(`postgres://vault:secret123!@127.0.0.1:${dead},127.0.0.1:${server.port}/vault`);
 });
 
-test('what waiting does not mend stops the start, without the password', async () => {
+test('a permanent error stops the start, and its message omits the password', async () => {
   const rows: readonly (readonly [string, RegExp])[] = [
     [
       server.url().replace('secret123!', 'hunter2'),
@@ -69,7 +69,7 @@ test('what waiting does not mend stops the start, without the password', async (
   }
 });
 
-test('a start waits for the database, says so, and gives up after as many tries as it may', async () => {
+test('a start waits for the database, logs that, and gives up after the configured retries', async () => {
   const port = await freePort();
   const url = server.url('?sslmode=disable', port);
   await assert.rejects(
@@ -180,7 +180,7 @@ test('channel binding and the lowest version of TLS are obeyed', async () => {
   await server.start();
 });
 
-test("tables as Vault's documentation makes them serve, with no right to make any", async () => {
+test('tables created as Vault documents them work without the privilege to create any', async () => {
   await server.sql(`
     CREATE TABLE by_hand (parent_path TEXT COLLATE "C" NOT NULL, path TEXT COLLATE "C", key TEXT COLLATE "C",
       value BYTEA, CONSTRAINT pkey PRIMARY KEY (path, key));
@@ -224,7 +224,7 @@ test('a table with data of Vault is refused and left as it is', async () => {
   assert.equal((await server.sql('SELECT FROM of_vault')).length, 1);
 });
 
-test('a column that sorts by a language is refused', async () => {
+test('a column with a language collation is refused', async () => {
   await server.sql(
     'CREATE TABLE sorted (parent_path text, path text, key text COLLATE "en-x-icu", value bytea, PRIMARY KEY (path, key)); ALTER TABLE sorted OWNER TO vault',
   );
@@ -272,7 +272,7 @@ test('a table that grows is read by its index, however small it was at first', a
   await use();
   await put(20_000);
   await use();
-  // Sessions tell what they read when they end.
+  // Sessions report their read statistics when they end.
   await engine.close();
   const [row] = await server.sql(
     `SELECT seq_tup_read::int AS n FROM pg_stat_user_tables WHERE relname = '${table}'`,
@@ -357,7 +357,7 @@ default_pool_size = 3
   }
 });
 
-test('a full disk of the database stops writing, not reading, until there is room', async () => {
+test('a full disk of the database stops writing, not reading, until there is free space', async () => {
   needRoot('a small file system for the database');
   const small = join(server.folder, 'small');
   mkdirSync(small);
