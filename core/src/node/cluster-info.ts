@@ -3,7 +3,7 @@
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { CLUSTER_KEY } from '../replication/dr/snapshot.ts';
-import { type NodeMaterial, readMaterial } from '../replication/link/enroll/node-material.ts';
+import { type NodeMaterial, readNodeMaterial } from '../replication/link/enroll/node-material.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../storage/barrier/store.ts';
 
@@ -17,7 +17,7 @@ export type ClusterInfo = {
 
 export async function readClusterInfo(store: Store): Promise<ClusterInfo> {
   const identity = await store.read((tx) => getJson<ClusterIdentity>(tx, CLUSTER_KEY));
-  return { identity, tls: await readMaterial(store) };
+  return { identity, tls: await readNodeMaterial(store) };
 }
 
 /** Creates the identity at the first start. A configured `name` replaces the stored one; the ID never changes. */

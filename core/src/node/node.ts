@@ -14,7 +14,7 @@ import { stopwatch } from '../base/stopwatch.ts';
 import type { Drain } from '../model/ha/drain.ts';
 import type { ReplicationLifecycle } from '../replication/control.ts';
 import { servesForMs } from '../replication/dr/safety/stop-reads.ts';
-import { isOutdated } from '../replication/link/enroll/node-material.ts';
+import { isNodeMaterialOutdated } from '../replication/link/enroll/node-material.ts';
 import { type Core, type RoleState, roleState } from '../requests/kernel/core.ts';
 import { inactiveMounts } from '../requests/kernel/mounts/instances.ts';
 import type { Gate } from '../requests/kernel/routing/gate.ts';
@@ -283,7 +283,7 @@ export class Node {
   renewTls(): Promise<void> | undefined {
     const { barrier } = this.#core;
     const tls = this.#state.kind === 'serving' && !barrier.sealed() ? this.#state.cluster.tls : undefined;
-    if (tls === undefined || this.#isRenewingTls || !isOutdated(tls, barrier)) return undefined;
+    if (tls === undefined || this.#isRenewingTls || !isNodeMaterialOutdated(tls, barrier)) return undefined;
     return this.#renewTls();
   }
 

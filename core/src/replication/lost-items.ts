@@ -16,7 +16,7 @@ import { eachMount, eachMountInCluster } from '../model/mounts/walk.ts';
 import { inNamespace } from '../storage/barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../storage/barrier/store.ts';
 import { featureKey } from '../storage/ledger/features.ts';
-import { type Area, restoreMayHaveLost } from './dr/restore-losses.ts';
+import { restoreMayHaveLost, type StorageArea } from './dr/restore-losses.ts';
 import { hasFailedOver, lastRestoreTime } from './dr/restores.ts';
 import { loadEpochs } from './performance/rows.ts';
 
@@ -24,7 +24,7 @@ type Cluster = Pick<Context, 'epochs'> & { readonly tx: ReadTx };
 type Deletion = Cluster & Pick<Context, 'mount' | 'useFeature'>;
 
 /** Whether clients may hold items of `area` that this cluster has no trace of. A migrated one lacks what followed the source's snapshot. */
-export async function mayLackWrites(cluster: Cluster, area: Area): Promise<boolean> {
+export async function mayLackWrites(cluster: Cluster, area: StorageArea): Promise<boolean> {
   if (await mayHaveLost(cluster, area)) return true;
   return (await inNamespace(cluster.tx, undefined).get(featureKey('local-imported-tokens'))) !== undefined;
 }
@@ -79,7 +79,7 @@ export async function mayHaveStrandedSets({ tx, epochs }: Cluster): Promise<bool
   return epochs().length > 1 || (await lastRestoreTime(root)) > 0 || (await loadEpochs(root)).length > 1;
 }
 
-async function mayHaveLost({ tx, epochs }: Cluster, area: Area): Promise<boolean> {
+async function mayHaveLost({ tx, epochs }: Cluster, area: StorageArea): Promise<boolean> {
   const root = inNamespace(tx, undefined);
   if ((await loadEpochs(root)).slice(1).some(({ isLossless }) => !isLossless)) return true;
   return (await hasFailedOver(root, epochs())) || restoreMayHaveLost(root, area);

@@ -20,7 +20,7 @@ import { fencedText } from './dr/fencing/fence.ts';
 import { createRekeyGuard } from './dr/keys/rekey-guard.ts';
 import { createLostRekey } from './dr/keys/settle-rekey.ts';
 import { deleteOperationToken, mayReadStatus, storeOperationToken } from './dr/operation-token.ts';
-import { protectionBy } from './dr/protection.ts';
+import { createDrProtection } from './dr/protection.ts';
 import { mustAllow } from './dr/role.ts';
 import { fenceIn, PUBLIC_KEY_KEY } from './dr/rows.ts';
 import { stopsReads } from './dr/safety/stop-reads.ts';
@@ -73,7 +73,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     ...deps,
     changeRole,
     identity: (setId) => dr.self.identity(setId),
-    dr: protectionBy(dr),
+    dr: createDrProtection(dr),
     versionGate,
     drSecondaries: () => drSecondariesOf(snapshotOf(dr)),
     recordEvent: (...event) => operations.monitor.history.record(...event),

@@ -2,7 +2,7 @@
 
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { badRequest } from '../../base/refusal.ts';
-import { originOf } from '../../replication/dr/snapshot.ts';
+import { snapshotOriginOf } from '../../replication/dr/snapshot.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import type { BackupDeps } from '../deps.ts';
 import { readPlan } from '../fill.ts';
@@ -35,7 +35,7 @@ export function uploadSource({ barrier }: BackupDeps, file: ArchiveFile, bytes: 
       if ((await file.foreign?.()) !== undefined)
         throw badRequest('a snapshot of Vault or OpenBao cannot be loaded: restore it on another server');
       const read = await file.read((state) => intake.full(state, progress));
-      if ((await originOf(barrier, intake.ledger, read)) !== 'this-lineage')
+      if ((await snapshotOriginOf(barrier, intake.ledger, read)) !== 'this-lineage')
         throw badRequest(OF_OTHER_CLUSTER);
     },
   };

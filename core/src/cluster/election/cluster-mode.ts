@@ -5,7 +5,7 @@ import { NotActive } from '../../base/refusal.ts';
 import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
 import type { RaftRoom } from '../../model/ha/raft.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
-import { ensureMaterial, type NodeMaterial } from '../../replication/link/enroll/node-material.ts';
+import { ensureNodeMaterial, type NodeMaterial } from '../../replication/link/enroll/node-material.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { ClusterParts, Election } from './election.ts';
@@ -101,7 +101,7 @@ export class ClusterMode implements HaMode {
   handedRootKey = (stored: Bytes): Bytes | undefined => this.#parts.handover.open(stored);
 
   ensureTls(barrier: BarrierControl): Promise<NodeMaterial> {
-    return ensureMaterial(barrier, this.#parts.env);
+    return ensureNodeMaterial(barrier, this.#parts.env);
   }
 
   async withWriteAccess<T>(work: () => Promise<T>): Promise<T> {

@@ -40,7 +40,7 @@ export class Hold {
     if (isDryRun) return;
     const older = await store.read((tx) => replication.versionGate.blockers(tx, MARKER));
     const blockers =
-      older.length > 0 || (await replication.guard.hearsAllSecondaries())
+      older.length > 0 || (await replication.guard.areAllSecondariesFollowing())
         ? older
         : ['a DR secondary does not follow (see "holdfast operator dr status")'];
     if (blockers.length > 0)

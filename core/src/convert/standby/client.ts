@@ -14,7 +14,7 @@ import { createScope, orAborted, withDeadline } from '../../base/scope.ts';
 import type { Json } from '../../model/logical/request.ts';
 import {
   isUnsealed,
-  type NodeSighting,
+  type ObservedNode,
   type SourceAccess,
   type SourceNode,
 } from '../../replication/dr/source/follower.ts';
@@ -47,7 +47,7 @@ const FAILED_CONNECTIONS_MAX = 3;
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429]);
 /** How OpenSSL names the TLS alerts with which a server refuses a client's certificate. */
 const CERTIFICATE_ALERT = /alert (?:\w+ )?(?:certificate|unknown ca|handshake failure)/;
-const BY_RELEVANCE: readonly NodeSighting['kind'][] = [
+const BY_RELEVANCE: readonly ObservedNode['kind'][] = [
   'active',
   'standby',
   'denied',
@@ -71,7 +71,7 @@ export class SourceClient {
    * The most relevant answer of the configured addresses. It waits for no other once the active node is among them. One of `others`
    * counts only if it is unsealed, and none of them is.
    */
-  async sight(signal: Signal, others: readonly string[] = []): Promise<NodeSighting> {
+  async sight(signal: Signal, others: readonly string[] = []): Promise<ObservedNode> {
     const { addresses } = this.#access.source;
     const round = createScope(signal);
     const beyond = others
@@ -173,7 +173,7 @@ export class SourceClient {
     signal: Signal,
     expected: string = this.#access.source.clusterId,
     connection?: Signal,
-  ): Promise<NodeSighting> {
+  ): Promise<ObservedNode> {
     const { clock } = this.#deps.env;
     const asked = clock.now();
     try {
@@ -240,7 +240,7 @@ export class SourceClient {
   }
 }
 
-export function mustBeUnsealed(seen: NodeSighting): SourceNode {
+export function mustBeUnsealed(seen: ObservedNode): SourceNode {
   if (isUnsealed(seen)) return seen;
   throw new Stopped(seen.kind === 'sealed' ? 'unreachable' : seen.kind, seen.reason);
 }

@@ -17,7 +17,7 @@ import {
   type FollowerView,
   isUnsealed,
   mayServe,
-  type NodeSighting,
+  type ObservedNode,
   type SourceFollower,
 } from '../../replication/dr/source/follower.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
@@ -172,7 +172,7 @@ export class Follower implements SourceFollower {
     this.#retry();
   }
 
-  async confirmStop(signal: Signal): Promise<NodeSighting> {
+  async confirmStop(signal: Signal): Promise<ObservedNode> {
     const { clock, timers } = this.#deps.env;
     for (let waited = 0; ; await timers.sleep(PAUSE_MS_MIN, signal)) {
       const seen = await this.sight(signal, this.#nodes.candidates());
@@ -192,7 +192,7 @@ export class Follower implements SourceFollower {
     }
   }
 
-  async sight(signal: Signal, others: readonly string[] = this.#nodes.view().watched): Promise<NodeSighting> {
+  async sight(signal: Signal, others: readonly string[] = this.#nodes.view().watched): Promise<ObservedNode> {
     const { clock } = this.#deps.env;
     const seen = await this.#session.client.sight(signal, others);
     this.#downSince = mayServe(seen) ? undefined : (this.#downSince ?? clock.monotonic());
@@ -304,7 +304,7 @@ export class Follower implements SourceFollower {
     this.#pulls.wake();
   }
 
-  async #watchIndex(seen: NodeSighting, signal: Signal): Promise<void> {
+  async #watchIndex(seen: ObservedNode, signal: Signal): Promise<void> {
     const time = this.#deps.env.clock.now();
     const index = isUnsealed(seen) ? (await this.#session.client.leadership(seen, signal)).index : undefined;
     const before = this.#cutOver;

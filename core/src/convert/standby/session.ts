@@ -4,7 +4,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Clock, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import type { Json } from '../../model/logical/request.ts';
-import type { CredentialLife, SourceAccess, SourceNode } from '../../replication/dr/source/follower.ts';
+import type { CredentialLifetime, SourceAccess, SourceNode } from '../../replication/dr/source/follower.ts';
 import type { SourceLogin } from '../../replication/dr/source/rows.ts';
 import { type Answer, type ClientDeps, SourceClient } from './client.ts';
 import { Stopped } from './stopped.ts';
@@ -18,7 +18,7 @@ const LOOKUP_MS_MAX = 3_600_000;
 
 export class SourceSession {
   readonly client: SourceClient;
-  life: CredentialLife | undefined;
+  life: CredentialLifetime | undefined;
   /** Logins and renewals, which change the data of the source as a client's write does. */
   writes = 0;
   readonly #clock: Clock;
@@ -88,7 +88,7 @@ export class SourceSession {
     return token;
   }
 
-  async #prolong(node: SourceNode, token: string, signal: Signal): Promise<CredentialLife> {
+  async #prolong(node: SourceNode, token: string, signal: Signal): Promise<CredentialLifetime> {
     const now = this.#clock.now();
     const found = partOf(
       await this.client.call(node, { path: 'auth/token/lookup-self', token }, signal),

@@ -15,7 +15,7 @@ import type { TlsMaterial } from '../link/network.ts';
 import { linkWithPin, materialOf } from '../link/primary-link.ts';
 import { listSecondaries } from './known-secondaries.ts';
 import type { RoleStore } from './role-store.ts';
-import type { HandedOver, Link } from './rows.ts';
+import type { Handover, Link } from './rows.ts';
 import type { SafetySettings } from './safety/settings.ts';
 import type { SecondaryView } from './secondary/view.ts';
 
@@ -139,7 +139,7 @@ export class Forwarding {
     return row.mode === 'secondary' ? row.link : undefined;
   }
 
-  #handedOver(): HandedOver | undefined {
+  #handedOver(): Handover | undefined {
     const { store } = this.#deps;
     const current = store.row();
     if (current.mode !== 'secondary' || current.handedOver === undefined || store.role() === 'replaced')
@@ -147,7 +147,7 @@ export class Forwarding {
     return linkWithPin(current.link, current.handedOver.to) && current.handedOver;
   }
 
-  #sinceMs({ time }: HandedOver): number {
+  #sinceMs({ time }: Handover): number {
     // A clock that was set back must not keep this cluster in the load balancer.
     return Math.abs(this.#deps.env.clock.now() - time);
   }

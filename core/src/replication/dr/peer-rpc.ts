@@ -103,7 +103,7 @@ export type PeerResponse = PeerResponses[PeerRequest['kind']];
 export type RpcHandler = (channel: Channel, frame: RpcFrame, signal: Signal) => Promise<void>;
 
 /** The peer understood the request, refused it and changed nothing. */
-export class PeerDeclined extends Error {
+export class Declined extends Error {
   override readonly name = 'Declined';
 }
 
@@ -132,7 +132,7 @@ export async function callPeer<R extends PeerRequest>(
     const ms = RESPONSE_MS_MAX + (request.kind === 'hand-over' ? CALLS_DRAIN_MS_MAX : 0);
     const frame = expectFrame(await orAborted(channel.receiveWithin(ms), signal), 'rpc');
     const reply = decrypt<Reply<PeerResponses[R['kind']]>>(deps, frame, sent.salt);
-    if ('declined' in reply) throw new PeerDeclined(reply.declined);
+    if ('declined' in reply) throw new Declined(reply.declined);
     return reply.answer;
   } finally {
     channel.close();

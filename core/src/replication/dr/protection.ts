@@ -1,6 +1,6 @@
 /**
- * DR replication as performance replication knows it: what a DR failover of this cluster would keep, and what the last one
- * lost. It changes no DR role. `performance/` imports no other file of `dr/` (`tools/layers.ts`).
+ * The interface through which performance replication sees DR replication: what a DR failover of this cluster would keep, and
+ * what the last one lost. It changes no DR role. `performance/` imports no other file of `dr/` (`tools/layers.ts`).
  */
 import type { Signal } from '../../base/env.ts';
 import { orAborted } from '../../base/scope.ts';
@@ -13,7 +13,7 @@ import { takeCopyNote } from './restores.ts';
 import type { Mode } from './role.ts';
 import { PROMOTION_KEY, type Promotion } from './rows.ts';
 import { stopsReads } from './safety/stop-reads.ts';
-import type { Demand } from './safety/write-guard.ts';
+import type { DurabilityDemand } from './safety/write-guard.ts';
 
 export interface DrProtection {
   mode(): Mode;
@@ -25,13 +25,13 @@ export interface DrProtection {
   members(): Promise<
     readonly { readonly clusterId: string; readonly name: string; readonly isSecondary: boolean }[]
   >;
-  /** Those that have connected since it started. */
+  /** The DR secondaries that have connected since this primary started. */
   secondaries(): readonly DrSecondary[];
-  /** Whether a DR secondary takes WAL entries now. */
+  /** Whether a DR secondary is receiving WAL entries now. */
   isFollowed(): boolean;
   /** Resolves when this cluster would rely on these writes itself: synchronous mode and key material (R34) wait for DR. */
   awaitDurable(writes: Writes, signal: Signal): Promise<void>;
-  /** Resolves when `holds` does, or after `ms`. It is checked at each acknowledgement of a DR secondary, and at `wake`. */
+  /** Resolves when `holds` returns true, or after `ms`. It is checked at each acknowledgement of a DR secondary, and at `wake`. */
   until(holds: () => boolean, ms: number): Promise<void>;
   wake(): void;
   lastPromotion(
@@ -55,21 +55,21 @@ type Writes = {
   readonly keys: readonly string[] | undefined;
   readonly last: Pick<Head, 'index' | 'time'>;
   /** The mounts of these keys. Called only in synchronous mode. */
-  demandsOf(keys: readonly string[]): Promise<readonly Demand[]>;
+  demandsOf(keys: readonly string[]): Promise<readonly DurabilityDemand[]>;
 };
 
-/** The part of performance replication in a restore of this lineage. `restored` is the staged data, unsealed. */
+/** Performance replication's part in a restore of this lineage. `restored` is the staged data, unsealed. */
 export type RestoreHooks = {
   /** May refuse, before anything changes. */
   check(restored: BarrierControl, force: boolean): Promise<void>;
-  /** Writes what must outlast the restore. No role runs meanwhile. */
-  carry(restored: BarrierControl): Promise<void>;
+  /** Writes what must survive the restore. No role runs meanwhile. */
+  preserve(restored: BarrierControl): Promise<void>;
 };
 
-/** Between two checks of key material that is still unconfirmed, ms. */
+/** The interval between checks of unconfirmed key material, in ms. */
 const UNCONFIRMED_MS = 100;
 
-export function protectionBy({ deps, state, guard, keys: keyGuard }: DrParts): DrProtection {
+export function createDrProtection({ deps, state, guard, keys: keyGuard }: DrParts): DrProtection {
   return {
     mode: () => state.row().mode,
     service: () => (state.role() === 'fenced' ? 'fenced' : stopsReads(guard) ? 'lapsed' : 'serving'),

@@ -1,7 +1,9 @@
 /**
- * Where the restores of this cluster have lost writes. The entry outlasts the stranded sets, which an operator may drop.
+ * Records the storage areas in which this cluster's restores have lost writes. The entry outlives the stranded sets, which an
+ * operator may drop.
  *
- * Invariant: it applies only while it covers every restore. One by an older version, or of another cluster's data, makes the losses unknown.
+ * Invariant: it applies only while it covers every restore. One by an older version, or of another cluster's data, makes the
+ * losses unknown.
  */
 
 import { type MountEntry, uuidStem } from '../../model/mounts/mount.ts';
@@ -11,11 +13,11 @@ import { ownStrandedRows, walEntriesIn } from '../skeleton/stranded/rows.ts';
 import type { StrandedSet } from '../skeleton/stranded/set.ts';
 import { inheritedNotes, restoreCount } from './restores.ts';
 
-/** A part of the storage with items that clients hold. */
-export type Area = Pick<MountEntry, 'uuid'> | 'token' | 'lease';
+/** A storage area whose items clients hold: a mount, tokens or leases. */
+export type StorageArea = Pick<MountEntry, 'uuid'> | 'token' | 'lease';
 
 /** The names of the areas with lost writes. */
-export type Losses = readonly string[] | 'unknown';
+export type RestoreLosses = readonly string[] | 'unknown';
 
 type Row = { readonly restores: number; readonly areas: readonly string[] };
 
@@ -26,10 +28,10 @@ const AREA_KEY = /^(?:shared|local)\/(?:(token|lease)|(?:logical|auth)\/([^/]+))
 /** A lost mount may be enabled again under another UUID, and its clients then send their requests there. */
 const MOUNT_TABLE_KEY = /^(?:shared|local)\/core\/(?:mounts|auth)/;
 
-export async function restoreMayHaveLost(tx: ReadTx, area: Area): Promise<boolean> {
+export async function restoreMayHaveLost(tx: ReadTx, area: StorageArea): Promise<boolean> {
   const name = typeof area === 'string' ? area : uuidStem(area.uuid);
   const inherited = await Promise.all((await inheritedNotes(tx)).map((key) => tx.get(key)));
-  const ofOthers = inherited.map((note) => (note?.length ? parseJsonEntry<Losses>(note) : 'unknown'));
+  const ofOthers = inherited.map((note) => (note?.length ? parseJsonEntry<RestoreLosses>(note) : 'unknown'));
   return [await loadLosses(tx), ...ofOthers].some((losses) => losses === 'unknown' || losses.includes(name));
 }
 
@@ -38,8 +40,8 @@ export async function copyNote(tx: Tx, key: string): Promise<void> {
   putJson(tx, key, await loadLosses(tx));
 }
 
-/** Those of all restores, with the one that is about to strand `set`. */
-export async function lossesWith(store: Store, set: StrandedSet | undefined): Promise<Losses> {
+/** Returns the losses of all restores, including the one that is about to strand `set`. */
+export async function lossesWith(store: Store, set: StrandedSet | undefined): Promise<RestoreLosses> {
   const before = await store.read(loadLosses);
   if (set === undefined || before === 'unknown') return before;
   if (!set.complete) return 'unknown';
@@ -55,14 +57,14 @@ export async function lossesWith(store: Store, set: StrandedSet | undefined): Pr
   return [...areas];
 }
 
-/** `tx` must have the note of the restore. */
-export async function storeLosses(tx: Tx, areas: Losses): Promise<void> {
+/** Stores the losses. `tx` must already contain the restore's note. */
+export async function storeLosses(tx: Tx, areas: RestoreLosses): Promise<void> {
   const restores = await restoreCount(tx);
   if (areas === 'unknown' || restores === undefined) tx.delete(LOSSES_KEY);
   else putJson(tx, LOSSES_KEY, { restores, areas } satisfies Row);
 }
 
-async function loadLosses(tx: ReadTx): Promise<Losses> {
+async function loadLosses(tx: ReadTx): Promise<RestoreLosses> {
   const { restores, areas } = (await getJson<Row>(tx, LOSSES_KEY)) ?? { restores: 0, areas: [] };
   return restores === (await restoreCount(tx)) ? areas : 'unknown';
 }

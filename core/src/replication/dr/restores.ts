@@ -1,6 +1,7 @@
 /**
- * A restore loses records as a crash failover does, but opens no epoch. It leaves a note instead, so that engines look for
- * what the lost records did outside. A note is all key, because the data of another cluster is restored while it is sealed.
+ * Notes of past restores. A restore loses WAL entries as a crash failover does, but opens no epoch. It leaves a note instead, so
+ * that engines check what the lost writes did in external systems. A note has only a key and no value, because the data of
+ * another cluster is restored while sealed.
  */
 
 import { EMPTY } from '../../base/bytes.ts';
@@ -16,7 +17,7 @@ export type WalPoint = Pick<Position, 'index' | 'hash'>;
 /** A restore in place breaks the WAL's hash chain: it ends at `ended`, and goes on at `resumed` with the data of `restored`. */
 export type RestoreLink = Readonly<Record<'ended' | 'restored' | 'resumed', WalPoint>>;
 
-/** Own entries outlast the next restore, and local ones reach the secondaries. */
+/** `own/` entries survive the next restore, and `local/` entries reach the secondaries. */
 const OWN_NOTES = 'own/core/restores/';
 const NOTES = 'local/core/restores/';
 const COPY_NOTES = 'own/replication/copy/';
@@ -26,7 +27,7 @@ const CUT_OVERS = 'local/core/mended/cut-overs/';
 const NOTES_MAX = 1000;
 const TIME_MAX = 10 ** 15 - 1;
 
-/** The newest comes first in the order of keys. */
+/** Builds the note of a restore. The newest sorts first by key. */
 export function restoreNote(ledger: Reading, now: number): Entry {
   return { key: `${OWN_NOTES}${TIME_MAX - Math.floor(now)}@${ledger.epochs().at(-1)?.id}`, value: EMPTY };
 }
@@ -37,7 +38,7 @@ export function putRestoreLink(tx: Tx, { ended, restored, resumed }: RestoreLink
   putJson(tx, LINKS + (Number.MAX_SAFE_INTEGER - resumed.index), link);
 }
 
-/** Of the restores after the WAL entry `index`, newest first. */
+/** Returns the links of the restores after the WAL entry `index`, newest first. */
 export async function restoreLinksAfter(tx: ReadTx, index: number): Promise<readonly RestoreLink[]> {
   const links: RestoreLink[] = [];
   for (const key of await tx.scan(LINKS, NOTES_MAX)) {
@@ -54,12 +55,12 @@ export async function lastRestoreTime(tx: ReadTx): Promise<number> {
   return newest === undefined ? 0 : TIME_MAX - Number.parseInt(newest.slice(OWN_NOTES.length), 10);
 }
 
-/** The promotion that opens `epoch` has lost nothing. */
+/** Records that the promotion which opens `epoch` lost nothing. */
 export function noteSwitchover(tx: Tx, epoch: EpochStart): void {
   tx.put(SWITCHOVERS + epoch.id, EMPTY);
 }
 
-/** A warm standby opens `epoch` as planned. No write is known to be lost, but its source cannot confirm that. */
+/** Records that a warm standby opens `epoch` as planned. No write is known to be lost, but its source cannot confirm that. */
 export function noteCutOver(tx: Tx, epoch: EpochStart): void {
   tx.put(CUT_OVERS + epoch.id, EMPTY);
 }
@@ -76,7 +77,7 @@ export async function hasFailedOver(tx: ReadTx, epochs: readonly EpochStart[]): 
   return false;
 }
 
-/** How often this cluster has restored a backup or snapshot; undefined when that is too often to count. */
+/** How many times this cluster has restored a backup or snapshot; undefined if there are too many to count. */
 export async function restoreCount(tx: ReadTx): Promise<number | undefined> {
   const { length } = await tx.scan(OWN_NOTES, NOTES_MAX);
   return length < NOTES_MAX ? length : undefined;
@@ -93,10 +94,10 @@ export async function epochsWithRestore(tx: ReadTx): Promise<readonly string[]> 
   return (await tx.scan(OWN_NOTES, NOTES_MAX)).map((key) => key.slice(key.indexOf('@') + 1));
 }
 
-/** Says that another cluster may serve with the same data, so this one must not take over the performance role in it. */
+/** The note that another cluster may serve with the same data, so this one must not take over the performance role in it. */
 export const COPY_NOTE: Entry = { key: `${COPY_NOTES}note`, value: EMPTY };
 
-/** Deletes that note. Whether there was one. */
+/** Deletes `COPY_NOTE`, and returns whether it existed. */
 export async function takeCopyNote(tx: Tx): Promise<boolean> {
   const found = await tx.scan(COPY_NOTES, 1);
   for (const key of found) tx.delete(key);
@@ -121,7 +122,7 @@ export async function readRestores(
   });
 }
 
-/** Each restore stands behind the epoch in which it happened. */
+/** Returns `epochs` with each restore inserted after the epoch in which it happened. */
 export function withRestores(epochs: readonly EpochStart[], notes: readonly string[]): readonly EpochStart[] {
   if (notes.length === 0) return epochs;
   const restores = notes.map((id) => ({ id, time: TIME_MAX - Number.parseInt(id, 10) }));

@@ -30,7 +30,7 @@ import { type RoleRow, sourceIn } from './rows.ts';
 import { DrBootstrap } from './secondary/bootstrap.ts';
 import { loadStoredKeyring } from './secondary/keyring-reloader.ts';
 import { DrSecondaryRole } from './secondary/secondary-role.ts';
-import { carriedView, type LastView, loadView, type SecondaryView } from './secondary/view.ts';
+import { type LastView, loadView, retainedView, type SecondaryView } from './secondary/view.ts';
 import { SourceBootstrap } from './source/bootstrap.ts';
 import { forgetSource } from './source/rows.ts';
 import { WarmStandbyRole } from './source/standby-role.ts';
@@ -45,7 +45,7 @@ type RunningRole =
 
 export class DrRoleMachine implements DrState {
   readonly #parts: DrParts;
-  /** Open from an unseal to the next seal. A secondary leaves behind what it knew of its primary. */
+  /** Open from an unseal to the next seal. A stopping secondary hands over its last view of the primary. */
   readonly #runner = new RoleRunner<RunningRole, LastView>((role) =>
     role.kind === 'secondary' ? { row: this.row(), view: role.view() } : undefined,
   );
@@ -174,10 +174,10 @@ export class DrRoleMachine implements DrState {
     });
   }
 
-  /** Outlasts the roles, so that a primary also notices a pause between its stop and its restart (R8). */
+  /** Watches for process pauses across roles, so that a primary also notices a pause between its stop and its restart (R8). */
   #watchForPauses(): void {
     const { deps, pause } = this.#parts;
-    // The time while this node was sealed or a standby is no pause, and only a primary has to act on one.
+    // Time spent sealed or as a standby node is not a pause, and only a primary has to act on one.
     pause.detected();
     new Jobs(deps.env, 'replication', this.#runner.scope).every(HEARTBEAT_MS, {
       name: 'check for a process pause',
@@ -230,7 +230,7 @@ export class DrRoleMachine implements DrState {
     if (sourceIn(this.row()) !== undefined) return this.#parts.source.view();
     const { role, last } = this.#runner.state;
     if (role?.kind === 'secondary' || role instanceof DrBootstrap) return role.view();
-    return carriedView(last, this.row());
+    return retainedView(last, this.row());
   }
 
   sessions(): readonly SessionView[] {

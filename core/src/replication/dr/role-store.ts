@@ -29,7 +29,7 @@ import {
 } from './rows.ts';
 
 type RowOf<M extends Mode> = Extract<RoleRow, { readonly mode: M }>;
-/** Gets the row as it is stored, and returns undefined to leave it. */
+/** Receives the stored row and returns the new one, or undefined to leave it unchanged. */
 type Amendment<M extends Mode> = (stored: RowOf<M>) => RowOf<M> | undefined;
 
 /** Fields that are stored under another name. Earlier releases read the row too. */
@@ -71,12 +71,12 @@ export class RoleStore {
     }
   }
 
-  /** After an unseal, after a swap of the data, and on a standby node. */
+  /** Loads the role: after an unseal, after a swap of the data, and on a standby node. */
   async load(): Promise<void> {
     this.#row = await this.#barrier.read(readRole);
   }
 
-  /** A sealed node knows no role. */
+  /** Forgets the role when the node is sealed. */
   unload(): void {
     this.#row = DISABLED;
   }
@@ -129,7 +129,7 @@ export class RoleStore {
     }
   }
 
-  /** A fenced primary has heard from its successor. Only a different successor is worth a commit. */
+  /** Records that a fenced primary has heard from its successor. Only a different successor is committed. */
   async noteSuccessor(fence: FencedState): Promise<void> {
     const before = fenceIn(this.#row);
     assert(before !== undefined, 'only a fenced primary has a successor');
@@ -138,7 +138,7 @@ export class RoleStore {
     await this.amend('primary', (stored) => stored.fence && { ...stored, fence });
   }
 
-  /** A secondary has learned of a promotion. Only one that `isNew` is worth a commit. */
+  /** Records that a secondary has learned of a promotion. It is committed only if `isNew`. */
   async notePromotion(succession: Succession, isNew: boolean): Promise<void> {
     assert(this.#row.mode === 'secondary', "only a secondary keeps another one's promotion");
     this.#row = { ...this.#row, succession };
@@ -162,7 +162,10 @@ export async function readRole(tx: ReadTx): Promise<RoleRow> {
   return stored === undefined ? DISABLED : (renamed(stored, FIELD_NAMES) as RoleRow);
 }
 
-/** A row on disk and in snapshots. An earlier release would promote a warm standby without settling its journal, and ignore the witness. */
+/**
+ * Encodes a row for disk and snapshots, in a form that keeps an earlier release from misreading it: that would promote a warm
+ * standby without settling its journal, and ignore the witness.
+ */
 export function storedForm(row: RoleRow): Bytes {
   const isRestricted = sourceIn(row) !== undefined || failoverIn(row)?.mode === 'on';
   return jsonEntry(renamed(row, STORED_NAMES), isRestricted ? 4 : 2);

@@ -68,9 +68,12 @@ const RESTORE_ELSEWHERE = no(
   'this cluster is a DR secondary and holds the data of its primary: restore the snapshot there, or promote this cluster first',
 );
 const PROMOTED = ok('primary', 'keep', 'same', 'next');
-/** The data goes on under a new writer, so leaving the set beside its primary opens an epoch as a promotion does. */
+/**
+ * The data continues under a new writer, so leaving the replication set while its primary runs opens an epoch, as a promotion
+ * does.
+ */
 const LEFT = ok('disabled', 'keep', 'none', 'next');
-/** Another cluster serves in its place: a second writable cluster must not come about by accident. */
+/** Another cluster has replaced it, and a second writable cluster must not be created by accident. */
 const LEFT_BY_FORCE: Refused = { ...no(TEXT.disableReplaced), forcible: LEFT };
 
 const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decision } } = {
@@ -254,7 +257,7 @@ const MODES: { readonly [role in Role]: Mode } = {
   'warm-standby': 'secondary',
 };
 
-/** The role changes around a bootstrap that are no command of their own. */
+/** The role changes around a bootstrap that have no command of their own. */
 const BOOTSTRAP_TRANSITIONS = {
   /** update-primary with `force`, and the token of another replication set. */
   'join-other-set': { from: 'secondary', to: 'bootstrapping' },
@@ -266,7 +269,7 @@ export type Transition = Command | keyof typeof BOOTSTRAP_TRANSITIONS;
 
 export const COMMANDS: readonly Command[] = Object.keys(TABLE) as Command[];
 
-/** What the table says; `force` takes the decision that a refused row keeps for it. */
+/** Looks up the command in the role table. With `force`, a forcible refusal yields its allowed decision. */
 export function decide(role: Role, command: Command, force = false): Decision {
   const decision = TABLE[command][role];
   if ('text' in decision && decision.forcible !== undefined && force) return decision.forcible;
@@ -298,16 +301,16 @@ export function isAllowed(decision: Decision): decision is Allowed {
 }
 
 /**
- * The decision of an allowed command. Throws its Refusal otherwise; `detail` says more about what can be forced, as
- * which cluster serves instead.
+ * Returns the decision of an allowed command, or throws its Refusal. `detail` is added to a forcible refusal, for example to name
+ * the cluster that serves instead.
  */
 export function mustAllow(role: Role, command: Command, force = false, detail = ''): Allowed {
   const decision = decide(role, command, force);
   if (isAllowed(decision)) return decision;
-  throw new Refusal(decision.status, explained(decision, detail));
+  throw new Refusal(decision.status, refusalText(decision, detail));
 }
 
-/** The text of a refusal, with `detail` where the operator may insist. */
-export function explained(decision: Refused, detail: string): string {
+/** Returns the text of a refusal, with `detail` if the operator may force the command. */
+export function refusalText(decision: Refused, detail: string): string {
   return decision.forcible === undefined || detail === '' ? decision.text : `${decision.text}. ${detail}`;
 }

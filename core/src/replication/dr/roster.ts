@@ -24,7 +24,7 @@ import type { DrContext } from './context.ts';
 import { type KnownSecondary, listSecondaries } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
 import { failoverIn, type PrimaryRow, type SuccessorCertificate } from './rows.ts';
-import { keyFor, openKey, type SuccessionKey } from './succession-key.ts';
+import { openSuccessionKey, type SuccessionKey, successionKeyFor } from './succession-key.ts';
 import { TICK_MS } from './witness/timing.ts';
 
 export const ROSTER_KEY = 'local/replication/dr/roster';
@@ -58,8 +58,8 @@ export type Inheritance = Pick<Roster, 'certificates'> & {
   readonly keys: readonly StoredKeyPair[];
 };
 
-/** On a primary, until `scope` ends. A pair without a further secondary has no roster. */
-export function keepRoster(dr: DrParts, scope: Scope): void {
+/** Keeps the roster current on a primary, until `scope` ends. A pair without a further secondary has no roster. */
+export function maintainRoster(dr: DrParts, scope: Scope): void {
   const { deps, state, guard } = dr;
   const { clock } = deps.env;
   if (deps.witness === undefined) return;
@@ -106,12 +106,15 @@ export async function forgetRevocations(tx: Tx, delivered: readonly string[]): P
   else putJson(tx, REVOCATIONS_KEY, left);
 }
 
-/** On a secondary: the last one that its primary has replicated. */
+/** On a secondary: returns the last succession key that its primary replicated. */
 export async function readSuccessionKey(tx: ReadTx): Promise<SuccessionKey | undefined> {
   return (await getJson<Roster>(tx, ROSTER_KEY))?.successionKey;
 }
 
-/** At an automatic promotion. `witnessed` are the secondaries in the claimed record, and `former` is the old primary. */
+/**
+ * Returns the secondaries and certificates that an automatic promotion inherits. `witnessed` are the secondaries in the claimed
+ * record, and `former` is the old primary.
+ */
 export async function inheritanceOf(
   { deps, state, log }: DrContext,
   witnessed: readonly string[],
@@ -137,7 +140,7 @@ export async function inheritanceOf(
     .filter(({ clusterId, hasFollowed }) => !hasFollowed || witnessed.includes(clusterId))
     .map(({ id, clusterId, origin, packageKeys }) => ({
       id,
-      // No certificate has this pin. One of the former CA must not count here.
+      // No certificate has this pin. A certificate of the former CA must not be accepted here.
       pin: '',
       created: now,
       expires: now,
@@ -151,7 +154,7 @@ export async function inheritanceOf(
     }));
   const row = state.row();
   if (secondaries.length === 0 || row.mode !== 'secondary' || row.link === undefined) return undefined;
-  const keys = openKey(env.crypto, roster.successionKey, row.link.packageKey);
+  const keys = openSuccessionKey(env.crypto, roster.successionKey, row.link.packageKey);
   return keys.length === 0 ? undefined : { secondaries, certificates: roster.certificates, keys };
 }
 
@@ -183,7 +186,7 @@ async function rosterOf(
   const members = membersOf(await listSecondaries(tx));
   const holder = row.autoFailover?.secondaryClusterId ?? '';
   const before = unrevokedKey(await getJson<Roster>(tx, ROSTER_KEY), members);
-  const { key, pairs } = keyFor(
+  const { key, pairs } = successionKeyFor(
     deps.env.crypto,
     holder,
     packageKeysOf(holder, members),
@@ -200,7 +203,10 @@ async function rosterOf(
   return { roster, successionKeys: pairs };
 }
 
-/** A key ends with any package key that could open it: by a revocation, or by the renewal after a root key rotation. */
+/**
+ * Returns the succession key if it is still valid. It ends with any package key that could open it: by a revocation, or by the
+ * renewal after a root key rotation.
+ */
 function unrevokedKey(roster: Roster | undefined, members: readonly Member[]): SuccessionKey | undefined {
   const key = roster?.successionKey;
   if (key === undefined) return undefined;

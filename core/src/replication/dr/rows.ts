@@ -23,7 +23,7 @@ export const OPERATION_TOKEN_KEY = 'own/core/dr-operation-token';
 export type Link = PrimaryLink & {
   /** `host:port` at which the other secondaries of that primary listen once they are promoted. */
   readonly successorsAt?: readonly string[] | undefined;
-  /** Of that primary, when `update-primary` checked the link. A promotion before the first contact must outrank it. */
+  /** That primary's epoch counter when `update-primary` checked the link. A promotion before the first contact must outrank it. */
   readonly epochCounter?: number | undefined;
 };
 
@@ -82,14 +82,14 @@ export type Suspension = {
   readonly mounts?: readonly string[];
 };
 
-/** A switchover, as the former primary keeps it: every node of the cluster forwards alike, also after a restart. */
-export type HandedOver = {
+/** A switchover, as the former primary stores it: every node of the cluster forwards alike, also after a restart. */
+export type Handover = {
   /** The `primaryPin` of the link to the successor. */
   readonly to: string;
   /** Own wall clock at the demotion, and from `followed` on at the first link to the promoted successor, ms since 1970. */
   readonly time: number;
   readonly followed?: true;
-  /** For so long health checks still pass. */
+  /** How long health checks still pass. */
   readonly overlapMs: number;
 };
 
@@ -107,7 +107,7 @@ export type RoleRow =
       readonly fence: FencedState | undefined;
       readonly suspension?: Suspension | undefined;
       readonly autoFailover?: FailoverSettings | undefined;
-      /** For the health of standby nodes: the active one has stopped its reads. */
+      /** For the health checks of standby nodes: the active node has stopped serving reads. */
       readonly outOfService?: true | undefined;
       /** The link to the primary this cluster was promoted from, until that one follows it (R8). */
       readonly announceTo: Link | undefined;
@@ -132,7 +132,7 @@ export type RoleRow =
       readonly mode: 'secondary';
       readonly setId: string;
       readonly link: Link | undefined;
-      /** The link to a former primary that does not know yet what this cluster has opened since, for the next promotion. */
+      /** The link to a former primary that has not yet learned of this cluster's later epochs. The next promotion announces to it. */
       readonly announceTo?: Link | undefined;
       readonly formerPrimary?: FormerPrimary | undefined;
       /** Length of the write lease that it grants its primary, ms. */
@@ -140,8 +140,8 @@ export type RoleRow =
       readonly autoFailover?: FailoverSettings | undefined;
       /** Another secondary of its primary was promoted, which this one does not follow yet. */
       readonly succession?: Succession | undefined;
-      readonly handedOver?: HandedOver | undefined;
-      /** Of a warm standby, which has no link. */
+      readonly handedOver?: Handover | undefined;
+      /** The source of a warm standby, which has no link. */
       readonly source?: Source | undefined;
     }
   | {
@@ -174,10 +174,11 @@ export function fenceIn(row: RoleRow): FencedState | undefined {
 }
 
 /**
- * The primary to which a promotion of this secondary must be announced. `sealed`: its current primary was demoted. Then an
- * older one that may still be writing comes first. Failing that it is the demoted one, which could be promoted again.
+ * Returns the primary to which a promotion of this secondary must be announced. `sealed` means that its current primary was
+ * demoted. In that case an older primary that may still be writing comes first, and then the demoted one, which could be promoted
+ * again.
  */
-export function untoldBy(row: SecondaryRow, sealed: boolean): Link | undefined {
+export function primaryToNotify(row: SecondaryRow, sealed: boolean): Link | undefined {
   return sealed ? (row.announceTo ?? row.link) : (row.link ?? row.announceTo);
 }
 
@@ -197,15 +198,15 @@ export type Contact = {
   /** It said that this head is its last (it was demoted). */
   readonly sealed: boolean;
   /**
-   * Own wall clock at the latest moment that is known at which this side lacked nothing, ms since 1970. The time
-   * of a frame would not do: it may have been on its way for long.
+   * The latest known time at which this cluster had every write, by its own wall clock in ms since 1970. A frame's arrival time
+   * is not enough, because it may have been in transit for long.
    */
   readonly complete?: number | undefined;
-  /** The last time, by the own wall clock, at which both sides had one root at one index. */
+  /** The last time, by this cluster's wall clock, at which both sides had the same Merkle root at the same index. */
   readonly equal?: { readonly time: number; readonly index: number } | undefined;
   /** The release that it runs. */
   readonly software?: string | undefined;
-  /** `host:port` at which it was heard. */
+  /** The `host:port` of the last contact. */
   readonly address?: string | undefined;
 };
 
@@ -219,9 +220,9 @@ export type Promotion = {
   /** ms between the last contact with the old primary and the promotion; undefined when there never was one. */
   readonly contactAgeMs: number | undefined;
   readonly announcedIndex: number | undefined;
-  /** The old primary was demoted before and everything it wrote is here. */
+  /** The old primary was demoted first, and this cluster has all its writes. */
   readonly planned: boolean;
-  /** Records that the old primary had announced and that are not here. */
+  /** WAL entries that the old primary had announced and that this cluster lacks. */
   readonly knownLost: number;
   readonly forced: boolean;
   /** It had no WAL entry of its primary's epoch, so its WAL index may count another branch. */
@@ -230,11 +231,11 @@ export type Promotion = {
   readonly wasOutdated?: true;
   /** The old primary ran release 0.1.0, which rejoins past a lost rekey. */
   readonly formerIgnoresRekeys?: true;
-  /** The old primary came back with its log. One that was wiped or set back cannot tell what it had. */
+  /** The old primary came back with its WAL. One that was wiped or rolled back cannot report what it had. */
   readonly formerReturned?: true;
-  /** Records that only the old primary had, as it says itself; absent until it follows this cluster. */
+  /** WAL entries that only the old primary had, by its own report; absent until it follows this cluster. */
   readonly strandedRecords?: number | undefined;
-  /** How many of them it keeps still: none when its stranded sets were dropped. */
+  /** How many of them it still keeps; 0 after its stranded sets were dropped. */
   readonly strandedKept?: number | undefined;
   /** This cluster was a warm standby. */
   readonly source?: SourceEnd;

@@ -16,12 +16,13 @@ import { keyProofsOf, provesKey, rotationOf } from '../link/rotation.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
 import { storedForm } from './role-store.ts';
-import { type PrimaryRow, ROLE_KEY, type SecondaryRow, untoldBy } from './rows.ts';
+import { type PrimaryRow, primaryToNotify, ROLE_KEY, type SecondaryRow } from './rows.ts';
 import { TEXT } from './texts.ts';
 
-/** Id and name of this one cluster, never replicated: its secondaries, and those who followed it, know it by them. */
+/** The ID and name of this cluster. They are never replicated, and identify it to its current and former secondaries. */
 export const CLUSTER_KEY = 'own/core/cluster';
 
+/** Returns the `own/` entries that a snapshot includes: the cluster's identity and role. */
 export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
   if (isInitializing(dr.deps.barrier.ledger))
     throw new Refusal(503, 'a snapshot can be taken only after the self-initialization');
@@ -62,8 +63,8 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
       return [role(asCopy(dr, row)), ...(await reencrypted(barrier, secondaries))];
     }
     case 'secondary': {
-      // A certificate is for one cluster: a copy that followed the primary would push the original away.
-      const untold = untoldBy(row, dr.state.view().contact?.sealed === true);
+      // A certificate belongs to one cluster: a copy that followed the primary would displace the original.
+      const untold = primaryToNotify(row, dr.state.view().contact?.sealed === true);
       // With the package key, a snapshot would yield the root keys of later rotations.
       const announceTo = untold && { ...untold, packageKey: { publicKey: '', privateKey: '' } };
       return [role({ ...row, link: undefined, announceTo })];
@@ -71,7 +72,10 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
   }
 }
 
-/** A copy has to find this cluster, or the one that was promoted in its place, from wherever it is restored. */
+/**
+ * Returns the role row for a restored copy, which must be able to find this cluster or its successor from wherever it is
+ * restored.
+ */
 function asCopy(dr: DrParts, row: PrimaryRow): PrimaryRow {
   const { clusterId, clusterName } = dr.self.identity(row.setId);
   const heard = dr.state.sessions().flatMap((session) => session.clusterAddresses);
@@ -90,7 +94,10 @@ function asCopy(dr: DrParts, row: PrimaryRow): PrimaryRow {
 const SUMS_LABEL: Bytes = utf8('holdfast snapshot v1\n');
 const MAC_BYTES = 32;
 
-/** By which clusters that share the oldest data key know a snapshot of theirs. Retired keys yield that MAC, so key proofs follow it. */
+/**
+ * Returns the MAC by which clusters that share the oldest data key recognize their own snapshots. Retired keys can compute it
+ * too, so key proofs follow it.
+ */
 export function sealOfSums(
   barrier: Pick<BarrierControl, 'lineageMac' | 'rootKeyInfo' | 'rootMac'>,
   sums: Bytes,
@@ -119,10 +126,14 @@ export function isSealedBy(
 export type Checksums = Omit<ArchiveRead<unknown>, 'taken'>;
 
 /** The clusters of a performance replication set have one root key, and each has its own lineage. */
-export type Origin = 'this-lineage' | 'same-set' | 'unknown-key';
+export type SnapshotOrigin = 'this-lineage' | 'same-set' | 'unknown-key';
 
-/** Whose snapshot `ledger` holds. Refusal 400 for a changed file that this cluster can open. */
-export async function originOf(barrier: BarrierControl, ledger: Ledger, file: Checksums): Promise<Origin> {
+/** Determines whose snapshot `ledger` holds. Refusal 400 for a modified file that this cluster can open. */
+export async function snapshotOriginOf(
+  barrier: BarrierControl,
+  ledger: Ledger,
+  file: Checksums,
+): Promise<SnapshotOrigin> {
   const rootKey = await barrier.rootKeyOf(ledger);
   if (rootKey === undefined) return 'unknown-key';
   const beside = barrier.over(ledger);

@@ -1,6 +1,6 @@
 /**
- * How a secondary knows the successor of an automatic failover from a revoked cluster, which has the root key and a certificate too.
- * The roster publishes an X25519 key, whose private half only the primary and its designated secondary have.
+ * Lets a secondary tell the successor of an automatic failover from a revoked cluster, which has the root key and a certificate
+ * too. The roster publishes an X25519 key, whose private half only the primary and its designated secondary have.
  */
 import { equalConstantTime, text, toBase64, toHex, utf8, wipe } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
@@ -12,7 +12,7 @@ export type SuccessionKey = {
   readonly publicKey: string;
   /** Cluster ID of the designated secondary. */
   readonly holder: string;
-  /** By its package keys: this key pair and the earlier ones, which an absent secondary still expects. */
+  /** By package key of the holder: this key pair and the earlier ones, which an absent secondary still expects. */
   readonly sealed: Readonly<Record<string, string>>;
 };
 
@@ -21,8 +21,11 @@ const KEYS_MAX = 2 * RETIRED_MAX;
 const LABEL = utf8('holdfast replication successor proof v1');
 const PROOF_BYTES = 32;
 
-/** `before` if it is current. `pairs` are the primary's, newest first. Another `holder` gets a new key. */
-export function keyFor(
+/**
+ * Returns the succession key for `holder`: `before` if it is current, or a new one for another holder. `pairs` are the primary's,
+ * newest first.
+ */
+export function successionKeyFor(
   crypto: Crypto,
   holder: string,
   packageKeys: readonly string[],
@@ -32,7 +35,7 @@ export function keyFor(
   if (before?.holder !== holder || before.publicKey !== pairs[0]?.publicKey) {
     const pair = storeKeyPair(crypto.x25519Generate());
     const key = { publicKey: pair.publicKey, holder, sealed: {} };
-    return keyFor(crypto, holder, packageKeys, key, [pair, ...pairs].slice(0, KEYS_MAX));
+    return successionKeyFor(crypto, holder, packageKeys, key, [pair, ...pairs].slice(0, KEYS_MAX));
   }
   const seal = (to: string) =>
     toBase64(sealTo(crypto, loadBytes(to), 'succession', utf8(JSON.stringify(pairs))));
@@ -40,8 +43,8 @@ export function keyFor(
   return { key: { ...before, sealed }, pairs };
 }
 
-/** Empty on any cluster but the holder. */
-export function openKey(
+/** Decrypts the succession key pairs. The result is empty on any cluster but the holder. */
+export function openSuccessionKey(
   crypto: Crypto,
   key: SuccessionKey | undefined,
   packageKey: StoredKeyPair,
@@ -51,7 +54,10 @@ export function openKey(
   return opened ? JSON.parse(text(opened)) : [];
 }
 
-/** One key is a succession key and the other a secondary's package key, so only their two owners can compute this. */
+/**
+ * Computes the proof of succession. One key is a succession key and the other a secondary's package key, so only their two owners
+ * can compute it.
+ */
 export function successorProof(
   crypto: Crypto,
   own: StoredKeyPair,

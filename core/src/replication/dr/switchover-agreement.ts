@@ -34,11 +34,14 @@ export type SwitchoverAgreement = Certificates & {
   readonly primaryPin: string;
   readonly former: KnownSecondary;
   readonly activation: ActivationPayload;
-  /** Own wall clock when the primary was told to go on: it stopped its writes no earlier. */
+  /** When the primary was told to proceed, by this cluster's wall clock. It stopped its writes no earlier. */
   readonly agreed: number | undefined;
 };
 
-/** They hold while this cluster is the primary with this server certificate, or has renewed it. Newest first. */
+/**
+ * The agreed links, newest first. They are valid while this cluster is the primary with this server certificate, or a renewal of
+ * it.
+ */
 type AgreedLinks = { readonly certificate: string; readonly links: readonly Link[] };
 
 export async function loadAgreement(
@@ -62,7 +65,10 @@ export function saveAgreement(
   });
 }
 
-/** A manual promotion takes the certificates too, so that it can tell the old primary why it is not enrolled. */
+/**
+ * Returns the agreement that a promotion applies. A manual promotion uses the certificates too, so that it can tell the old
+ * primary why it is not enrolled.
+ */
 export async function agreementAtPromotion(
   dr: DrContext,
   isAutomatic: boolean,
@@ -73,7 +79,7 @@ export async function agreementAtPromotion(
   return isAutomatic ? failover : failover && certificatesIn(failover);
 }
 
-/** On the primary: it follows `link` if that cluster replaces it. */
+/** On the primary: stores the `link` that it will follow if that cluster replaces it. */
 export function saveAgreedLink(dr: DrContext, link: Link): Promise<void> {
   return dr.deps.barrier.transact(async (tx) => {
     const { certificate, links } = await loadLinks(dr, tx);

@@ -11,7 +11,7 @@ import type { AnyFrame, FrameCodec } from './frames/codec.ts';
 import { type Connection, NotServing, type ReplicationNetwork, UnknownAuthority } from './network.ts';
 import { addressesOf, materialOf, type PrimaryLink, retiredLinks } from './primary-link.ts';
 
-/** How long an address has before the next one is dialled as well, ms. */
+/** How long to wait for an address before also dialling the next one, in ms. */
 const NEXT_ADDRESS_MS = 500;
 const NO_ADDRESS = 'the primary has no address';
 
@@ -38,7 +38,7 @@ export class OlderPrimary extends Fault {
 export type ClientProtocol<F extends AnyFrame, Welcome> = {
   readonly alpn: string;
   readonly codec: FrameCodec<F>;
-  /** Called only after the peer has shown the primary's key. */
+  /** Called only after the peer has presented the primary's key. */
   hello(): F | Promise<F>;
   /** Throws unless `response` is a welcome that this side accepts. */
   welcomeIn(response: F | undefined): Welcome | Promise<Welcome>;
@@ -116,7 +116,10 @@ export async function dialStaggered<F extends AnyFrame, Welcome>(
   throw mostInformative(failures);
 }
 
-/** A refusal explains more than a node that is down, and that more than a node that is merely not active. */
+/**
+ * Picks the failure to report. A refusal explains more than a node that is down, and that more than a node that is merely not
+ * active.
+ */
 function mostInformative(failures: readonly unknown[]): unknown {
   return (
     failures.find((error) => error instanceof RefusedByPrimary) ??
@@ -128,8 +131,8 @@ function mostInformative(failures: readonly unknown[]): unknown {
 }
 
 /**
- * Runs `attempt` with `link`, then with each of its retired credentials for as long as the peer does not know them. Only for telling
- * a former primary that it was replaced: the answer may come from whoever has the old keys, so it needs a key proof.
+ * Runs `attempt` with `link`, then with each of its retired credentials for as long as the peer does not know them. Only for
+ * telling a former primary that it was replaced: the response may come from whoever has the old keys, so it needs a key proof.
  */
 export async function withAnyCredentials<L extends PrimaryLink, T>(
   link: L,

@@ -1,4 +1,4 @@
-/** Records that a feature (`ledger/features.ts`) is in use, and which program began it. */
+/** Records that a feature (`ledger/features.ts`) is in use, and which build first used it. */
 
 import type { Env } from '../../base/env.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
@@ -16,8 +16,8 @@ export function firstUseOf({ env, config }: Program): FirstUse {
 }
 
 /**
- * Does nothing for a feature that is in use. Without the version gate, this is only for a restriction that cannot wait: older nodes
- * and secondaries then stop.
+ * Records the first use of `feature`, unless it is already in use. Without the version gate, call it only for a restriction that
+ * cannot wait: older nodes and secondaries then stop.
  */
 export async function storeFirstUse(program: Program, tx: Tx, feature: Feature): Promise<void> {
   if ((await tx.get(featureKey(feature))) !== undefined) return;

@@ -56,7 +56,7 @@ export function restoreHooks(deps: PerformanceDeps): RestoreHooks {
         throw badRequest(PERFORMANCE_TEXT.partialSnapshot);
       }
     },
-    async carry(restored) {
+    async preserve(restored) {
       if ((await barrier.read(isInSet)) || (await restored.read(isInSet)))
         await carryMembership(deps, restored);
     },

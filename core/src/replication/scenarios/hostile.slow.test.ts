@@ -13,7 +13,7 @@ import type { Epoch } from '../../storage/ledger/ledger.ts';
 import { ALPN_DR, DR_CODEC, type Frame } from '../dr/protocol/frames.ts';
 import { NO_HEAD } from '../dr/protocol/greeting.ts';
 import type { Hello } from '../dr/protocol/handshake.ts';
-import { proven } from '../dr/protocol/lineage-proof.ts';
+import { withLineageProof } from '../dr/protocol/lineage-proof.ts';
 import { linkOfPayload } from '../link/enroll/activation.ts';
 import { type KeyPair, loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
 import type { Connection } from '../link/network.ts';
@@ -309,11 +309,17 @@ test('a proof is good for the statement it was made for, from a keyring of this 
   const next = { ...epochs[0], counter: 2, id: 'f'.repeat(32), fromIndex: head.index + 1 } as Epoch;
   const announcement: Partial<Hello> = { purpose: 'announce', epochs: [...epochs, next], head };
   const attempts: [(hello: Hello) => Hello, string][] = [
-    [(hello) => proven(stranger.barrier, hello), 'unproven'],
-    [(hello) => ({ ...proven(a.barrier, { ...hello, secondaryId: 'n' }), secondaryId: 'm' }), 'unproven'],
-    [(hello) => ({ ...proven(a.barrier, { ...hello, epochs }), epochs: hello.epochs }), 'unproven'],
-    [(hello) => ({ ...proven(a.barrier, { ...hello, head: NO_HEAD }), head: hello.head }), 'unproven'],
-    [(hello) => proven(a.barrier, hello), 'fenced'],
+    [(hello) => withLineageProof(stranger.barrier, hello), 'unproven'],
+    [
+      (hello) => ({ ...withLineageProof(a.barrier, { ...hello, secondaryId: 'n' }), secondaryId: 'm' }),
+      'unproven',
+    ],
+    [(hello) => ({ ...withLineageProof(a.barrier, { ...hello, epochs }), epochs: hello.epochs }), 'unproven'],
+    [
+      (hello) => ({ ...withLineageProof(a.barrier, { ...hello, head: NO_HEAD }), head: hello.head }),
+      'unproven',
+    ],
+    [(hello) => withLineageProof(a.barrier, hello), 'fenced'],
   ];
   for (const [sign, code] of attempts) {
     assert.equal(a.replication.fenced(), false);
@@ -341,14 +347,14 @@ test('a certificate without the keys of the lineage does not shorten the startup
     return world.env.clock.monotonic() - begun;
   };
   assert.ok((await restarted((hello) => hello)) >= STARTUP_CHECK_MS_MAX);
-  assert.ok((await restarted((hello) => proven(a.barrier, hello))) < STARTUP_CHECK_MS_MAX);
+  assert.ok((await restarted((hello) => withLineageProof(a.barrier, hello))) < STARTUP_CHECK_MS_MAX);
   await world.close();
 });
 
 test('what a secondary said before its primary was paused does not count after the pause', async () => {
   const { world, a, connect } = await stage();
   const { clock } = world.env;
-  const sign = (plain: Hello) => proven(a.barrier, plain);
+  const sign = (plain: Hello) => withLineageProof(a.barrier, plain);
   (await admitted(() => connect({}, sign))).connection.close();
   // Its next hello is being looked at when the process is stopped.
   const read = a.barrier.read.bind(a.barrier);
@@ -400,14 +406,14 @@ test('a thief of the certificate gets no root key that he can open, before and a
 
 test('a certificate whose owner came with the keys of the lineage is good for nothing without them', async () => {
   const { world, a, connect } = await stage();
-  (await admitted(() => connect({}, (hello) => proven(a.barrier, hello)))).connection.close();
+  (await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)))).connection.close();
   for (const purpose of ['follow', 'bootstrap', 'announce'] as const) {
     const stolen = await connect({ purpose });
     const answer = await stolen.next();
     assert.equal(answer?.kind === 'refuse' && answer.code, 'unproven', purpose);
     assert.equal(await stolen.next(), undefined);
   }
-  const owner = await admitted(() => connect({}, (hello) => proven(a.barrier, hello)));
+  const owner = await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)));
   await owner.send({ kind: 'bootstrap-request', publicKey: a.env.crypto.x25519Generate().publicKey });
   assert.equal((await owner.next())?.kind, 'bootstrap-package', 'after a rekey it asks for the new root key');
   await world.close();
@@ -440,10 +446,10 @@ function afterTheVerdict(a: Cluster, change: () => Promise<unknown>): void {
 test('whoever is revoked between the verdict and the first frame gets nothing', async () => {
   const { world, a, connect } = await stage();
   const revoke = () => a.replication.revokeSecondary({ id: 'm' });
-  (await admitted(() => connect({}, (hello) => proven(a.barrier, hello)))).connection.close();
+  (await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)))).connection.close();
   afterTheVerdict(a, revoke);
   const { index, hash } = a.ledger.head();
-  const known = await connect({}, (hello) => proven(a.barrier, hello));
+  const known = await connect({}, (hello) => withLineageProof(a.barrier, hello));
   await known.send({ kind: 'follow', index, hash }).catch(() => undefined);
   await a.write('after', 'x');
   const got = await untilCut(known);

@@ -22,7 +22,7 @@ import { Fault } from '../../base/refusal.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import { RefusedByPrimary } from '../link/dial.ts';
 import { BulkLane, type LaneFrame, type Throughput } from '../link/frames/bulk-lane.ts';
-import { type FrameChannel, standstill } from '../link/frames/channel.ts';
+import { type FrameChannel, untilStalled } from '../link/frames/channel.ts';
 import type { AnyFrame } from '../link/frames/codec.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Connection } from '../link/network.ts';
@@ -140,7 +140,7 @@ export class Session<F extends AnyFrame> {
   request<K extends F['kind']>(frame: F, kind: K): Promise<Extract<F, { readonly kind: K }>> {
     const { responseMs, late } = this.#peer;
     const wait = createScope();
-    const silence = standstill(
+    const silence = untilStalled(
       this.#env.timers,
       responseMs,
       () => this.#bulk?.lane.partBytesRead ?? 0,

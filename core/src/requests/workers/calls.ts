@@ -6,7 +6,7 @@ import type { Relayed } from '../../model/audit/broker.ts';
 import type { EpochStart } from '../../model/logical/context.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { DrMode } from '../../replication/control.ts';
-import type { Demand } from '../../replication/dr/safety/write-guard.ts';
+import type { DurabilityDemand } from '../../replication/dr/safety/write-guard.ts';
 import type { Key, Range } from '../../storage/engine/engine.ts';
 import type { ReadRange } from '../../storage/ledger/commit/recent-writes.ts';
 import type { Head } from '../../storage/ledger/ledger.ts';
@@ -78,10 +78,10 @@ export type WriterCalls = {
   checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** These two are those of `WriteGuard`. */
-  admit(demands: readonly Demand[]): Promise<void>;
-  confirm(demands: readonly Demand[]): Promise<string | undefined>;
+  admit(demands: readonly DurabilityDemand[]): Promise<void>;
+  confirm(demands: readonly DurabilityDemand[]): Promise<string | undefined>;
   /** These two are those of `KeyGuard`. */
-  beforeUse(read: readonly Key[], demand: Demand): Promise<void>;
+  beforeUse(read: readonly Key[], demand: DurabilityDemand): Promise<void>;
   unprotected(read: readonly Key[]): Promise<readonly string[]>;
 };
 

@@ -2,7 +2,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { Fault, NeedsWriter, NotActive, Refusal } from '../../base/refusal.ts';
-import { Uncovered } from '../../replication/dr/safety/write-guard.ts';
+import { UnconfirmedWrite } from '../../replication/dr/safety/write-guard.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
 import { Conflict } from '../../storage/ledger/ledger.ts';
 
@@ -18,7 +18,7 @@ export function packFailure(failure: unknown): SentFailure {
   if (failure instanceof DamagedData) return { kind: 'damaged', message: failure.message };
   if (!(failure instanceof Refusal)) return { kind: 'fault', message: messageOf(failure) };
   const { status, errors } = failure;
-  return { kind: failure instanceof Uncovered ? 'uncovered' : 'refusal', status, errors };
+  return { kind: failure instanceof UnconfirmedWrite ? 'uncovered' : 'refusal', status, errors };
 }
 
 export function unpackFailure(sent: SentFailure): Error {
@@ -32,7 +32,7 @@ export function unpackFailure(sent: SentFailure): Error {
     case 'refusal':
       return new Refusal(sent.status, sent.errors);
     case 'uncovered':
-      return new Uncovered(sent.status, sent.errors);
+      return new UnconfirmedWrite(sent.status, sent.errors);
     case 'damaged':
       return new DamagedData(sent.message);
     case 'fault':

@@ -35,7 +35,7 @@ import {
   PROMOTION_KEY,
   type PrimaryRow,
   type Promotion,
-  untoldBy,
+  primaryToNotify,
 } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import { sourceEndOf } from '../source/end.ts';
@@ -168,7 +168,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   const inherited = prepared.claim && (await inheritanceOf(dr, witnessed.secondaries, enrolled));
   const row: PrimaryRow = {
     ...primaryRow(was.setId, prepared.primaryClusterAddr, prepared.certificates),
-    announceTo: untoldBy(was, contact?.sealed === true),
+    announceTo: primaryToNotify(was, contact?.sealed === true),
     formerly: was.link,
     ...(inherited && { successorCertificates: inherited.certificates, successionKeys: inherited.keys }),
     suspension: witnessed.isOverridden

@@ -51,14 +51,14 @@ import {
 import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, RoleChangePlan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
-import { type Losses, lossesWith, storeLosses } from '../restore-losses.ts';
+import { lossesWith, type RestoreLosses, storeLosses } from '../restore-losses.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
-import { CLUSTER_KEY, mustBeSealedBy, originOf } from '../snapshot.ts';
-import { keepDifferences, keepStranded } from '../stranded/own-writes.ts';
+import { CLUSTER_KEY, mustBeSealedBy, snapshotOriginOf } from '../snapshot.ts';
+import { saveDifferences, saveStrandedEntries } from '../stranded/own-writes.ts';
 import { FAILOVER_FEATURE } from '../witness/configure.ts';
 
 export type RestoreOptions = {
@@ -229,7 +229,7 @@ async function withStaged<T>(
 
 async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restored['shares']> {
   const { barrier } = dr.deps;
-  const origin = await originOf(barrier, staged.ledger, staged);
+  const origin = await snapshotOriginOf(barrier, staged.ledger, staged);
   if (origin !== 'this-lineage') {
     if (!options.force) throw badRequest(origin === 'same-set' ? OTHER_CLUSTER : OTHER_KEYS);
     await restoreAsCopy(dr, staged, options);
@@ -306,7 +306,7 @@ async function restoreInPlace(
       await bringUnderPresentKey(env, barrier, stagedBarrier, shares);
       await copyOwnEntries(ledger, staged.ledger);
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
-      await options.hooks.carry(stagedBarrier);
+      await options.hooks.preserve(stagedBarrier);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await stagedBarrier.takeKeysOf(barrier);
       // The batch tokens since the restore point stay valid, so their expiry stays known.
@@ -358,7 +358,7 @@ async function strandMissingWrites(
   dr: Dr,
   staged: Staged,
   setId: string,
-): Promise<{ readonly losses: Losses; readonly newSetId?: string | undefined }> {
+): Promise<{ readonly losses: RestoreLosses; readonly newSetId?: string | undefined }> {
   const { barrier, env } = dr.deps;
   const { ledger } = barrier;
   const { index, hash } = staged.read.head;
@@ -367,10 +367,10 @@ async function strandMissingWrites(
   const known = await hashAt(ledger, index);
   const fork = known === hash ? index : undefined;
   const facts = { setId, fork, assumed: Math.min(index, last.index), now: env.clock.now() };
-  const { set, before } = await keepStranded(barrier, { ...facts, cause: 'restore' });
+  const { set, before } = await saveStrandedEntries(barrier, { ...facts, cause: 'restore' });
   if (isEmpty(set)) return { losses: await lossesWith(barrier, undefined) };
   dr.stranded.add(set, before);
-  if (!set.complete) await keepDifferences(barrier, staged.ledger, set.id);
+  if (!set.complete) await saveDifferences(barrier, staged.ledger, set.id);
   dr.log.write(
     set.complete ? 'info' : 'warn',
     'the snapshot lacks some writes of this cluster; they are kept as a stranded set',

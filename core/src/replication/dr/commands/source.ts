@@ -12,7 +12,7 @@ import { mustAllow } from '../role.ts';
 import { sourceIn } from '../rows.ts';
 import { isUnsealed, type SourceAccess, type SourceNode } from '../source/follower.ts';
 import { SOURCE_CREDENTIAL_KEY } from '../source/rows.ts';
-import { NO_ACCESS, type SourceOptions, withOptions } from '../source/settings.ts';
+import { mergeSourceOptions, NO_ACCESS, type SourceOptions } from '../source/settings.ts';
 import { SOURCE_TEXT } from '../source/texts.ts';
 import { allReplacedDataWarning } from './replaced-data.ts';
 
@@ -20,7 +20,7 @@ export function enableSource(dr: Dr, options: SourceOptions): Promise<Response> 
   const { env, barrier, seal } = dr.deps;
   return dr.roles.command(async (change) => {
     mustAllow(dr.state.role(), 'enable-secondary');
-    const access = withOptions(NO_ACCESS, options);
+    const access = mergeSourceOptions(NO_ACCESS, options);
     await mustBeAbleToWrap(seal, dr.state.signal());
     const { clusterId, clusterName } = await checkSourceServesSnapshots(dr, access);
     const source = { ...access.source, clusterId, clusterName };
@@ -51,9 +51,9 @@ export async function configureSource(dr: Dr, options: SourceOptions): Promise<v
   const { intervalMs: _interval, exclude: _exclude, ...ofConnection } = options;
   // Outside the command lock: a promotion must not wait for a source that hangs.
   if (Object.values(ofConnection).some((value) => value !== undefined))
-    await checkSourceServesSnapshots(dr, withOptions(sourceAccessOf(dr), options));
+    await checkSourceServesSnapshots(dr, mergeSourceOptions(sourceAccessOf(dr), options));
   await dr.roles.command(async () => {
-    const { source, credential } = withOptions(sourceAccessOf(dr), options);
+    const { source, credential } = mergeSourceOptions(sourceAccessOf(dr), options);
     await dr.deps.barrier.transact(async (tx) => {
       putJson(tx, SOURCE_CREDENTIAL_KEY, credential);
       await dr.store.amendIn(tx, 'bootstrapping', (stored) => ({ ...stored, link: undefined, source }));

@@ -18,15 +18,15 @@ import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
 import type { RoleChangePlan } from '../plan.ts';
 import { dialPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
-import { isProven, proven } from '../protocol/lineage-proof.ts';
+import { hasLineageProof, withLineageProof } from '../protocol/lineage-proof.ts';
 import { mustAllow } from '../role.ts';
 import {
   CONTACT_KEY,
   isOtherPrimary,
   type Link,
   PUBLIC_KEY_KEY,
+  primaryToNotify,
   type SecondaryRow,
-  untoldBy,
 } from '../rows.ts';
 import { decideCatchUp } from '../secondary/decide-catch-up.ts';
 import { TEXT } from '../texts.ts';
@@ -80,7 +80,7 @@ export function followLink(dr: Dr, link: Link, check?: () => Promise<unknown>): 
 
 function helloTo(dr: DrContext, row: Pick<SecondaryRow, 'setId'>, link: Link) {
   const { env, barrier } = dr.deps;
-  return proven(
+  return withLineageProof(
     barrier,
     helloOf(env, dr.self.identity(row.setId), link.secondaryId, 'follow', barrier.ledger),
   );
@@ -120,7 +120,7 @@ export async function verifyLink(
   if (way === 'stranger') throw badRequest(TEXT.stranger);
   if (way === 'outdated') throw badRequest(TEXT.outdated);
   // The replication set's ID and epochs are not secret, so any peer could claim them.
-  if (!isProven(dr.deps.barrier, welcome)) throw badRequest(TEXT.unprovenPrimary);
+  if (!hasLineageProof(dr.deps.barrier, welcome)) throw badRequest(TEXT.unprovenPrimary);
   const answered = {
     ...withAddressesOf(link, welcome),
     primaryClusterId: welcome.clusterId,
@@ -157,7 +157,7 @@ function linkPlan({ deps, state }: DrContext, link: Link | undefined): RoleChang
       deps.barrier.transact(async (tx) => {
         const row = state.row();
         assert(row.mode === 'secondary', 'only a secondary has a link');
-        const untold = untoldBy(row, state.view().contact?.sealed === true);
+        const untold = primaryToNotify(row, state.view().contact?.sealed === true);
         if (link !== undefined) tx.delete(PUBLIC_KEY_KEY);
         if (isOtherPrimary(row.link, link)) tx.delete(CONTACT_KEY);
         setRole(tx, {

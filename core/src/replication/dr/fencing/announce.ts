@@ -13,7 +13,7 @@ import type { Announcement } from '../../skeleton/announcer.ts';
 import { type Dialled, DrRefusal, dialPrimary, greetOver, isUnknownLink } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
-import { isProven, proven } from '../protocol/lineage-proof.ts';
+import { hasLineageProof, withLineageProof } from '../protocol/lineage-proof.ts';
 import type { Link, Peer } from '../rows.ts';
 import { type Threat, threatOf } from './threat.ts';
 
@@ -72,7 +72,7 @@ export async function answerCall(deps: AnnounceDeps, connection: Connection, sig
 }
 
 function helloFrom({ env, barrier, identity, link }: AnnounceDeps): Hello {
-  return proven(barrier, helloOf(env, identity, link.secondaryId, 'announce', barrier.ledger));
+  return withLineageProof(barrier, helloOf(env, identity, link.secondaryId, 'announce', barrier.ledger));
 }
 
 async function checkResponse(
@@ -85,12 +85,12 @@ async function checkResponse(
     deps.threat?.() ??
     threatOf(historyOf(barrier.ledger), identity.clusterId, { ...welcome, announces: true });
   if (threat === undefined) return undefined;
-  if (!isProven(barrier, welcome)) {
+  if (!hasLineageProof(barrier, welcome)) {
     const text = 'the old primary speaks of another one without proof that it is of this lineage';
     env.log.named('replication').write('warn', text);
     return undefined;
   }
-  if (!isProven(barrier, welcome, rotationOf(barrier))) {
+  if (!hasLineageProof(barrier, welcome, rotationOf(barrier))) {
     env.log.named('replication').write('warn', ENROLL_TEXT.outdatedNews, { reported_by: welcome.apiAddress });
     return 'ignored';
   }

@@ -11,7 +11,7 @@ import type { KnownSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
-import { proven } from '../protocol/lineage-proof.ts';
+import { withLineageProof } from '../protocol/lineage-proof.ts';
 import type { Link, Peer, PrimaryRow } from '../rows.ts';
 import { originalRuns } from './ask-original.ts';
 import { fencedRefusal, fenceOf } from './fence.ts';
@@ -70,7 +70,7 @@ export async function fenceIfOriginalRuns({ deps, log, self, state, store }: DrP
   log.write('info', 'checking whether the source cluster of the snapshot is still active', {
     addresses: original.clusterAddresses.join(','),
   });
-  const runs = await originalRuns(env, network, link, proven(barrier, hello), state.signal());
+  const runs = await originalRuns(env, network, link, withLineageProof(barrier, hello), state.signal());
   // If the node is being sealed, the next unseal asks again.
   if (state.signal().aborted || !runs) return;
   const threat: Threat = { kind: 'original', epoch: barrier.ledger.epochs().at(-1) };

@@ -20,7 +20,7 @@ import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 import { ALPN_DR, type Channel, channelOver } from '../protocol/frames.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello, RpcFrame, Welcome } from '../protocol/handshake.ts';
-import { isProven, proven } from '../protocol/lineage-proof.ts';
+import { hasLineageProof, withLineageProof } from '../protocol/lineage-proof.ts';
 import type { Link } from '../rows.ts';
 import type { Threat } from './threat.ts';
 
@@ -67,12 +67,12 @@ async function callSibling(deps: SiblingDeps, address: string, signal: Signal): 
   const channel = channelOver(connection, env);
   try {
     const hello = helloOf(env, identity, link.secondaryId, 'follow', barrier.ledger);
-    await channel.sendWithin(proven(barrier, hello), STARTUP_CHECK_MS_MAX);
+    await channel.sendWithin(withLineageProof(barrier, hello), STARTUP_CHECK_MS_MAX);
     const welcome = expectFrame(await channel.receiveWithin(STARTUP_CHECK_MS_MAX), 'welcome');
     // A revoked secondary has a certificate of the old CA too. Only one that the primary still awaited may lack the root key.
     const rotation = rotationOf(barrier);
     const isAwaited = link.rotation === rotation && link.awaited?.includes(peerPin(env, connection));
-    return isProven(barrier, welcome, isAwaited ? undefined : rotation) ? welcome : undefined;
+    return hasLineageProof(barrier, welcome, isAwaited ? undefined : rotation) ? welcome : undefined;
   } finally {
     channel.close();
   }
@@ -90,7 +90,7 @@ export async function answerSibling(
     const first = await channel.receiveWithin(CONNECT_MS_MAX);
     if (first?.kind === 'rpc') return await handleRpc(channel, first);
     const hello = expectFrame(first, 'hello');
-    if (hello.setId !== identity.setId || !isProven(barrier, hello)) return;
+    if (hello.setId !== identity.setId || !hasLineageProof(barrier, hello)) return;
     const answer = welcome(hello);
     if (answer !== undefined) await channel.sendWithin(answer, CONNECT_MS_MAX);
   } finally {

@@ -31,10 +31,10 @@ import { rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
 import { requestRootKey } from '../../skeleton/root-key/exchange.ts';
 import { listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
-import { type CarriedRekey, PeerDeclined } from '../peer-rpc.ts';
+import { type CarriedRekey, Declined } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
-import { proven } from '../protocol/lineage-proof.ts';
+import { withLineageProof } from '../protocol/lineage-proof.ts';
 import { TEXT } from '../texts.ts';
 import { canCarryOver, haveSameShares } from './lost-rekey.ts';
 import { SHARES_ID } from './notes.ts';
@@ -134,13 +134,16 @@ async function rotatedKeyOfPrimary(
   const { env, network, barrier } = dr.deps;
   const row = dr.state.row();
   const identity = dr.self.identity(activation?.setId ?? ('setId' in row ? row.setId : ''));
-  const hello = proven(barrier, helloOf(env, identity, link.secondaryId, 'bootstrap', barrier.ledger));
+  const hello = withLineageProof(
+    barrier,
+    helloOf(env, identity, link.secondaryId, 'bootstrap', barrier.ledger),
+  );
   const { channel, welcome } = await dialPrimary(env, network, link, hello, dr.state.signal());
   try {
     const [id, ...retired] = welcome.rootKeyIds ?? [];
     // It would store the sealed root key as it is, and no shares would unseal it.
     if (id === undefined && barrier.rootKeyInfo().generation > 1)
-      throw new PeerDeclined(KEY_TEXT.carryNeedsUpgrade);
+      throw new Declined(KEY_TEXT.carryNeedsUpgrade);
     if (id === undefined || retired.length === 0) return undefined;
     return await requestRootKey(env.crypto, link.packageKey, id, async (request) => {
       await channel.sendWithin(request, CONNECT_MS_MAX);

@@ -23,9 +23,14 @@ import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import { readRole } from '../role-store.ts';
 import type { PrimaryRow, RoleRow } from '../rows.ts';
-import { holding } from '../safety/quorum.ts';
+import { sessionsHolding } from '../safety/quorum.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
-import { type Demand, PATIENCE_MS, Uncovered, type WriteGuard } from '../safety/write-guard.ts';
+import {
+  type DurabilityDemand,
+  RECONNECT_GRACE_MS,
+  UnconfirmedWrite,
+  type WriteGuard,
+} from '../safety/write-guard.ts';
 import { keyMaterialAt, mayBeKeyMaterial, type StoredKey } from './material.ts';
 import {
   deleteNote,
@@ -138,7 +143,8 @@ export class KeyGuard {
     let grown = false;
     for (const { index, holders } of this.#open.values()) {
       const before = holders.size;
-      if (index !== undefined) for (const { clusterId } of holding(sessions, index)) holders.add(clusterId);
+      if (index !== undefined)
+        for (const { clusterId } of sessionsHolding(sessions, index)) holders.add(clusterId);
       grown ||= holders.size > before;
     }
     this.#waiters.wake();
@@ -156,27 +162,30 @@ export class KeyGuard {
     const demands = await Promise.all(entries.map(({ note }) => this.#demandsOf(note)));
     const required = await guard.required(demands.flat());
     const unconfirmed = await this.#cover(entries, required, env.clock.monotonic());
-    if (unconfirmed === undefined) throw new Uncovered(504, SAFETY_TEXT.beyondLoss);
+    if (unconfirmed === undefined) throw new UnconfirmedWrite(504, SAFETY_TEXT.beyondLoss);
     const lacking = await this.#shownTo(written, unconfirmed);
     if (lacking.length === 0) return undefined;
     if (required === 0) return KEY_TEXT.unprotected(namesOf(lacking));
     env.metrics.increment('vault.replication.dr.writes_unconfirmed');
-    throw new Uncovered(504, KEY_TEXT.storedUnconfirmed(namesOf(lacking), required));
+    throw new UnconfirmedWrite(504, KEY_TEXT.storedUnconfirmed(namesOf(lacking), required));
   }
 
   /**
    * Call it before sending a response that was computed from `read`. Throws UnconfirmedWrite 503 if synchronous mode lacks a
    * confirmation.
    */
-  async beforeUse(read: readonly string[], demand: Demand): Promise<void> {
+  async beforeUse(read: readonly string[], demand: DurabilityDemand): Promise<void> {
     const entries = this.#among(read);
     if (entries.length === 0) return;
     const required = await this.#deps.guard.required([demand]);
     const lacking = await this.#cover(entries, required, Math.max(...entries.map(({ since }) => since)));
-    if (lacking === undefined) throw new Uncovered(503, SAFETY_TEXT.keyBeyondLoss);
+    if (lacking === undefined) throw new UnconfirmedWrite(503, SAFETY_TEXT.keyBeyondLoss);
     if (required === 0 || lacking.length === 0) return;
     this.#deps.env.metrics.increment('vault.replication.dr.key_uses_refused');
-    throw new Uncovered(503, KEY_TEXT.notForUse(namesOf(await this.#shownTo(read, lacking)), required));
+    throw new UnconfirmedWrite(
+      503,
+      KEY_TEXT.notForUse(namesOf(await this.#shownTo(read, lacking)), required),
+    );
   }
 
   /** Waits as `beforeUse` does. Returns whether each mount's key material among `keys`, or all of it, may then be used. */
@@ -396,7 +405,7 @@ export class KeyGuard {
       writers > 0 || (index !== undefined && holders.size < wanted);
     const canCome = guard.following().length >= wanted;
     const left = (ms: number) => from + ms - env.clock.monotonic();
-    const synchronousMs = canCome ? guard.settings.durabilityTimeoutMs : left(PATIENCE_MS);
+    const synchronousMs = canCome ? guard.settings.durabilityTimeoutMs : left(RECONNECT_GRACE_MS);
     const asynchronousMs = canCome ? left(BRIEF_WAIT_MS) : 0;
     await this.#waiters.until(() => !entries.some(lacks), required > 0 ? synchronousMs : asynchronousMs);
     return entries.filter(lacks);
@@ -433,7 +442,7 @@ export class KeyGuard {
     return mayBeKeyMaterial(this.#deps.backends(), key);
   }
 
-  async #demandsOf({ demands }: UnconfirmedKeyNote): Promise<readonly Demand[]> {
+  async #demandsOf({ demands }: UnconfirmedKeyNote): Promise<readonly DurabilityDemand[]> {
     return demands ?? this.#deps.guard.strictest();
   }
 }

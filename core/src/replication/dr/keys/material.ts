@@ -16,7 +16,7 @@ import {
 import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import type { Demand } from '../safety/write-guard.ts';
+import type { DurabilityDemand } from '../safety/write-guard.ts';
 
 export type StoredKey = {
   /** The storage key. */
@@ -24,7 +24,7 @@ export type StoredKey = {
   /** The API path by which operators know it. */
   readonly name: string;
   /** The durability of its mount. Undefined for the keyring and the unseal key, on which every mount depends. */
-  readonly demand: Demand | undefined;
+  readonly demand: DurabilityDemand | undefined;
 };
 
 const BARRIER_KEYS: ReadonlyMap<string, string> = new Map([

@@ -9,7 +9,7 @@ import { EMPTY } from '../../../base/bytes.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
-import type { Demand } from '../safety/write-guard.ts';
+import type { DurabilityDemand } from '../safety/write-guard.ts';
 
 export type UnconfirmedKeyNote = {
   /** API paths. */
@@ -17,7 +17,7 @@ export type UnconfirmedKeyNote = {
   /** Storage keys. Absent if they are too many or unknown; the note then covers all key material. */
   readonly keys?: readonly string[];
   /** If absent, the demands of the strictest mounts apply. */
-  readonly demands?: readonly Demand[];
+  readonly demands?: readonly DurabilityDemand[];
 };
 
 /** Beyond this many notes, writes share one. The unseal key, the root key and a restore have one each. */

@@ -9,7 +9,7 @@ import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import type { DrParts } from '../parts.ts';
 import type { SealCondition } from '../protocol/seal-report.ts';
 import { failoverIn } from '../rows.ts';
-import { Uncovered } from '../safety/write-guard.ts';
+import { UnconfirmedWrite } from '../safety/write-guard.ts';
 import type { Member } from './key-guard.ts';
 import { ROOT_KEY_ID, SHARES_ID } from './notes.ts';
 import { KEY_TEXT } from './texts.ts';
@@ -62,10 +62,13 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
       const absent = await unreachable(probes || synchronous);
       const secondaries = absent.filter(({ isSecondary }) => isSecondary).map(({ name }) => name);
       if (synchronous && secondaries.length > 0)
-        throw new Uncovered(503, (only ? KEY_TEXT.rotationRefused : KEY_TEXT.rekeyRefused)(secondaries));
+        throw new UnconfirmedWrite(
+          503,
+          (only ? KEY_TEXT.rotationRefused : KEY_TEXT.rekeyRefused)(secondaries),
+        );
       const failing = guard.following().filter(({ seal }) => seal && CANNOT_WRAP.includes(seal.condition));
       if (synchronous && failing.length > 0)
-        throw new Uncovered(503, KEY_TEXT.sealHoldsUp(failing.map(({ id }) => id)));
+        throw new UnconfirmedWrite(503, KEY_TEXT.sealHoldsUp(failing.map(({ id }) => id)));
       await guard.admit(await guard.strictest());
       return only || absent.length === 0 ? [] : [KEY_TEXT.rekeyWillLack(absent.map(({ name }) => name))];
     },

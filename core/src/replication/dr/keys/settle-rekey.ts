@@ -10,7 +10,7 @@ import { createShareCollection } from '../../../storage/seal/share-collection.ts
 import { checkShareLength } from '../../../storage/seal/share-text.ts';
 import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
 import type { DrParts } from '../parts.ts';
-import { type CarriedRekey, callPrimary, PeerDeclined } from '../peer-rpc.ts';
+import { type CarriedRekey, callPrimary, Declined } from '../peer-rpc.ts';
 import { installRekey, packRekey } from './carry-over.ts';
 import { canCarryOver, currentConflict, reportConflictToPrimary, saveConflict } from './lost-rekey.ts';
 import type { ShareConflict } from './share-conflict.ts';
@@ -73,7 +73,7 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
         )
         .catch((error: unknown) => {
           const text = `${primaryNameOf(conflict)} did not confirm the carry-over: ${reasonOf(error)}`;
-          throw new Refusal(error instanceof PeerDeclined ? 400 : 503, text);
+          throw new Refusal(error instanceof Declined ? 400 : 503, text);
         });
       const settled = { ...conflict, state: 'carried-over' } as const;
       await settle(settled);

@@ -22,7 +22,7 @@ export type PrimaryDeps = {
   readonly row: () => PrimaryRow;
   readonly store: Pick<RoleStore, 'amendIn'>;
   readonly guard: Pick<WriteGuard, 'recount' | 'wake'>;
-  readonly ask: PrimarySide['ask'];
+  readonly ask: PrimarySide['pongRequest'];
   readonly keys: Pick<KeyGuard, 'wake'>;
   readonly keyProofs?: KeyProofs | undefined;
   readonly sealReport: () => SealReport | undefined;

@@ -15,7 +15,7 @@ import type { Threat } from '../fencing/threat.ts';
 import type { Frame } from '../protocol/frames.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
 import type { Hello, Refuse, Welcome } from '../protocol/handshake.ts';
-import { isProven } from '../protocol/lineage-proof.ts';
+import { hasLineageProof } from '../protocol/lineage-proof.ts';
 import { type AdmissionFacts, decideAdmission } from './admission.ts';
 import type { PrimaryDeps } from './deps.ts';
 import { type Admitted, claimActivation, secondaryByPin } from './enrolment.ts';
@@ -47,7 +47,7 @@ export class Handshake {
     // This process has dialled itself.
     if (copy && hello.instanceId === instanceId) return undefined;
     const known = await secondaryByPin(barrier, pin);
-    const proven = isProven(barrier, hello, known?.rotation);
+    const proven = hasLineageProof(barrier, hello, known?.rotation);
     // Nothing is awaited between reading the facts and acting on them, so the fenced state cannot change in between.
     const facts = this.#factsOf(hello, known, { mineAtTheirHead, proven, copy });
     const admission = decideAdmission(hello, facts);
@@ -73,7 +73,7 @@ export class Handshake {
     return {
       ...peer,
       rotation,
-      outdated: needsKey && !isProven(barrier, hello, rotation),
+      outdated: needsKey && !hasLineageProof(barrier, hello, rotation),
       setId: row.setId,
       clusterId,
       history: { epochs: barrier.ledger.epochs(), head: barrier.ledger.head() },

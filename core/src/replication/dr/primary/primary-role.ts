@@ -1,9 +1,9 @@
 /**
- * A primary, fenced or not, from its start to its stop. It serves the secondaries, tells former primaries of its epoch, and
+ * A primary, fenced or not, from its start to its stop. It serves the secondaries, announces its epoch to former primaries, and
  * checks that no other cluster was promoted: at its start, and again after a process pause.
  *
  * Invariants
- *   R8   While a check runs or a fence is being raised, `settled` holds every request and every answer.
+ *   R8   While a check runs or a fence is being raised, `settled` holds every request and every response.
  *   R11  Secondaries learn of the last WAL entry only after the demotion is durable.
  */
 
@@ -23,7 +23,7 @@ import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import type { Transition } from '../role.ts';
-import { keepRoster } from '../roster.ts';
+import { maintainRoster } from '../roster.ts';
 import type { Peer, PrimaryRow } from '../rows.ts';
 import { publishOutOfService } from '../safety/stop-reads.ts';
 import { TEXT } from '../texts.ts';
@@ -34,8 +34,8 @@ import type { SessionView } from './session-view.ts';
 /** Why a role starts. `takeover`: another node of this cluster was active until a moment ago. */
 export type StartCause = 'unseal' | 'takeover' | 'restart' | Transition;
 
-/** As the reporter of a newer epoch. */
-const THE_WITNESS: Peer = { clusterId: 'witness', apiAddress: '', clusterAddresses: [] };
+/** The peer that is named when the witness reports a newer epoch. */
+const WITNESS_PEER: Peer = { clusterId: 'witness', apiAddress: '', clusterAddresses: [] };
 
 export class DrPrimaryRole {
   readonly kind = 'primary';
@@ -57,12 +57,12 @@ export class DrPrimaryRole {
     this.#cause = cause;
     this.#scope = createScope(parts.state.signal());
     this.#check = new StartupCheck(env, this.#scope, parts.pause, () =>
-      this.#askAgain().finally(() => this.#fencer.idle()),
+      this.#recheckAfterPause().finally(() => this.#fencer.idle()),
     );
     this.#fencer = new ClusterFencer(parts, { ended: () => this.#check.endRound(), fenced });
     this.#formerPeers = new FormerPeers(parts, row, this.#fencer, this.#scope);
     this.#witness = parts.witness.asPrimary(this.#scope, (epoch) =>
-      this.#fencer.fence({ kind: 'epoch', epoch }, THE_WITNESS),
+      this.#fencer.fence({ kind: 'epoch', epoch }, WITNESS_PEER),
     );
     this.#server = this.#createServer();
   }
@@ -85,7 +85,7 @@ export class DrPrimaryRole {
     this.#witness.start();
     // The first health check should find the first renewal.
     if (guard.isRegaining()) this.#hold(guard.until(() => !guard.isRegaining(), HEARTBEAT_MS));
-    keepRoster(this.#parts, this.#scope);
+    maintainRoster(this.#parts, this.#scope);
     this.#formerPeers.start();
     this.#server.start();
   }
@@ -93,11 +93,11 @@ export class DrPrimaryRole {
   async stop(): Promise<void> {
     const { deps, log, state } = this.#parts;
     if (state.row().mode === 'primary') {
-      // It may start again without a check, so a check that is running must finish.
+      // The role may restart without a check, so a running check must finish.
       await this.#check.pending()?.catch(() => undefined);
     } else if (!this.#fencer.isFenced()) {
-      // Not before the commit: a primary that crashes earlier goes on, and a secondary that believed in its end would
-      // not tell it of a promotion.
+      // Only after the commit: a primary that crashes earlier remains the primary, and a secondary that believed it demoted would
+      // not notify it of a promotion.
       await this.#server.seal(deps.barrier.ledger.head()).catch((error: unknown) => {
         log.write('error', 'could not tell the secondaries of the demotion', { error: String(error) });
       });
@@ -107,7 +107,7 @@ export class DrPrimaryRole {
     await this.#fencer.idle();
   }
 
-  /** Resolves when this primary may answer. Undefined when it may answer at once. */
+  /** Resolves when this primary may respond to requests. Undefined when it may respond at once. */
   settled(): Promise<void> | undefined {
     const checked = this.#check.settled();
     return this.#fencer.isRaising() ? this.#fencer.idle() : checked;
@@ -143,7 +143,7 @@ export class DrPrimaryRole {
   }
 
   healFrom(id: string): Promise<number> | undefined {
-    return this.#server.sessions.connected(id)?.heal();
+    return this.#server.sessions.connected(id)?.repair();
   }
 
   /** Closes the connection of a revoked secondary. */
@@ -169,8 +169,11 @@ export class DrPrimaryRole {
     if (!this.#scope.signal.aborted) await openEpochOfCopy(this.#parts);
   }
 
-  /** Answers from before the pause are stale, also those still in transit, so every secondary has to reconnect. */
-  async #askAgain(): Promise<void> {
+  /**
+   * Repeats the startup check after a process pause. Responses from before the pause are stale, even those still in transit, so
+   * every secondary has to reconnect.
+   */
+  async #recheckAfterPause(): Promise<void> {
     const { deps, log, state } = this.#parts;
     if (state.role() !== 'primary') return;
     log.write('warn', 'this process was paused; asking the secondaries whether another cluster was promoted');
@@ -191,7 +194,7 @@ export class DrPrimaryRole {
     await this.#check.beginRound(secondaries, row.copied === true);
   }
 
-  /** Holds requests until `asked` resolves, and until a fence that an answer has caused is in place. */
+  /** Holds requests until `asked` resolves, and until a fence that a response has caused is in place. */
   #hold(asked: Promise<void>): void {
     this.#check.holdUntil(asked.then(() => this.#fencer.idle()));
   }
@@ -212,7 +215,7 @@ export class DrPrimaryRole {
       },
       store,
       guard,
-      ask: (to) => this.#witness.ask(to),
+      ask: (to) => this.#witness.pongRequest(to),
       keys,
       keyProofs,
       sealReport: () => sealReportOf(deps.seal),

@@ -22,7 +22,7 @@ import { Handshake } from './handshake.ts';
 import type { SessionView } from './session-view.ts';
 import { WalSender } from './wal-sender.ts';
 
-/** A load balancer, and the node behind it. */
+/** Two addresses: a load balancer, and the node behind it. */
 const ADDRESSES_PER_SIBLING = 2;
 
 export class DrServer {

@@ -7,17 +7,17 @@ import type { SealReport } from '../protocol/seal-report.ts';
 import type { FailoverReport } from '../witness/messages.ts';
 
 /**
- *   compare   it is syncing, or has not requested records yet
- *   backfill  it receives records that were written before it connected
- *   stream    it has caught up, and receives records as they are written
+ *   compare   it is syncing, or has not requested WAL entries yet
+ *   backfill  it receives WAL entries that were written before it connected
+ *   stream    it has caught up, and receives WAL entries as they are written
  */
 export type Phase = 'compare' | 'backfill' | 'stream';
 
-/** By both clocks of the primary. */
+/** A point in time, on both the wall clock and the monotonic clock of the primary. */
 export type Moment = { readonly time: number; readonly monotonic: number };
 
 /** When a write lease was requested, and its length. */
-export type LeaseAsked = Moment & { readonly ttlMs: number };
+export type LeaseRequest = Moment & { readonly ttlMs: number };
 
 /** What the secondary reported in its last ping, or in its hello before the first. */
 export type Heartbeat = {
@@ -61,5 +61,5 @@ export type SessionView = Heartbeat & {
   /** As of the last ping. Undefined for a secondary of 0.4.0 or earlier. */
   readonly load?: LinkLoad | undefined;
   /** When the primary requested the write lease that this secondary granted last. */
-  readonly leaseAsked?: LeaseAsked | undefined;
+  readonly leaseAsked?: LeaseRequest | undefined;
 };

@@ -38,14 +38,14 @@ import {
   HEAL_VERSION,
   STRANDED_VERSION,
 } from '../protocol/frames.ts';
-import type { Hello, SaidSuccessor } from '../protocol/handshake.ts';
+import type { Hello, ReportedSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records, Rotation } from '../protocol/stream.ts';
 import { TEXT } from '../texts.ts';
-import type { Asked } from '../witness/primary-side.ts';
+import type { PongRequest } from '../witness/primary-side.ts';
 import { LeaseRequests } from './lease-requests.ts';
-import type { Heartbeat, LeaseAsked, SessionView } from './session-view.ts';
+import type { Heartbeat, LeaseRequest, SessionView } from './session-view.ts';
 
 /** Vault's metric for the RPC that each request corresponds to. */
 const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
@@ -59,7 +59,7 @@ const METRIC_OF: { readonly [kind in FrameKind]?: string } = {
   'log-request': 'vault.replication.rpc.server.stream_wals_request',
 };
 
-const HEAL_MS_MAX = 60_000;
+const REPAIR_MS_MAX = 60_000;
 
 export type WalSenderDeps = {
   readonly env: Env;
@@ -67,10 +67,10 @@ export type WalSenderDeps = {
   readonly session: Session<Frame>;
   readonly hello: Hello;
   readonly files: FileConnection;
-  /** What the next pong to this secondary requests. */
-  readonly ask: (to: SessionView) => Asked;
+  /** Returns what the next pong to this secondary requests. */
+  readonly ask: (to: SessionView) => PongRequest;
   /** The last grant of this secondary's previous session. */
-  readonly leaseAsked: LeaseAsked | undefined;
+  readonly leaseAsked: LeaseRequest | undefined;
   readonly keyProofs?: KeyProofs | undefined;
   readonly isStrict: () => boolean;
   readonly sealReport: () => SealReport | undefined;
@@ -81,7 +81,7 @@ export type WalSenderDeps = {
   /** Where the other secondaries will listen if they are promoted. */
   readonly successorsAt: () => readonly string[];
   /** The cluster that replaced this primary, if it is fenced and knows. */
-  readonly successor: () => SaidSuccessor | undefined;
+  readonly successor: () => ReportedSuccessor | undefined;
   /** Undefined when `publicKey` is not the secondary's package key. */
   readonly encryptedRootKey: (publicKey: Bytes) => Promise<Bytes | undefined>;
   readonly answerRootKey: (request: RootKeyRequest) => Promise<RootKeyAnswer>;
@@ -170,11 +170,11 @@ export class WalSender implements Sender<SessionView> {
   };
 
   /** Repairs damaged entries with the secondary's copies, and returns how many. One that does not respond is disconnected. */
-  async heal(): Promise<number> {
+  async repair(): Promise<number> {
     const { env, ledger, hello } = this.#deps;
     if (hello.version < HEAL_VERSION) return 0;
     const deadline = createScope(this.session.signal);
-    env.timers.sleep(HEAL_MS_MAX, deadline.signal).then(
+    env.timers.sleep(REPAIR_MS_MAX, deadline.signal).then(
       () => this.session.close(),
       () => undefined,
     );
@@ -385,13 +385,13 @@ export class WalSender implements Sender<SessionView> {
     }
   }
 
-  /** The secondary may have the only intact copy, so it is asked for that first. The reader takes its responses meanwhile. */
+  /** The secondary may have the only intact copy, so it is asked for that first. The reader handles its responses meanwhile. */
   #refuseWhileDamaged(): void {
     if (this.#isRefusing) return;
     this.#isRefusing = true;
     const { env, ledger } = this.#deps;
     this.session.spawn(async () => {
-      reportHealed(env, await this.heal(), `the DR secondary ${this.#peer.id}`);
+      reportHealed(env, await this.repair(), `the DR secondary ${this.#peer.id}`);
       if (ledger.integrity.isDamaged)
         await this.#send({ kind: 'refuse', code: 'busy', text: TEXT.primaryDamaged });
       this.session.close();

@@ -26,7 +26,7 @@ export class DrRefusal extends RefusedByPrimary {
   }
 }
 
-/** The peer does not know the credentials of the link. It may know retired ones. */
+/** Whether `error` means that the peer does not know the link's credentials. It may know retired ones. */
 export function isUnknownLink(error: unknown): boolean {
   return isUnknownAuthority(error) || (error instanceof DrRefusal && error.code === 'revoked');
 }
@@ -45,7 +45,7 @@ export function dialPrimary(
   return dial(env, network, link, protocolOf(hello), signal, addresses);
 }
 
-/** The same handshake on a connection that is already open, and may or may not lead to the primary of `link`. */
+/** Runs the handshake of `dialPrimary` on a connection that is already open, and may or may not lead to the primary of `link`. */
 export function greetOver(
   env: Env,
   link: Link,
@@ -57,7 +57,7 @@ export function greetOver(
   return handshakeOver(env, link, protocolOf(hello), connection, address, signal);
 }
 
-/** `link` with the addresses that its primary advertises. */
+/** Returns `link` with the addresses that its primary advertises. */
 export function withAddressesOf(
   link: Link,
   advertised: Pick<Welcome, 'apiAddress' | 'clusterAddresses'> & {

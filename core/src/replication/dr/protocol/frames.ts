@@ -25,7 +25,7 @@ export const SCAN_VERSION = 2;
 export const STRANDED_VERSION = 3;
 /** The first version in which a primary serves a checkpoint-request. */
 export const FILE_COPY_VERSION = 4;
-/** The first version in which an ack may cover records that are durable but not yet applied. */
+/** The first version in which an ack may cover WAL entries that are durable but not yet applied. */
 export const UNAPPLIED_ACK_VERSION = 4;
 /** The first version in which a secondary serves a fetch-request. */
 export const HEAL_VERSION = 5;
@@ -47,7 +47,7 @@ export type FrameKind = Frame['kind'];
 export type FrameOf<K extends FrameKind> = Extract<Frame, { readonly kind: K }>;
 export type Channel = FrameChannel<Frame>;
 
-/** Those that can be large. Responses are matched by their IDs, so a small one may pass them. */
+/** The frame kinds that can be large. Responses are matched by ID, so a small one may overtake them. */
 export const BULK_KINDS: ReadonlySet<FrameKind> = new Set<FrameKind>([
   'records',
   'rotation',

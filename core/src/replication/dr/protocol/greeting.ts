@@ -8,7 +8,7 @@ import { ABILITIES } from '../../link/program.ts';
 import type { Peer } from '../rows.ts';
 import { PROTOCOL_VERSION } from './frames.ts';
 import type { Hello, Purpose, Welcome } from './handshake.ts';
-import { proven } from './lineage-proof.ts';
+import { withLineageProof } from './lineage-proof.ts';
 
 const ZERO_HASH = '0'.repeat(64);
 
@@ -23,7 +23,10 @@ export const NO_HEAD: Head = {
   time: 0,
 };
 
-/** A partially synced ledger sends no history, since its data proves nothing about any lineage. Nor does an initial sync. */
+/**
+ * Builds a hello. A partially synced ledger sends no history, since its data proves nothing about any lineage. Nor does an
+ * initial sync.
+ */
 export function helloOf(
   env: Env,
   identity: Identity,
@@ -63,7 +66,7 @@ type WelcomeDeps = {
 /** The primary's response to an admitted `hello`, with its lineage proof. */
 export function welcomeTo(hello: Hello, { env, barrier, self, software, apiLevel }: WelcomeDeps): Welcome {
   const { clusterId, clusterName, apiAddress, clusterAddresses } = self;
-  return proven(barrier, {
+  return withLineageProof(barrier, {
     kind: 'welcome',
     version: Math.min(PROTOCOL_VERSION, hello.version),
     software,

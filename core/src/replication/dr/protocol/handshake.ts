@@ -36,8 +36,8 @@ const API_LEVEL = appended(shown(NAME_LENGTH_MAX), '');
 const INTERLEAVES = appended(flag, false);
 const ABILITIES: Field<Abilities> = struct({ format: number, types: NAMES, features: defaulted(NAMES, []) });
 
-/** The end of a hello and of a welcome: the sender's data, and where it is reached. */
-const STANDING = {
+/** The last fields of a hello and of a welcome: the state of the sender's data, and its addresses. */
+const SENDER_STATE = {
   epochs: EPOCHS,
   head: HEAD,
   /** Unix time in ms. */
@@ -48,7 +48,7 @@ const STANDING = {
   clusterName: CLUSTER_NAME,
   abilities: appended(ABILITIES, { format: 0, types: [], features: [] }, ({ format }) => format === 0),
   rootKeyIds: ROOT_KEY_IDS,
-  /** Of `proof`. */
+  /** The key proofs that go with `proof`. */
   keyProofs: KEY_PROOFS,
 };
 
@@ -60,7 +60,7 @@ const PEER = mapped<Peer, Peer>(
 
 /** The successor of a fenced primary, if it knows one. */
 export const SUCCESSOR = appended(optional(struct({ epoch: EPOCH, peer: PEER })), undefined);
-export type SaidSuccessor = NonNullable<Of<typeof SUCCESSOR>>;
+export type ReportedSuccessor = NonNullable<Of<typeof SUCCESSOR>>;
 
 const HELLO = frame(1, 'hello', {
   /** The newest protocol version of the sender. */
@@ -77,7 +77,7 @@ const HELLO = frame(1, 'hello', {
   /** Random per start of the process: two clones of one cluster differ in it. */
   instanceId: text,
   secondaryId: text,
-  ...STANDING,
+  ...SENDER_STATE,
   /** Its X25519 public key in base64, for a primary that has not bound one yet. */
   packageKey: appended(text, ''),
   apiLevel: API_LEVEL,
@@ -91,7 +91,7 @@ const WELCOME = frame(2, 'welcome', {
   version: number,
   software: text,
   clusterId: text,
-  ...STANDING,
+  ...SENDER_STATE,
   apiLevel: API_LEVEL,
   interleaves: INTERLEAVES,
   /** It serves a size-request. */
@@ -108,7 +108,7 @@ const REFUSE = frame(3, 'refuse', {
     'set', // Another replication set.
     'version', // No common protocol version, or a release older than the primary's format.
     'fenced', // The sender is no longer the primary.
-    'busy', // May pass: another process of this secondary is connected, or an entry is damaged.
+    'busy', // Temporary: another process of this secondary is connected, or an entry is damaged.
     'unproven', // A lineage proof is required and missing.
   ]),
   text,

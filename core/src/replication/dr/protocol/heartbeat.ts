@@ -46,7 +46,7 @@ const PING = frame(11, 'ping', {
   time: number,
   /** What the secondary has applied, and its Merkle root. */
   head: HEAD,
-  /** Whether a sync is under way, so that `head` says nothing. */
+  /** Whether a sync is under way, in which case `head` is meaningless. */
   syncing: flag,
   clockSkewMs: signed,
   roundTripMs: whole,
@@ -92,7 +92,7 @@ const GRANT = frame(25, 'grant', {
   isUnstored: appended(flag, false),
 });
 
-/** Whether a secondary grants, and with which reservation. */
-export type Granted = boolean | 'unstored';
+/** Whether a secondary grants the lease. `unstored` is a grant from one that could not store whether it is armed. */
+export type GrantResult = boolean | 'unstored';
 
 export const HEARTBEAT_FRAMES = [PING, PONG, GRANT] as const;

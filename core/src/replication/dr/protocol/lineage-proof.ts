@@ -1,9 +1,9 @@
 /**
- * The lineage proof of a hello or welcome. A certificate alone fences nobody (R8): a peer's epochs and head count only under
- * a MAC whose key every cluster of the lineage derives from its keyring, and which no operator, log or disk reveals.
+ * The lineage proof of a hello or welcome. A certificate alone cannot fence a primary (R8): a peer's epochs and head count only
+ * under a MAC whose key every cluster of the lineage derives from its keyring, and which no operator, log or disk reveals.
  *
  * The statement under the MAC names its sender, so a proof cannot be moved to another secondary's connection. It needs no
- * challenge: a replayed statement still proves that the other writer, or that record, exists.
+ * challenge: a replayed statement still proves that the other writer, or that WAL entry, exists.
  */
 
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
@@ -15,14 +15,14 @@ import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import type { Hello, Welcome } from './handshake.ts';
 import { EPOCHS } from './handshake.ts';
 
-/** `frame` with its proof. Refusal 503 while the barrier is sealed. */
-export function proven<F extends Hello | Welcome>(barrier: BarrierControl, frame: F): F {
+/** Returns `frame` with its lineage proof. Refusal 503 while the barrier is sealed. */
+export function withLineageProof<F extends Hello | Welcome>(barrier: BarrierControl, frame: F): F {
   const proof = barrier.lineageMac(statementOf(frame));
   return { ...frame, rootKeyIds: rootKeyIdsOf(barrier), proof, keyProofs: keyProofsOf(barrier, proof) };
 }
 
 /** Whether the sender of `frame` holds the keyring of this lineage, and the root key of `rotation`. */
-export function isProven(barrier: BarrierControl, frame: Hello | Welcome, rotation?: string): boolean {
+export function hasLineageProof(barrier: BarrierControl, frame: Hello | Welcome, rotation?: string): boolean {
   if (frame.proof === undefined || !provesKey(barrier, rotation, frame.proof, frame.keyProofs)) return false;
   return equalConstantTime(barrier.lineageMac(statementOf(frame)), frame.proof);
 }

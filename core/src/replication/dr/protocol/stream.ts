@@ -6,7 +6,7 @@ import { HEAD, WAL_ENTRIES } from '../../link/frames/ledger-fields.ts';
 const FOLLOW = frame(6, 'follow', { index: number, hash });
 export type Follow = Of<typeof FOLLOW>;
 
-const FOLLOW_ANSWER = frame(7, 'follow-answer', {
+const FOLLOW_RESPONSE = frame(7, 'follow-answer', {
   result: oneOf('follow result', [
     'following', // The stream starts.
     'behind', // The next WAL entry was truncated: run a Merkle sync.
@@ -14,13 +14,13 @@ const FOLLOW_ANSWER = frame(7, 'follow-answer', {
   ]),
   oldest: number,
 });
-export type FollowAnswer = Of<typeof FOLLOW_ANSWER>;
+export type FollowResponse = Of<typeof FOLLOW_RESPONSE>;
 
 /** WAL entries as they are stored. The primary's `head` comes along when it is the last of them, to check the batch (R5). */
 const RECORDS = frame(8, 'records', { records: WAL_ENTRIES, head: optional(HEAD) });
 export type Records = Of<typeof RECORDS>;
 
-/** The same for one WAL entry that changes the root key. The secondary responds with an ack and `rotation-taken`. */
+/** Like `records`, for one WAL entry that changes the root key. The secondary responds with an ack and `rotation-taken`. */
 const ROTATION = frame(83, 'rotation', { records: WAL_ENTRIES, head: optional(HEAD) });
 export type Rotation = Of<typeof ROTATION>;
 
@@ -31,4 +31,4 @@ export type Ack = Of<typeof ACK>;
 /** The primary was demoted: `head` is the last it will ever write in its epoch (R11). */
 const SEALED = frame(10, 'sealed', { head: HEAD });
 
-export const STREAM_FRAMES = [FOLLOW, FOLLOW_ANSWER, RECORDS, ROTATION, ACK, SEALED] as const;
+export const STREAM_FRAMES = [FOLLOW, FOLLOW_RESPONSE, RECORDS, ROTATION, ACK, SEALED] as const;

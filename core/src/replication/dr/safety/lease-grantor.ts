@@ -1,6 +1,6 @@
 /**
- * A secondary's half of the write lease: a grant is its promise not to serve before the lease has ended (R33).
- * The length of the lease is on disk before the first grant leaves. After a start the whole length counts again.
+ * A secondary's half of the write lease: a grant is its promise not to serve before the lease has ended (R33). The length of the
+ * lease is on disk before the first grant is sent. After a start the whole length counts again.
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import type { RoleStore } from '../role-store.ts';
@@ -9,7 +9,7 @@ import { CLOCK_RATE_MAX } from './settings.ts';
 export class LeaseGrantor {
   readonly #env: Env;
   readonly #roles: RoleStore;
-  /** Monotonic. */
+  /** Monotonic time until which this cluster must not serve. */
   #boundUntil = Number.NEGATIVE_INFINITY;
 
   constructor(env: Env, roles: RoleStore) {
@@ -17,12 +17,12 @@ export class LeaseGrantor {
     this.#roles = roles;
   }
 
-  /** The last process, or another node, may have granted a lease a moment ago. */
+  /** Call it at a start: the previous process, or another node, may have just granted a lease. */
   started(): void {
     this.#bind(this.#stored());
   }
 
-  /** Resolves when the primary may be told. `ttlMs` is undefined for a primary that asks for no lease. */
+  /** Resolves when the grant may be sent. `ttlMs` is undefined for a primary that requests no lease. */
   async grant(ttlMs: number | undefined): Promise<void> {
     const stored = this.#stored();
     // A longer grant, perhaps to another primary, stays on disk until it has run out.
@@ -31,13 +31,13 @@ export class LeaseGrantor {
     if (ttlMs !== stored && !outlasts) await this.#store(ttlMs);
   }
 
-  /** The primary was demoted, and needs its lease no more. */
+  /** Releases the grant, because the primary was demoted and no longer needs its lease. */
   async release(): Promise<void> {
     this.#boundUntil = Number.NEGATIVE_INFINITY;
     if (this.#stored() !== undefined) await this.#store(undefined);
   }
 
-  /** Undefined on a cluster that grants no lease. */
+  /** How long a promotion would wait for the lease to end. Undefined on a cluster that grants no lease. */
   promotionWaitMs(): number | undefined {
     return this.#stored() === undefined ? undefined : this.remainingMs();
   }

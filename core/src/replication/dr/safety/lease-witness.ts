@@ -1,4 +1,4 @@
-/** What the write guard asks of automatic failover (`dr/witness/`) while its mode is `on`. */
+/** What the write guard needs from automatic failover (`dr/witness/`) while its mode is `on`. */
 export interface LeaseWitness {
   /** What is left of the last renewal, ms. */
   renewalMs(): number;
@@ -6,12 +6,15 @@ export interface LeaseWitness {
   grantors(): readonly string[];
   /** The loss gate: whether the WAL up to `index` may be acknowledged, if a failover may lose `lossMsMax` of it. */
   isWithinLoss(index: number, lossMsMax: number): boolean;
-  /** A request has come to the loss gate, so its write counts against `max_loss`. If it must wait, the pair may have to disarm. */
+  /**
+   * Records that a request has reached the loss gate, so its write counts against `max_loss`. If it must wait, the pair may have
+   * to disarm.
+   */
   arrive(index: number, lossMsMax: number): void;
   /** The WAL index that the secondary must have before the renewal at `index` is acknowledged. */
   requiredForRenewal(index: number): number;
   /** False once the lease has lapsed for so long that requests should fail rather than wait. */
   isWorthWaiting(): boolean;
-  /** The witness takes the renewals, which count after one `ttl`, or the first one is in flight. */
+  /** Whether renewals succeed but count only after one `ttl`, or the first one is in flight. */
   isOnProbation(): boolean;
 }

@@ -1,4 +1,4 @@
-/** What an operator may ask of replication beyond the asynchronous default. */
+/** The settings of the write lease, which goes beyond the asynchronous default. */
 export type WriteLeaseSettings = {
   readonly secondaries: number;
   readonly ttlMs: number;
@@ -7,19 +7,22 @@ export type WriteLeaseSettings = {
 };
 
 export type SafetySettings = {
-  /** Secondaries that hold a write before the primary acknowledges it, where the mount says nothing. */
+  /** How many secondaries must have a write before the primary acknowledges it, unless the mount overrides this. */
   readonly durability: number;
   readonly durabilityTimeoutMs: number;
-  /** A promoted cluster has no secondaries: without a suspension it takes no synchronous write, and so no login. */
+  /**
+   * Suspends synchronous mode at a promotion. A promoted cluster has no secondaries, so it would otherwise refuse every
+   * synchronous write, including logins.
+   */
   readonly suspendOnPromotion: boolean;
   readonly writeLease: WriteLeaseSettings | undefined;
   /** Longest grace of leases after a crash failover; 0 gives none. */
   readonly leaseGraceMs: number;
   /** Renewable tokens share that grace. */
   readonly tokenGrace: boolean;
-  /** After a switchover the former primary passes its health checks for so long. */
+  /** How long the former primary passes its health checks after a switchover. */
   readonly overlapMs: number;
-  /** It forwards requests to its successor for so much longer; 0 turns both off. */
+  /** How much longer it forwards requests to its successor; 0 turns both off. */
   readonly forwardingMs: number;
 };
 
@@ -36,7 +39,7 @@ export const SAFETY_DEFAULTS: SafetySettings = {
 };
 
 export const WRITE_LEASE_DEFAULTS: WriteLeaseSettings = { secondaries: 1, ttlMs: 10_000 };
-/** The two sides compare no times, only lengths. A secondary's clock may run so much faster than the primary's. */
+/** The largest tolerated ratio of a secondary's clock rate to the primary's. The two sides compare only durations, never times. */
 export const CLOCK_RATE_MAX = 1.02;
 /** Two heartbeats: a shorter lease would lapse between its renewals. */
 export const WRITE_LEASE_MS_MIN = 2000;
@@ -44,5 +47,5 @@ export const WRITE_LEASE_MS_MIN = 2000;
 export const WRITE_LEASE_MS_MAX = 600_000;
 /** Bounds overlap and forwarding after a switchover: longer than DNS records usually live. */
 export const FORWARDING_MS_MAX = 3_600_000;
-/** A change of role waits for the writes that wait for secondaries, and Vault's clients give up after a minute. */
+/** A role change waits for writes that are waiting for secondaries, and Vault's clients time out after a minute. */
 export const DURABILITY_TIMEOUT_MS_MAX = 60_000;

@@ -6,7 +6,7 @@ export function stopsReads(guard: WriteGuard): boolean {
   return guard.guardsReads && !guard.mayWrite();
 }
 
-/** How long `stop_reads` certainly lets this primary serve, ms. */
+/** How long this primary can certainly still serve under `stop_reads`, in ms. */
 export function servesForMs(guard: WriteGuard): number {
   const lease = guard.lease();
   if (!lease?.stopsReads || lease.state === 'unneeded' || lease.state === 'suspended')
@@ -14,7 +14,7 @@ export function servesForMs(guard: WriteGuard): number {
   return lease.remainingMs;
 }
 
-/** On the active node of an HA cluster: stores it for the standby nodes. */
+/** On the active node of an HA cluster: stores the out-of-service flag for the standby nodes. */
 export async function publishOutOfService(guard: WriteGuard, store: RoleStore): Promise<void> {
   const row = store.row();
   const outOfService = stopsReads(guard) || undefined;

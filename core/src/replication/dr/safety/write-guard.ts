@@ -1,11 +1,12 @@
 /**
- * What a primary needs of its secondaries before it takes a write, and before it acknowledges one.
+ * Enforces synchronous mode and the write lease: what a primary needs from its secondaries before it accepts a write, and before
+ * it acknowledges one.
  *
  * Invariants
- *   R15  `confirm` says `remote:k` only when k secondaries have the head on their disks. It says less only during a
+ *   R15  `confirm` reports `remote:k` only when k secondaries have the head on disk. It reports less only during a
  *        suspension, and then says so.
- *   R33  `confirm` looks at the write lease after the commit. So an acknowledged record is older than the end of the lease.
- *   -    With automatic failover the lease is never unneeded, and `confirm` also waits at the loss gate.
+ *   R33  `confirm` checks the write lease after the commit, so an acknowledged WAL entry is older than the end of the lease.
+ *   -    With automatic failover the lease is always required, and `confirm` also waits at the loss gate.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -22,32 +23,32 @@ import { fenceIn, type Suspension } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { type FailoverSettings, promisesRenewals } from '../witness/settings.ts';
 import type { LeaseWitness } from './lease-witness.ts';
-import { following, grants, holding, type LeaseGrant } from './quorum.ts';
+import { activeGrants, followingSessions, type LeaseGrant, sessionsHolding } from './quorum.ts';
 import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
 import { SAFETY_TEXT } from './texts.ts';
 
-/** Writes wait through the beginning of a shortage, which a secondary that only dials again does not outlast. */
-export const PATIENCE_MS = 2000;
+/** How long writes wait when secondaries first go missing. A secondary that is only reconnecting returns within this time. */
+export const RECONNECT_GRACE_MS = 2000;
 
-/** A write that the secondaries did not cover: 503 when nothing was written, 504 when it is stored here. */
-export class Uncovered extends Refusal {}
+/** Refuses a write that too few secondaries confirmed: 503 if nothing was written, 504 if it is stored locally. */
+export class UnconfirmedWrite extends Refusal {}
 
 /** A mount that a write changes, and its durability; undefined leaves that to the server. */
-export type Demand = {
+export type DurabilityDemand = {
   readonly path: string;
   readonly secondaries: number | undefined;
-  /** Of a token or lease. With `lossless_renewals`, only the request's other writes count against `max_loss`. */
+  /** Set for the renewal of a token or lease. With `lossless_renewals`, only the request's other writes count against `max_loss`. */
   readonly renewal?: 'alone' | 'among-writes';
 };
 
 export type WriteLease = WriteLeaseSettings & {
   readonly state: 'held' | 'lapsed' | 'unneeded' | 'suspended';
-  /** No more than there are secondaries that could be promoted. */
+  /** At most the number of secondaries that could be promoted. */
   readonly required: number;
-  /** It needs every one of those, so the promotion of any of them ends it. */
+  /** The lease needs a grant from every such secondary, so promoting any of them ends it. */
   readonly exclusive: boolean;
   readonly grants: readonly LeaseGrant[];
-  /** By the grants, or by a renewal at the witness. */
+  /** The time left under the grants, or under a renewal at the witness. */
   readonly remainingMs: number;
 };
 
@@ -69,11 +70,11 @@ export class WriteGuard {
   readonly settings: SafetySettings;
   readonly #deps: WriteGuardDeps;
   readonly #waiters: Wakeup;
-  /** Monotonic time at which a write first met the present shortage, by the durability that it wanted. */
+  /** By required durability: the monotonic time at which a write first found too few secondaries. */
   readonly #shortSince = new Map<number, number>();
   /** Cluster IDs; undefined before the first count. */
   #promotable: readonly string[] | undefined;
-  /** A suspension ahead of a maintenance lasts until the secondaries have gone and come back. */
+  /** A suspension ahead of maintenance lasts until the secondaries have disconnected and returned. */
   #awaitsOutage = false;
   /** Renewals at the witness go on during such a maintenance, so they do not end its suspension. */
   #awaitsGrants = false;
@@ -90,7 +91,7 @@ export class WriteGuard {
     this.settings = deps.settings;
   }
 
-  /** The configuration, automatic failover or an export asks something of every write. Otherwise only a mount can. */
+  /** Whether the configuration, automatic failover or an export puts a condition on every write. Otherwise only a mount can. */
   get guardsAll(): boolean {
     const { durability, writeLease } = this.settings;
     return durability > 0 || writeLease !== undefined || this.#failover() !== undefined || this.#isHeld;
@@ -101,22 +102,22 @@ export class WriteGuard {
     return this.settings.writeLease?.stopsReads === true || this.#failover()?.stopReads === true;
   }
 
-  /** The most that the configuration or a mount asks for. */
+  /** The highest durability that the configuration or any mount requires. */
   async mostWanted(): Promise<number> {
     return this.wanted(await this.strictest());
   }
 
-  /** The secondaries that `demands` need now: a suspension may spare them. */
-  async required(demands: readonly Demand[]): Promise<number> {
+  /** How many secondaries `demands` require now, after any suspension. */
+  async required(demands: readonly DurabilityDemand[]): Promise<number> {
     const wanted = this.wanted(demands);
     const binding = this.#binding(demands);
     return binding === wanted || (await this.#isSpared(wanted)) ? wanted : binding;
   }
 
-  /** Before a commit. Uncovered 503 when it could not be acknowledged. */
-  async admit(demands: readonly Demand[]): Promise<void> {
+  /** Call it before a commit. Throws UnconfirmedWrite 503 if the write could not be acknowledged. */
+  async admit(demands: readonly DurabilityDemand[]): Promise<void> {
     const { clock, metrics } = this.#deps.env;
-    if (this.#isHeld) throw new Uncovered(503, SAFETY_TEXT.heldForExport);
+    if (this.#isHeld) throw new UnconfirmedWrite(503, SAFETY_TEXT.heldForExport);
     const wanted = this.wanted(demands);
     if (wanted > 0 && this.suspension() !== undefined) {
       await this.#waiters.until(
@@ -128,19 +129,22 @@ export class WriteGuard {
       const since = this.#shortSince.get(wanted) ?? clock.monotonic();
       this.#shortSince.set(wanted, since);
       if (this.isRegaining()) await this.#untilWitnessed(() => this.mayWrite());
-      const patienceMs = this.#isPrimary() ? since + PATIENCE_MS - clock.monotonic() : 0;
+      const patienceMs = this.#isPrimary() ? since + RECONNECT_GRACE_MS - clock.monotonic() : 0;
       await this.#waiters.until(() => this.shortage(demands) === undefined, patienceMs);
       const shortage = this.shortage(demands);
       if (shortage !== undefined) {
         metrics.increment('vault.replication.dr.writes_refused');
-        throw new Uncovered(503, shortage);
+        throw new UnconfirmedWrite(503, shortage);
       }
     }
     this.#shortSince.delete(wanted);
   }
 
-  /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
-  async confirm(demands: readonly Demand[]): Promise<string | undefined> {
+  /**
+   * Call it after a commit. Waits for the secondaries, and returns the durability of the WAL up to the head, for the response
+   * header. Throws UnconfirmedWrite 504 if that is not reached.
+   */
+  async confirm(demands: readonly DurabilityDemand[]): Promise<string | undefined> {
     if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
     const { index } = this.#deps.barrier.ledger.head();
     const failover = this.#failover();
@@ -160,7 +164,10 @@ export class WriteGuard {
     return required === wanted ? durability : `${durability}; wanted=${durabilityText(wanted)}`;
   }
 
-  /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss` of the WAL up to `index`. */
+  /**
+   * Call it after a commit, under automatic failover. Throws UnconfirmedWrite 504 if a failover could lose more than `max_loss`
+   * of the WAL up to `index`.
+   */
   async confirmWithinLoss(index: number): Promise<void> {
     if (!(await this.awaitLossGate(index, this.#failover()?.maxLossMs)))
       throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
@@ -172,19 +179,19 @@ export class WriteGuard {
     return this.#deps.witness?.()?.isWithinLoss(index, lossMsMax) === true;
   }
 
-  /** Waits until the designated secondary has caught up that far, or this primary is free. False if neither comes about. */
+  /** Waits until the designated secondary has caught up far enough, or a takeover is ruled out. Returns false if neither happens. */
   async awaitLossGate(index: number, lossMsMax = 0): Promise<boolean> {
     this.#deps.witness?.()?.arrive(index, lossMsMax);
     const isWithin = () => this.isWithinLoss(index, lossMsMax);
     return isWithin() || this.#untilWitnessed(isWithin);
   }
 
-  /** The lease has only just lapsed, and the witness or the secondaries may yet renew it. */
+  /** Whether the lease has only just lapsed, so that the witness or the secondaries may still renew it. */
   isRegaining(): boolean {
     return this.#failover() !== undefined && !this.mayWrite() && this.#isWorthWaiting();
   }
 
-  /** The lease has lapsed, as after a restart, and returns without an operator. */
+  /** Whether the lease has lapsed, as after a restart, and will return without an operator. */
   isOnProbation(): boolean {
     return (
       this.#deps.witness?.()?.isOnProbation() === true && this.#failover() !== undefined && !this.mayWrite()
@@ -213,18 +220,18 @@ export class WriteGuard {
     return row.mode === 'primary' && row.autoFailover?.mode === 'on' ? row.autoFailover : undefined;
   }
 
-  /** Resolves when the secondaries hold a WAL entry as `demands` ask, or when its writer has stopped waiting for that. */
+  /** Resolves when the secondaries hold a WAL entry as `demands` require, or when its writer has stopped waiting for that. */
   async awaitOutcome(
-    demands: readonly Demand[],
+    demands: readonly DurabilityDemand[],
     { index, time }: Pick<Head, 'index' | 'time'>,
   ): Promise<void> {
     const { env, sessions, settings } = this.#deps;
     const required = await this.required(demands);
     const leftMs = settings.durabilityTimeoutMs - Math.max(0, env.clock.now() - time);
-    await this.#waiters.until(() => holding(sessions(), index).length >= required, leftMs);
+    await this.#waiters.until(() => sessionsHolding(sessions(), index).length >= required, leftMs);
   }
 
-  /** Resolves when `holds` does, which is checked at each `wake`, or after `ms`. */
+  /** Resolves when `holds` returns true, which is checked at each `wake`, or after `ms`. */
   until(holds: () => boolean, ms: number): Promise<void> {
     return this.#waiters.until(holds, ms);
   }
@@ -233,7 +240,7 @@ export class WriteGuard {
     const { env, sessions, settings } = this.#deps;
     if (wanted === 0) return durabilityText(0);
     const begun = env.clock.monotonic();
-    const holders = () => holding(sessions(), index).length;
+    const holders = () => sessionsHolding(sessions(), index).length;
     await this.#waiters.until(() => holders() >= wanted, settings.durabilityTimeoutMs);
     env.metrics.sample('vault.replication.dr.durability_wait', env.clock.monotonic() - begun);
     if (holders() >= wanted) return durabilityText(wanted);
@@ -254,7 +261,10 @@ export class WriteGuard {
     return this.#isHeld;
   }
 
-  /** For an export: refuses writes and pauses jobs until the result is called. Call it in a role change, so that none is under way. */
+  /**
+   * For an export: refuses writes and pauses jobs until the returned function is called. Call it during a role change, so that no
+   * write is under way.
+   */
   hold(): () => void {
     this.#isHeld = true;
     return () => {
@@ -262,8 +272,8 @@ export class WriteGuard {
     };
   }
 
-  /** Whether every DR secondary that could be promoted follows now. */
-  async hearsAllSecondaries(): Promise<boolean> {
+  /** Whether every DR secondary that could be promoted is following now. */
+  async areAllSecondariesFollowing(): Promise<boolean> {
     const wanted = this.#isPrimary() ? await this.#listPromotable() : [];
     return wanted.every((id) => this.following().some(({ clusterId }) => clusterId === id));
   }
@@ -275,7 +285,7 @@ export class WriteGuard {
     const { index } = barrier.ledger.head();
     const wanted = await this.#listPromotable();
     const haveIt = () =>
-      wanted.every((id) => holding(sessions(), index).some(({ clusterId }) => clusterId === id));
+      wanted.every((id) => sessionsHolding(sessions(), index).some(({ clusterId }) => clusterId === id));
     await this.#waiters.until(haveIt, settings.durabilityTimeoutMs);
     return haveIt();
   }
@@ -289,7 +299,7 @@ export class WriteGuard {
     const [failover, { writeLease }] = [this.#failover(), this.settings];
     const ttlMs = (failover ?? writeLease)?.ttlMs;
     if (ttlMs === undefined || !this.#isPrimary()) return undefined;
-    const running = grants(this.#deps.sessions(), this.#deps.env.clock, ttlMs);
+    const running = activeGrants(this.#deps.sessions(), this.#deps.env.clock, ttlMs);
     const witness = failover && this.#deps.witness?.();
     // With a witness it is held by the grants of every cluster that could be promoted, or by a renewal.
     const grantors = failover && (witness?.grantors() ?? [failover.secondaryClusterId]);
@@ -312,7 +322,7 @@ export class WriteGuard {
   }
 
   following(): readonly SessionView[] {
-    return following(this.#deps.sessions());
+    return followingSessions(this.#deps.sessions());
   }
 
   suspension(): Suspension | undefined {
@@ -326,11 +336,11 @@ export class WriteGuard {
     this.#awaitsGrants = false;
     const { suspendOnPromotion, durability } = this.settings;
     if (!suspendOnPromotion || (durability === 0 && (await this.mostWanted()) === 0)) return undefined;
-    if (planned) this.#expectedUntil = this.#deps.env.clock.monotonic() + PATIENCE_MS;
+    if (planned) this.#expectedUntil = this.#deps.env.clock.monotonic() + RECONNECT_GRACE_MS;
     return { reason: 'promotion', time: this.#deps.env.clock.now() };
   }
 
-  /** Without `mounts` it covers all. It always covers the write lease. */
+  /** Suspends synchronous mode for `mounts`, or for all if there are none. It always suspends the write lease. */
   async suspend(mounts: readonly string[] = []): Promise<void> {
     if (!this.#isPrimary()) throw badRequest(TEXT.notPrimary);
     if (!this.guardsAll && (await this.mostWanted()) === 0) throw badRequest(SAFETY_TEXT.nothingToSuspend);
@@ -360,14 +370,14 @@ export class WriteGuard {
     );
   }
 
-  /** Reports a shortage and its end, and ends a suspension whose secondaries have caught up. */
+  /** Reports missing secondaries and their return, and ends a suspension whose secondaries have caught up. */
   async review(): Promise<void> {
     // A fenced primary has reported the cause already.
     if (this.#isPrimary() && fenceIn(this.#deps.store.row()) === undefined) await this.#reportShortage();
     await this.#endSuspension();
   }
 
-  /** Why this primary refuses writes now; undefined while it takes all. */
+  /** Why this primary refuses writes now; undefined while it accepts all. */
   async blockage(): Promise<string | undefined> {
     if (this.shortage(await this.strictest()) === undefined) return undefined;
     if (this.isOnProbation())
@@ -377,14 +387,14 @@ export class WriteGuard {
       : `The write lease has lapsed: this primary refuses ${this.guardsReads ? 'reads and writes' : 'writes'}.`;
   }
 
-  /** Counts the secondaries that have finished their first copy, after one has come or gone. */
+  /** Recounts the secondaries that have finished their initial sync, after one has joined or left. */
   async recount(): Promise<void> {
     if (this.settings.writeLease === undefined && !this.#deps.hasWitness && !this.#failover()) return;
     this.#promotable = await this.#listPromotable();
     this.wake();
   }
 
-  /** A secondary has confirmed records or granted the lease. */
+  /** Call it when a secondary has confirmed WAL entries or granted the lease. */
   wake(): void {
     this.#waiters.wake();
     // After a failure the next review tries again, and reports it.
@@ -402,8 +412,8 @@ export class WriteGuard {
     }
   }
 
-  /** The server's own demand, and the most demanding mounts down to one that no suspension names. */
-  async strictest(): Promise<readonly Demand[]> {
+  /** Returns the server's own requirement, and those of the strictest mounts down to the first that is not suspended. */
+  async strictest(): Promise<readonly DurabilityDemand[]> {
     const count = 1 + (this.suspension()?.mounts?.length ?? 0);
     return [
       { path: '', secondaries: undefined },
@@ -411,14 +421,14 @@ export class WriteGuard {
     ];
   }
 
-  /** The secondaries that `demands` ask for, whatever is suspended. */
-  wanted(demands: readonly Demand[]): number {
+  /** How many secondaries `demands` require, ignoring any suspension. */
+  wanted(demands: readonly DurabilityDemand[]): number {
     const ofServer = this.#isPrimary() ? this.settings.durability : 0;
     return demands.reduce((most, { secondaries = ofServer }) => Math.max(most, secondaries), 0);
   }
 
-  /** What a suspension leaves of the demands. */
-  #binding(demands: readonly Demand[]): number {
+  /** How many secondaries `demands` require, leaving out suspended mounts. */
+  #binding(demands: readonly DurabilityDemand[]): number {
     const suspension = this.suspension();
     return this.wanted(
       suspension === undefined
@@ -427,7 +437,7 @@ export class WriteGuard {
     );
   }
 
-  /** Only more demanding mounts lack secondaries: their suspension takes nothing from this write. */
+  /** Whether only stricter mounts lack secondaries, so that their suspension does not weaken this write. */
   async #isSpared(wanted: number): Promise<boolean> {
     const caughtUp = this.#caughtUp();
     return wanted <= caughtUp && caughtUp < (await this.mostWanted());
@@ -437,7 +447,7 @@ export class WriteGuard {
     return this.following().filter(({ phase }) => phase === 'stream').length;
   }
 
-  shortage(demands: readonly Demand[]): string | undefined {
+  shortage(demands: readonly DurabilityDemand[]): string | undefined {
     const wanted = this.#binding(demands);
     const lease = this.lease();
     if (lease?.state === 'lapsed' && this.#failover())
@@ -456,9 +466,9 @@ export class WriteGuard {
     return this.#caughtUp() >= Math.max(wanted, required) && running.length >= required;
   }
 
-  #unconfirmed(text: string): Uncovered {
+  #unconfirmed(text: string): UnconfirmedWrite {
     this.#deps.env.metrics.increment('vault.replication.dr.writes_unconfirmed');
-    return new Uncovered(504, text);
+    return new UnconfirmedWrite(504, text);
   }
 
   #isPrimary(): boolean {

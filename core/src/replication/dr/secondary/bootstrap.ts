@@ -21,7 +21,7 @@ import { dialPrimary } from '../protocol/dial.ts';
 import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
 import type { BootstrapRow, Link } from '../rows.ts';
-import { keepOwnWrites } from '../stranded/own-writes.ts';
+import { saveOwnWrites } from '../stranded/own-writes.ts';
 import { TEXT } from '../texts.ts';
 import { abandonBootstrap, finishBootstrap, type RunCommand } from './end-bootstrap.ts';
 import { fetchPackage } from './fetch-package.ts';
@@ -84,7 +84,7 @@ export class DrBootstrap extends Bootstrap {
     const connection = new PrimaryConnection(env, { channel, welcome }, handlerOf(identity, tracker), signal);
     try {
       tracker.connected({ primaryClusterId: welcome.clusterId });
-      tracker.heardWhileBootstrapping(welcome.head);
+      tracker.recordBootstrapContact(welcome.head);
       connection.start();
       const [{ version }, { buffers }, primary] = [welcome, channel.connection, connection.sync];
       const source = {
@@ -101,7 +101,7 @@ export class DrBootstrap extends Bootstrap {
       }
       // This cluster has written nothing since it began to join, so what is saved now is complete.
       const { setId } = identity;
-      const kept = await keepOwnWrites({ barrier, staged, primary, setId, now: env.clock.now() });
+      const kept = await saveOwnWrites({ barrier, staged, primary, setId, now: env.clock.now() });
       if (kept !== undefined) logStranded(this.#parts.log, kept.set);
       tracker.synced();
       return staged;
@@ -135,7 +135,10 @@ export class DrBootstrap extends Bootstrap {
     return staged;
   }
 
-  /** A former member of the set may hold the only intact copy, so it gives its data up only for a verified one. */
+  /**
+   * Verifies the staged copy. A former member of the replication set may hold the only intact data, so it replaces that only with
+   * a verified copy.
+   */
   async #verify(staged: Ledger, signal: Signal): Promise<void> {
     const stopWhenAborted = async () => {
       if (signal.aborted) throw signal.reason;
@@ -150,7 +153,10 @@ export class DrBootstrap extends Bootstrap {
   }
 }
 
-/** Until the staged data is adopted, this cluster holds nothing of the set: it takes no WAL entries and grants no write lease. */
+/**
+ * Returns the frame handler for the initial sync. Until the staged data is adopted this cluster has none of the replication set's
+ * data, so it accepts no WAL entries and grants no write lease.
+ */
 function handlerOf(identity: Identity, tracker: SecondaryTracker): FrameHandler {
   return {
     pingFacts() {
@@ -162,7 +168,7 @@ function handlerOf(identity: Identity, tracker: SecondaryTracker): FrameHandler 
     onBytes: (bytesReceived) => tracker.received(bytesReceived),
     async onPong(pong, roundTripMs) {
       tracker.measured(roundTripMs, pong);
-      tracker.heardWhileBootstrapping(pong.head);
+      tracker.recordBootstrapContact(pong.head);
       return false;
     },
     onRecords: () => Promise.reject(new MalformedFrame('unsolicited records')),

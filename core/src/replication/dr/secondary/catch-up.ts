@@ -1,6 +1,6 @@
 /**
- * Brings a secondary to a position from which its primary can stream. Records that the primary lacks are saved as a
- * stranded set before a sync overwrites them (R14).
+ * Brings a secondary to a position from which its primary can stream. WAL entries that the primary lacks are saved as a stranded
+ * set before a sync overwrites them (R14).
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -18,7 +18,7 @@ import type { Disks } from '../../sync/disk-space.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
-import { keepStranded } from '../stranded/own-writes.ts';
+import { saveStrandedEntries } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
 import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
@@ -28,7 +28,7 @@ type CatchUpContext = FollowerContext & {
   readonly adoptKeys: KeyEntries['adopt'];
 };
 
-/** Resolves when the primary has agreed to stream. Records may arrive at any moment from then on. */
+/** Resolves when the primary has agreed to stream. WAL entries may arrive at any moment from then on. */
 export async function catchUp(
   context: CatchUpContext,
   { welcome, address }: Dialled,
@@ -84,8 +84,8 @@ async function loadKeyring({ barrier: { ledger }, keyring, adoptKeys }: CatchUpC
 }
 
 /**
- * Saves the records after the fork, which is searched up to `limit`. `assumedFork` is where the epochs place it, in case
- * neither log reaches back far enough to tell. Undefined when the primary has every record.
+ * Saves the WAL entries after the fork, which is searched up to `limit`. `assumedFork` is where the epochs place it, in case
+ * neither WAL reaches back far enough. Returns undefined if the primary has every entry.
  */
 async function strand(
   { env, barrier, identity, log, kept }: FollowerContext,
@@ -97,7 +97,7 @@ async function strand(
   const fork = await findFork(ledger, primary, limit);
   if (fork === ledger.head().index) return undefined;
   const facts = { setId: identity.setId, fork, assumed: assumedFork, now: env.clock.now() };
-  const { set, before } = await keepStranded(barrier, facts);
+  const { set, before } = await saveStrandedEntries(barrier, facts);
   if (set !== before) {
     kept(set, before);
     logStranded(log, set);
@@ -114,7 +114,7 @@ async function sync(
 ): Promise<void> {
   const { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine, adoptKeys } = context;
   const { ledger } = barrier;
-  // A promotion after a crash must know how far this primary had come.
+  // A promotion after a crash must know this primary's last head.
   await context.saveContact();
   const index = stranded === undefined ? ledger.head().index : stranded.from - 1;
   const differed = divergences.needSync && !ledger.integrity.isDamaged && !ledger.repairing();

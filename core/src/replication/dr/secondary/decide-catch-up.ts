@@ -3,11 +3,11 @@ import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 
 export type CatchUp =
-  /** Request the records after our head. The primary checks that it retains them and that our head matches. */
+  /** Request the WAL entries after our head. The primary checks that it retains them and that our head matches. */
   | { readonly way: 'stream' }
   /** Run a Merkle sync: our data is empty, partially synced or diverged. */
   | { readonly way: 'compare' }
-  /** We hold records that the primary lacks, at the latest from `limit` + 1 on: save them, then sync. */
+  /** We hold WAL entries that the primary lacks, at the latest from `limit` + 1 on: save them, then sync. */
   | { readonly way: 'strand'; readonly limit: number }
   /** We have followed a primary with a later epoch than this one's, and never go back. */
   | { readonly way: 'outdated'; readonly epoch: Epoch }
@@ -20,7 +20,7 @@ export function decideCatchUp(situation: {
   readonly myClusterId: string;
   /** A sync has started and not finished, possibly before a crash. */
   readonly repairing: boolean;
-  /** A record or a Merkle root has not matched since the last sync. */
+  /** A WAL entry or a Merkle root has not matched since the last sync. */
   readonly mustCompare: boolean;
 }): CatchUp {
   const { mine, theirs } = situation;

@@ -1,6 +1,6 @@
-/** Remembers that streamed records or Merkle roots did not match the local data, and how often. */
+/** Remembers that streamed WAL entries or Merkle roots did not match the local data, and how often. */
 
-/** So many divergences, each within the window after the one before, mean that syncing does not help (R16). */
+/** This many divergences, each within the window after the one before, mean that syncing does not help (R16). */
 const DIVERGENCES_MAX = 5;
 const WINDOW_MS = 60_000;
 
@@ -8,7 +8,7 @@ export class Divergences {
   #unrepaired = false;
   #series: { readonly count: number; readonly lastMonotonic: number } | undefined;
 
-  /** The next connection must sync before it streams. */
+  /** Whether the next connection must sync before it streams. */
   get needSync(): boolean {
     return this.#unrepaired;
   }

@@ -10,7 +10,7 @@ import type { LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts'
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { Disks } from '../../sync/disk-space.ts';
-import type { SaidSuccessor } from '../protocol/handshake.ts';
+import type { ReportedSuccessor } from '../protocol/handshake.ts';
 import type { SiteBinaries } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Link } from '../rows.ts';
@@ -32,7 +32,7 @@ export type FollowerDeps = {
   readonly tracker: SecondaryTracker;
   readonly syncBytesPerSecond: number;
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
-  readonly witness: Pick<SecondarySide, 'heard' | 'report' | 'disarm'>;
+  readonly witness: Pick<SecondarySide, 'onPong' | 'report' | 'disarm'>;
   readonly keyProofs?: KeyProofs | undefined;
   readonly seal: OwnSeal | undefined;
   readonly recordEvent: LostRotationDeps['recordEvent'];
@@ -40,7 +40,7 @@ export type FollowerDeps = {
   /** Features that a standby node of this cluster does not support. */
   readonly nodesLack: () => readonly string[];
   readonly siteBinaries: () => SiteBinaries | undefined;
-  /** Records in the stranded sets that this cluster keeps. */
+  /** WAL entries in the stranded sets that this cluster keeps. */
   readonly strandedRecords: () => number;
   readonly isUnverified: () => boolean;
   readonly saveLink: (link: Link) => Promise<void>;
@@ -48,11 +48,11 @@ export type FollowerDeps = {
   readonly saveContact: () => Promise<void>;
   /** The primary has admitted this secondary. */
   readonly linked: () => void;
-  /** The primary is fenced, and names its successor. */
-  readonly succeeded: (by: SaidSuccessor) => void;
+  /** Called when the primary is fenced and names its successor. */
+  readonly succeeded: (by: ReportedSuccessor) => void;
   /** Throws when a sync from this primary would undo a rekey (R35). */
   readonly checkShares: (link: Link, primary: SyncClient) => Promise<void>;
-  /** A stranded set was created, or the set `before` was changed. */
+  /** Called when a stranded set was created, or the set `before` was changed. */
   readonly kept: (set: StrandedSet, before: StrandedSet | undefined) => void;
 };
 

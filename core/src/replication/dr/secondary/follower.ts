@@ -16,7 +16,7 @@ import { DrRefusal, dialPrimary, isUnknownLink } from '../protocol/dial.ts';
 import { ALPN_DR } from '../protocol/frames.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
-import { proven } from '../protocol/lineage-proof.ts';
+import { withLineageProof } from '../protocol/lineage-proof.ts';
 import type { Link } from '../rows.ts';
 import { Divergences } from './divergences.ts';
 import type { FollowerContext, FollowerDeps } from './follower-context.ts';
@@ -30,7 +30,7 @@ export class DrFollower extends Follower<WalReceiver> {
   readonly #context: FollowerContext;
   readonly #scope: Scope = createScope();
   readonly #renewer: CredentialRenewer;
-  /** Of the latest session. */
+  /** The address of the latest session. */
   #address: string | undefined;
 
   constructor({ link, saveLink, ...deps }: FollowerDeps) {
@@ -65,7 +65,7 @@ export class DrFollower extends Follower<WalReceiver> {
     this.#renewer.start(this.#scope);
   }
 
-  /** The primary, while it is connected. */
+  /** The primary as a source of entries, while it is connected. */
   entries(): EntrySource | undefined {
     return this.session?.primary;
   }
@@ -80,7 +80,10 @@ export class DrFollower extends Follower<WalReceiver> {
     const { env, barrier, redial, identity, link, tracker } = this.#context;
     tracker.connecting();
     await orAborted(this.#applyInbox(), signal);
-    const hello = proven(barrier, helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger));
+    const hello = withLineageProof(
+      barrier,
+      helloOf(env, identity, link.current.secondaryId, 'follow', barrier.ledger),
+    );
     const helloMonotonic = env.clock.monotonic();
     const { current } = link;
     const dialled = await redial
@@ -108,7 +111,10 @@ export class DrFollower extends Follower<WalReceiver> {
     return refusal === undefined ? 'back-off' : { pauseMs: RECONNECT_REFUSED_MS };
   }
 
-  /** A primary on an older disk knows only retired credentials. The hello fences it if it lacks writes (R8). Nothing is taken from it. */
+  /**
+   * Greets a primary that runs on an older disk and knows only retired credentials. The hello fences it if it lacks writes (R8).
+   * No data is accepted from it.
+   */
   async #greetOlderPrimary(hello: Hello, signal: Signal): Promise<void> {
     const { env, network, link } = this.#context;
     const greet = async (older: Link) =>

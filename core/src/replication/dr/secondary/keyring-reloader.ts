@@ -5,7 +5,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
 
 /**
- * Loads the stored keyring without the primary. After a sync, the keys in memory may be those of a branch that was given up,
+ * Loads the stored keyring without the primary. After a sync, the keys in memory may be those of a branch that was abandoned,
  * with the same terms. Changes nothing while a sync is incomplete, or if only the primary has the keyring's root key.
  */
 export async function loadStoredKeyring(barrier: BarrierControl): Promise<void> {
@@ -46,7 +46,7 @@ export class KeyringReloader {
     });
   }
 
-  /** When a connection has ended: this secondary may have to authorize a promotion before there is another. */
+  /** Call it when a connection has ended: this secondary may have to authorize a promotion before it reconnects. */
   async reloadStored(): Promise<void> {
     if (this.#stale) await loadStoredKeyring(this.#barrier);
   }

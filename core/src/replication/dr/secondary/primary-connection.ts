@@ -7,7 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
-import { isOfLane } from '../../link/frames/bulk-lane.ts';
+import { isLaneFrame } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { AskPrimary } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
@@ -18,8 +18,8 @@ import type { SyncRequest } from '../../sync/frames.ts';
 import { serveTrieRequest } from '../../sync/server.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
 import { BULK_KINDS, type Frame, type FrameKind, type FrameOf } from '../protocol/frames.ts';
-import type { Granted, Ping, Pong } from '../protocol/heartbeat.ts';
-import type { FollowAnswer, Records, Rotation } from '../protocol/stream.ts';
+import type { GrantResult, Ping, Pong } from '../protocol/heartbeat.ts';
+import type { FollowResponse, Records, Rotation } from '../protocol/stream.ts';
 import { RecordBatch } from './record-batch.ts';
 
 /** How many unanswered pings are remembered: more than are sent before a silent connection is closed. */
@@ -33,10 +33,10 @@ export interface FrameHandler {
   /** Called before each frame is handled, with the connection's total so far. */
   onBytes(bytesReceived: number): void;
   /** Resolves with whether the write lease that the pong requests is granted. */
-  onPong(pong: Pong, roundTripMs: number): Promise<Granted>;
+  onPong(pong: Pong, roundTripMs: number): Promise<GrantResult>;
   /** Resolves when the WAL entries are durable, with the number of those that are not yet applied. */
   onRecords(frame: Records): Promise<number>;
-  /** Runs beside the reader, while the primary sends no WAL entries. Resolves when the rotation is applied. */
+  /** Runs concurrently with the reader, while the primary sends no WAL entries. Resolves when the rotation is applied. */
   onRotation(frame: Rotation): Promise<void>;
   /** The primary was demoted at `head`. Resolves when that is durable. */
   onSealed(head: Head): Promise<void>;
@@ -55,7 +55,7 @@ export class PrimaryConnection {
   readonly #pings = new Map<number, number>();
   /** With automatic failover a slow disk must not hold up the grants. The reader then goes on until the next batch is full. */
   #readsAhead = false;
-  /** The commits beside the reader. After a failure it stays, so that nothing more is applied. */
+  /** The commits that run concurrently with the reader. A failed promise is kept, so that nothing more is applied. */
   #applying: Promise<void> | undefined;
   #isRotating = false;
   #ended: Promise<void> = Promise.resolve();
@@ -90,7 +90,7 @@ export class PrimaryConnection {
       (frame) => this.#take(frame),
       () => this.#session.heartbeat((sequence) => this.#ping(sequence)),
     );
-    // A failure reaches whoever awaits `ended`, but nobody has to.
+    // A failure reaches any caller that awaits `ended`, but awaiting it is optional.
     this.#ended.catch(() => undefined);
   }
 
@@ -105,7 +105,7 @@ export class PrimaryConnection {
   }
 
   /** Requests the WAL entries after (`index`, `hash`). They go to `onRecords` if the result is `following`. */
-  follow(index: number, hash: string): Promise<FollowAnswer> {
+  follow(index: number, hash: string): Promise<FollowResponse> {
     return this.#request({ kind: 'follow', index, hash }, 'follow-answer');
   }
 
@@ -133,7 +133,7 @@ export class PrimaryConnection {
       throw new MalformedFrame('WAL entries came during a rotation');
     if (frame.kind === 'rotation') this.#isRotating = true;
     if (frame.kind === 'records') this.#batch.add(frame);
-    const mayGather = isOfLane(frame) || (frame.kind === 'records' && !this.#batch.isFull);
+    const mayGather = isLaneFrame(frame) || (frame.kind === 'records' && !this.#batch.isFull);
     if (mayGather && this.#session.connection.hasFrame()) return;
     if (frame.kind === 'pong') this.#readsAhead = (frame.failover?.settings.mode ?? 'off') !== 'off';
     if (this.#readsAhead && (frame.kind === 'pong' || mayGather)) {

@@ -1,6 +1,6 @@
 /**
- * An active node that loses power closes no connection. With automatic failover its successor needs a grant soon, so the secondary
- * gives up a silent connection early, and tries the other addresses first.
+ * Reconnects early under automatic failover. An active node that loses power closes no connection. With automatic failover its
+ * successor needs a grant soon, so the secondary gives up a silent connection early, and tries the other addresses first.
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
@@ -13,9 +13,9 @@ import type { Link } from '../rows.ts';
 import type { FailoverSettings } from '../witness/settings.ts';
 import { redialMs } from '../witness/timing.ts';
 
-/** While an election may be running, the silent address holds up the next round of the others no longer than this. */
+/** The connect timeout for the silent address while an election may be running, so that it does not delay the other addresses. */
 const SILENT_CONNECT_MS_MAX = 1000;
-/** If the same node answers again, the link was only slow, and gets the ordinary limit for this long. */
+/** If the same node responds again, the link was only slow, and the normal timeout applies for this long. */
 const PATIENT_MS = 60_000;
 
 export class Redial {
@@ -32,7 +32,7 @@ export class Redial {
     this.#network = network;
   }
 
-  /** For each pong. */
+  /** Returns the silence timeout of the connection. Call it for each pong. */
   silenceMsMax(settings: FailoverSettings | undefined): number {
     this.#isEarly = settings?.mode === 'on' && this.#now() >= this.#patientUntil;
     return settings && this.#isEarly ? redialMs(settings) : LINK_SILENCE_MS_MAX;
@@ -47,7 +47,7 @@ export class Redial {
     const silent = this.#now() < this.#searchUntil ? this.#last : undefined;
     const others = addressesOf(link).filter((address) => address !== silent?.address);
     const network =
-      silent && others.length > 0 ? impatientWith(silent.address, this.#network) : this.#network;
+      silent && others.length > 0 ? withShortTimeoutFor(silent.address, this.#network) : this.#network;
     const addresses = silent ? [...others, silent.address] : others;
     const dialled = await dialPrimary(this.#env, network, link, hello, signal, addresses);
     const wasSlow =
@@ -63,7 +63,7 @@ export class Redial {
   }
 }
 
-function impatientWith(silent: string, network: ReplicationNetwork): ReplicationNetwork {
+function withShortTimeoutFor(silent: string, network: ReplicationNetwork): ReplicationNetwork {
   return {
     listen: (...args) => network.listen(...args),
     connect: (address, options, signal) =>

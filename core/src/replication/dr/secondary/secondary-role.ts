@@ -18,7 +18,7 @@ import { askSiblings, promotionOf } from '../fencing/siblings.ts';
 import { hasReachedEpoch } from '../fencing/threat.ts';
 import { checkSharesOver } from '../keys/lost-rekey.ts';
 import type { DrParts } from '../parts.ts';
-import type { SaidSuccessor } from '../protocol/handshake.ts';
+import type { ReportedSuccessor } from '../protocol/handshake.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, type Link, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
@@ -27,7 +27,7 @@ import { DrFollower } from './follower.ts';
 import { SecondaryTracker } from './tracker.ts';
 import { isSaveDue, type SecondaryView } from './view.ts';
 
-/** Between two routine writes of the contact row. */
+/** The interval between routine writes of the contact row. */
 const CONTACT_SAVE_MS = 30_000;
 
 export class DrSecondaryRole {
@@ -40,7 +40,7 @@ export class DrSecondaryRole {
   readonly #follower: DrFollower | undefined;
   #saved: Contact | undefined;
 
-  /** `known` is what this cluster knew of its primary before this start. Errors of that time are dropped. */
+  /** `known` is what this cluster knew of its primary before this start. Earlier errors are dropped. */
   constructor(parts: DrParts, row: SecondaryRow, known: Readonly<SecondaryView>) {
     this.#parts = parts;
     this.#scope = createScope(parts.state.signal());
@@ -121,7 +121,7 @@ export class DrSecondaryRole {
   }
 
   /** Keeps the newest promotion that this secondary has learned of. */
-  #notePromotion({ epoch, peer }: SaidSuccessor): void {
+  #notePromotion({ epoch, peer }: ReportedSuccessor): void {
     const { deps, log, store } = this.#parts;
     const row = store.row();
     // A fenced copy names its original, whose epoch this secondary has already.

@@ -23,7 +23,7 @@ export class StoredLink {
     this.#link = { ...this.#link, ...change };
   }
 
-  /** Takes the primary's identity from `welcome` and its addresses from `latest`. Writes only when something changed. */
+  /** Stores the primary's identity from `welcome` and its addresses from `latest`. Writes only when something changed. */
   async update(welcome: Welcome, latest: Welcome | Pong): Promise<void> {
     const link = this.#link;
     const primaryClusterName = welcome.clusterName ?? link.primaryClusterName;

@@ -66,7 +66,7 @@ export class SecondaryTracker {
     const progress = phase.kind === 'syncing' ? { ...phase.progress } : undefined;
     const view = { ...this.#observed, state, connection, progress };
     if (view.awaitedRootKey === undefined) return view;
-    // Monitors take `stream-wals` for a healthy secondary.
+    // Monitors treat `stream-wals` as a healthy secondary.
     return {
       ...view,
       state: 'idle',
@@ -105,7 +105,7 @@ export class SecondaryTracker {
     this.#observe({ error: undefined, streamStarted: this.#clock.now(), lastRemoteWal: index });
   }
 
-  /** `error` is undefined when the primary closed the connection in good order. */
+  /** `error` is undefined when the primary closed the connection cleanly. */
   disconnected(error: unknown, refused?: SecondaryView['refused']): void {
     this.#enter({ kind: 'disconnected' });
     this.#observe({
@@ -156,8 +156,8 @@ export class SecondaryTracker {
     this.#observe({ primarySeal });
   }
 
-  /** The primary announced its head. `fresh` is undefined when that proves nothing new. */
-  heard(contact: Contact, fresh: Freshness | undefined): void {
+  /** Records the head that the primary announced. `fresh` is undefined if it proves nothing new. */
+  recordContact(contact: Contact, fresh: Freshness | undefined): void {
     this.#observe({
       contact,
       heardMonotonic: this.#clock.monotonic(),
@@ -165,8 +165,8 @@ export class SecondaryTracker {
     });
   }
 
-  /** The same during the initial sync, when the local data is not the primary's and cannot be compared with `head`. */
-  heardWhileBootstrapping(head: Head): void {
+  /** Like `recordContact`, during the initial sync, when the local data is not the primary's and cannot be compared with `head`. */
+  recordBootstrapContact(head: Head): void {
     this.#observe({ contact: { time: this.#clock.now(), head, sealed: false } });
   }
 

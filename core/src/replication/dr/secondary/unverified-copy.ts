@@ -1,6 +1,6 @@
 /**
- * Whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. The row is committed
- * with the data and outlasts restarts and role changes, until a check of every entry has passed.
+ * Whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. The row is committed with
+ * the data and survives restarts and role changes, until a check of every entry has passed.
  */
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
@@ -22,7 +22,7 @@ export class UnverifiedCopy {
     return this.#progress;
   }
 
-  /** After an unseal, and after a swap of the data. */
+  /** Loads the mark: after an unseal, and after a swap of the data. */
   async load(): Promise<void> {
     const row = await this.#store.read((tx) => tx.get(UNVERIFIED_KEY));
     this.#progress = row && { checked: 0, total: 0 };

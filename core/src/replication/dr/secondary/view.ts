@@ -46,7 +46,7 @@ export type SecondaryView = {
   readonly primarySeal: SealReport | undefined;
   /** The last index that was streamed, applied or not; 0 before the first stream. */
   readonly lastRemoteWal: number;
-  /** Over the latest connection. */
+  /** Bytes received over the latest connection. */
   readonly bytesReceived: number;
   /** Syncs started since this process started. A healthy pair needs at most one. */
   readonly syncs: number;
@@ -84,7 +84,7 @@ export function newSecondaryView(): SecondaryView {
 /** The view of a secondary that has stopped, and its role row at that time. */
 export type LastView = { readonly row: RoleRow; readonly view: SecondaryView };
 
-/** What a secondary knows after a restart. The stored times are by this cluster's own wall clock. */
+/** Loads a secondary's view after a restart. The stored times are by this cluster's own wall clock. */
 export async function loadView(store: Store, clock: Clock): Promise<SecondaryView> {
   const contact = await store.read((tx) => getJson<Contact>(tx, CONTACT_KEY));
   if (contact?.complete === undefined) return { ...newSecondaryView(), contact };
@@ -93,8 +93,8 @@ export async function loadView(store: Store, clock: Clock): Promise<SecondaryVie
   return { ...newSecondaryView(), contact, fresh };
 }
 
-/** What still holds of `last` when the role row is `row`. */
-export function carriedView(last: LastView | undefined, row: RoleRow): SecondaryView {
+/** Returns the part of `last` that is still valid when the role row is `row`. */
+export function retainedView(last: LastView | undefined, row: RoleRow): SecondaryView {
   if (last?.row.mode !== 'secondary' || row.mode !== 'secondary') return newSecondaryView();
   if (!isOtherPrimary(last.row.link, row.link)) return last.view;
   return {
@@ -109,8 +109,8 @@ export function carriedView(last: LastView | undefined, row: RoleRow): Secondary
 }
 
 /**
- * Whether the contact has to replace the `saved` one. While an idle primary answers, only its times change, and they may wait
- * for `idleMs`. After a crash the data then looks so much older than it is, and never newer.
+ * Whether the contact must replace the `saved` one. While the primary is idle only the times change, and saving them may wait for
+ * `idleMs`. After a crash the data then looks up to that much older than it is, and never newer.
  */
 export function isSaveDue(
   { contact, state }: SecondaryView,

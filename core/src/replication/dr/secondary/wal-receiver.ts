@@ -16,7 +16,7 @@ import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
-import type { Granted, Pong } from '../protocol/heartbeat.ts';
+import type { GrantResult, Pong } from '../protocol/heartbeat.ts';
 import type { Records, Rotation } from '../protocol/stream.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
 import { adoptKeysOver } from './adopt-keys.ts';
@@ -149,7 +149,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     return index - this.#ledger.head().index;
   }
 
-  /** It never waits in the inbox, which is applied without the keys after a crash. */
+  /** Applies a root key rotation. It never waits in the inbox, which is applied without the keys after a crash. */
   async onRotation({ records, head }: Rotation): Promise<void> {
     const { tracker, keyring } = this.#context;
     await this.#ledger.inbox?.drain();
@@ -161,7 +161,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (head !== undefined) this.#reached(head);
   }
 
-  async onPong(pong: Pong, roundTripMs: number): Promise<Granted> {
+  async onPong(pong: Pong, roundTripMs: number): Promise<GrantResult> {
     const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
     this.#connection.limitSilence(this.#context.redial.silenceMsMax(pong.failover?.settings));
     tracker.measured(roundTripMs, pong);
@@ -178,7 +178,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (pong.successor !== undefined) succeeded(pong.successor);
     await link.update(this.#dialled.welcome, pong);
     if (this.#primaryDemoted) return false;
-    const granted = await witness.heard(pong.failover);
+    const granted = await witness.onPong(pong.failover);
     if (!granted) return false;
     await grantor.grant(pong.leaseMs);
     return (pong.leaseMs !== undefined || pong.failover?.isAsking === true) && granted;
@@ -219,7 +219,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     );
   }
 
-  /** Whether `records` are part of a backlog, and the primary tells durable WAL entries from applied ones. */
+  /** Whether `records` are part of a backlog, and the primary distinguishes durable WAL entries from applied ones. */
   #appliesLater({ records, head }: Records): boolean {
     const { welcome } = this.#dialled;
     if (welcome.version < UNAPPLIED_ACK_VERSION) return false;
@@ -227,14 +227,14 @@ export class WalReceiver implements Receiver, FrameHandler {
     return wasMissed || head === undefined || head.index - this.#ledger.head().index > DIRECT_RECORDS_MAX;
   }
 
-  /** `head` came with WAL entries. Heartbeats may have passed those, and announced later heads. */
+  /** Handles a `head` that came with WAL entries. Heartbeats may have overtaken those, and announced later heads. */
   #reached(head: Head): void {
     this.#checkRoot(head);
     const announced = this.#context.tracker.snapshot().contact?.head;
     this.#noteContact(announced !== undefined && announced.index > head.index ? announced : head);
   }
 
-  /** At one index both clusters must have one Merkle root (R5). */
+  /** At the same index both clusters must have the same Merkle root (R5). */
   #checkRoot(theirs: Head): void {
     const mine = this.#ledger.head();
     if (!this.#onSameLog || mine.index !== theirs.index) return;
@@ -263,6 +263,6 @@ export class WalReceiver implements Receiver, FrameHandler {
       equal: matches ? { time: now, index: head.index } : previous?.equal,
       software: this.#software,
     };
-    tracker.heard(contact, fresh);
+    tracker.recordContact(contact, fresh);
   }
 }

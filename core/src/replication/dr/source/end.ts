@@ -1,15 +1,16 @@
 /**
  * Whether the source was written to after the last snapshot. Pure.
  *
- * A Raft index that stands still excludes writes. One that has moved does not show a client's write, because elections and the
- * source's housekeeping move it too. Those change no converted data, so that tells the two apart. An expired lease counts as a write.
+ * An unchanged Raft index rules out writes. A changed one does not prove a client write, because elections and the source's
+ * housekeeping advance it too. Those leave the converted data unchanged, which tells the two cases apart. An expired lease counts
+ * as a write.
  */
 import { assert } from '../../../base/assert.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import type { SourceView } from './follower.ts';
 import type { AppliedSnapshot, SourceEnd } from './rows.ts';
 
-/** A source that was out of sight for longer may have been cut off, and not stopped. */
+/** A source that was not observed for longer than this may have been partitioned rather than stopped. */
 const UNSEEN_MS_MAX = 2000;
 /** Clients that were writing a moment ago count as stopped after this long without a write. */
 const QUIET_MS_MIN = 1000;

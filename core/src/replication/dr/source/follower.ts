@@ -9,34 +9,37 @@ import type { AppliedSnapshot, Source, SourceCredential } from './rows.ts';
 /** `clusterId` is '' until the source is known. */
 export type SourceAccess = { readonly source: Source; readonly credential: SourceCredential | undefined };
 
-/** An unsealed node of the source, by its sys/health. */
+/** An unsealed node of the source, as its sys/health reports it. */
 export type SourceNode = Pick<Source, 'clusterId' | 'clusterName'> & {
   readonly kind: 'active' | 'standby';
   readonly address: string;
   readonly version: string;
-  /** How far its clock is ahead, at least. */
+  /** A lower bound on how far its clock is ahead. */
   readonly clockSkewMs: number;
 };
 
-/** `denied`: something runs there, and refuses this cluster's health check or its client certificate. */
-export type NodeSighting =
+/**
+ * The result of probing a source node. `denied`: a server runs there, but rejects this cluster's health check or client
+ * certificate.
+ */
+export type ObservedNode =
   | SourceNode
   | { readonly kind: 'denied' | 'sealed' | 'unreachable' | 'other-cluster'; readonly reason: string };
 
 /** `expires` is ms since 1970. */
-export type CredentialLife =
+export type CredentialLifetime =
   | { readonly kind: 'approle' | 'everlasting' | 'unknown'; readonly expires?: undefined }
   | { readonly kind: 'periodic' | 'renewable' | 'fixed'; readonly expires: number };
 
-/** What a switchover has seen of the source. Times are by the own wall clock. */
+/** What a switchover has observed of the source. Times are by this cluster's wall clock. */
 export type CutOver = {
-  /** How many that were requested since it began are applied. */
+  /** How many snapshots that were requested since the cut-over began have been applied. */
   readonly snapshots: number;
   /** The converted data of the last two of them differed, which the source's housekeeping does not cause. */
   readonly isBusy: boolean;
-  /** The source's applied Raft index, and when it was last asked for with success. */
+  /** The source's applied Raft index, and when it was last read successfully. */
   readonly last: { readonly index: number; readonly time: number } | undefined;
-  /** Since then no node was found unsealed. */
+  /** No node has been found unsealed since this time. */
   readonly stoppedSince: number | undefined;
 };
 
@@ -44,7 +47,7 @@ export type FollowerView = {
   readonly state: SourceState;
   /** Why updates have stopped. It names no path. */
   readonly error?: string | undefined;
-  /** The same in full, which only an operator may read. */
+  /** The full error, which only an operator may read. */
   readonly cause?: string | undefined;
   readonly activity: SourceStatus['activity'];
   /** Undefined before the first heartbeat. */
@@ -55,17 +58,17 @@ export type FollowerView = {
   readonly keysNeeded?:
     | (Omit<SourceKeyProgress, 'complete'> & { readonly namespace?: string | undefined })
     | undefined;
-  readonly credential?: CredentialLife | undefined;
+  readonly credential?: CredentialLifetime | undefined;
   readonly report?: ConversionReport | undefined;
   readonly cutOver?: CutOver | undefined;
   readonly nodes?: {
     readonly watched: readonly string[];
-    /** Enough voters to serve by themselves are at none of those addresses. */
+    /** Whether the voters at none of those addresses could form a quorum by themselves. */
     readonly mayHideQuorum: boolean;
     /** The source counts as stopped when no node was found unsealed for this long. */
     readonly stoppedAfterMs: number;
   };
-  /** When a snapshot was requested that is downloaded, but not applied. */
+  /** The request time of a snapshot that is downloaded but not yet applied. */
   readonly unapplied?: number | undefined;
 };
 
@@ -92,15 +95,15 @@ export interface SourceFollower {
   fill(stage: () => Promise<Ledger>, rootKey: Bytes, signal: Signal): Promise<Ledger>;
   /** Pulls snapshots and applies them, until `signal` is aborted. */
   follow(signal: Signal): Promise<void>;
-  /** For the status. */
+  /** Records an error for the status. */
   failed(error: unknown): void;
   /** The settings or the credential have changed. */
   reconfigured(): void;
-  /** Asks every address now, without the credential. It prefers the active node. */
-  sight(signal: Signal): Promise<NodeSighting>;
-  /** Asks until a node answers, or none has for long enough. Then it briefly waits for a conversion that is under way. */
-  confirmStop(signal: Signal): Promise<NodeSighting>;
-  /** Undefined discards the shares so far. Refusal 400 for a wrong quorum, and when none is needed. */
+  /** Probes every address now, without the credential, and prefers the active node. */
+  sight(signal: Signal): Promise<ObservedNode>;
+  /** Probes until a node responds, or none has for long enough. Then it briefly waits for a running conversion. */
+  confirmStop(signal: Signal): Promise<ObservedNode>;
+  /** Submits a key share; undefined discards the shares so far. Refusal 400 for a wrong quorum, or if none is needed. */
   submitKey(share: Bytes | undefined, remoteAddress: string, signal: Signal): Promise<SourceKeyProgress>;
   /** Begins or prolongs a cut-over: a snapshot now, and another whenever the source's Raft index moves. */
   cutOver(): void;
@@ -109,20 +112,21 @@ export interface SourceFollower {
 }
 
 export interface SourceReader {
-  /** `problem` says why no snapshot can be had with `access`. */
+  /** `problem` says why `access` cannot fetch a snapshot. */
   probe(
     access: SourceAccess,
     signal: Signal,
-  ): Promise<{ readonly seen: NodeSighting; readonly problem?: string }>;
+  ): Promise<{ readonly seen: ObservedNode; readonly problem?: string }>;
   /** Refusal 400 while a node of this cluster could not read converted data. */
   checkVersions(): void;
   createFollower(host: FollowerHost): SourceFollower;
 }
 
-export function isUnsealed(seen: NodeSighting): seen is SourceNode {
+export function isUnsealed(seen: ObservedNode): seen is SourceNode {
   return seen.kind === 'active' || seen.kind === 'standby';
 }
 
-export function mayServe(seen: NodeSighting): boolean {
+/** Whether the source may still be serving clients. */
+export function mayServe(seen: ObservedNode): boolean {
   return isUnsealed(seen) || seen.kind === 'denied';
 }

@@ -15,7 +15,7 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { SOURCE_PREFIX } from './rows.ts';
 
-/** Plaintext; undefined deletes. */
+/** A plaintext write. An undefined value deletes the key. */
 export type PlainWrite = { readonly key: string; readonly value: Bytes | undefined };
 
 export type Update = {
@@ -27,11 +27,11 @@ export type Update = {
 const PAGES = `${SOURCE_PREFIX}pages/`;
 const COMPLETE_KEY = `${SOURCE_PREFIX}complete`;
 const PAGE_WRITES_MAX = 1000;
-/** A page ends with the write that exceeds this, which leaves room in a WAL entry for the largest value. */
+/** A page ends with the write that exceeds this, which leaves space in a WAL entry for the largest value. */
 const PAGE_BYTES = 2 * 1024 * 1024;
 const PARTS_MAX = RECORD_BYTES_MAX / ENTRY_BYTES_MAX;
 
-/** The journal must be settled. Gives the number of differences. */
+/** Applies an update, and returns the number of differences. The journal must be settled. */
 export async function applyUpdate(barrier: BarrierControl, update: Update, signal: Signal): Promise<number> {
   let page: PlainWrite[] = [];
   let bytes = 0;
@@ -82,7 +82,7 @@ function putPage(tx: Tx, page: number, writes: readonly PlainWrite[]): void {
     tx.put(`${PAGES}${sortable(page)}/${sortable(at)}`, bytes.subarray(at, at + ENTRY_BYTES_MAX));
 }
 
-/** False when no page is left. */
+/** Processes the next page. False when no page is left. */
 async function takePage(tx: Tx): Promise<boolean> {
   const isComplete = (await tx.get(COMPLETE_KEY)) !== undefined;
   const [first] = await tx.scan(PAGES, 1);

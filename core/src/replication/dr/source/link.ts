@@ -1,5 +1,5 @@
 /**
- * The link of a warm standby to its source. It outlasts the roles, so that the conversion of the initial sync is continued
+ * The link of a warm standby to its source. It outlives the roles, so that the conversion of the initial sync is continued
  * incrementally, and a promotion knows what the stopped follower has seen.
  */
 
@@ -12,7 +12,7 @@ import { NO_HEAD } from '../protocol/greeting.ts';
 import type { RoleStore } from '../role-store.ts';
 import { sourceIn } from '../rows.ts';
 import { newSecondaryView, type SecondaryView } from '../secondary/view.ts';
-import type { FollowerHost, NodeSighting, SourceAccess, SourceFollower, SourceView } from './follower.ts';
+import type { FollowerHost, ObservedNode, SourceAccess, SourceFollower, SourceView } from './follower.ts';
 import { settleJournal } from './journal.ts';
 import { APPLIED_KEY, type AppliedSnapshot, loadCredential, type SourceCredential } from './rows.ts';
 import { SOURCE_TEXT } from './texts.ts';
@@ -24,7 +24,7 @@ export class SourceLink implements FollowerHost {
   #follower: SourceFollower | undefined;
   #credential: SourceCredential | undefined;
   #applied: AppliedSnapshot | undefined;
-  #sharedSighting: Promise<NodeSighting> | undefined;
+  #sharedSighting: Promise<ObservedNode> | undefined;
 
   constructor(deps: ReplicationDeps, store: Pick<RoleStore, 'row'>, observer: DrObserver) {
     this.#deps = deps;
@@ -40,14 +40,14 @@ export class SourceLink implements FollowerHost {
     return this.#follower;
   }
 
-  /** At the start of a role with a source. */
+  /** Opens the follower at the start of a role that has a source. */
   async open(): Promise<SourceFollower | undefined> {
     await this.#loadApplied();
     this.#follower ??= await this.#createFollower();
     return this.#follower;
   }
 
-  /** After the last role with a source has stopped. */
+  /** Closes the follower after the last role with a source has stopped. */
   async close(): Promise<void> {
     const follower = this.#follower;
     this.#follower = undefined;
@@ -62,7 +62,7 @@ export class SourceLink implements FollowerHost {
     return { source, credential: this.#credential };
   }
 
-  /** With the commit that stores it, so that no call pairs the old credential with new addresses. */
+  /** Call it with the commit that stores the credential, so that no call pairs the old credential with new addresses. */
   setCredential(credential: SourceCredential): void {
     this.#credential = credential;
   }
@@ -76,14 +76,14 @@ export class SourceLink implements FollowerHost {
     await this.#loadApplied();
   }
 
-  async ask(how: 'sight' | 'confirmStop', signal: Signal): Promise<NodeSighting> {
-    // A standby node has no follower, and neither has a role that failed to start. One that never runs holds nothing.
+  async ask(how: 'sight' | 'confirmStop', signal: Signal): Promise<ObservedNode> {
+    // A standby node has no follower, nor has a role that failed to start. A follower that never runs holds no resources.
     const follower = this.#follower ?? (await this.#createFollower());
     return follower?.[how](signal) ?? { kind: 'unreachable', reason: SOURCE_TEXT.isolated };
   }
 
-  /** For callers without a token: they share one round. */
-  sharedSight(signal: Signal): Promise<NodeSighting> {
+  /** Probes the source for callers without a token, who share one round of calls. */
+  sharedSight(signal: Signal): Promise<ObservedNode> {
     this.#sharedSighting ??= this.ask('sight', signal).finally(() => {
       this.#sharedSighting = undefined;
     });

@@ -5,16 +5,16 @@
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
-/** The swap of the initial sync carries these two over. */
+/** These two entries survive the swap of the initial sync. */
 export const SOURCE_CREDENTIAL_KEY = 'own/core/source/credential';
 export const SOURCE_KEYS_KEY = 'own/core/source/keys';
 
 export const SOURCE_PREFIX = 'local/core/warm-standby/';
 export const APPLIED_KEY: string = `${SOURCE_PREFIX}applied`;
 
-/** In the role row. */
+/** The source's settings, stored in the role row. */
 export type Source = {
-  /** As its sys/health gave them when the standby was enabled. */
+  /** As its sys/health reported them when the warm standby was enabled. */
   readonly clusterId: string;
   readonly clusterName: string;
   /** `https://host:8200`. */
@@ -38,20 +38,20 @@ export type SourceCredential = {
 
 /** The snapshot whose data this cluster holds. */
 export type AppliedSnapshot = {
-  /** Own wall clock, ms since 1970. The snapshot has every write that was acknowledged before. */
+  /** By this cluster's wall clock, in ms since 1970. The snapshot has every write that was acknowledged earlier. */
   readonly requested: number;
   readonly raftIndex: number;
   readonly bytes: number;
   /** The cluster addresses of the source's Raft voters. */
   readonly voters: readonly string[];
-  /** Of its download and conversion. */
+  /** The duration of its download and conversion. */
   readonly durationMs: number;
   /** The same in all snapshots of the source. The second is a fingerprint of its oldest barrier key. */
   readonly storageId: string;
   readonly lineage: string;
   /** Changes with the source's key shares. */
   readonly sharesId: string;
-  /** How many an operator had sealed on the source. */
+  /** How many namespaces an operator had sealed on the source. */
   readonly lockedNamespaces: number;
   /** How many mounts and items are kept closed. Absent: none. */
   readonly closed?: number | undefined;
@@ -65,12 +65,12 @@ export type SourceEnd = Pick<AppliedSnapshot, 'requested' | 'raftIndex' | 'locke
   readonly summary: string;
 };
 
-/** Undefined on a cluster that was restored from the snapshot of a warm standby. */
+/** Loads the source's credential. Undefined on a cluster that was restored from the snapshot of a warm standby. */
 export function loadCredential(tx: ReadTx): Promise<SourceCredential | undefined> {
   return getJson<SourceCredential>(tx, SOURCE_CREDENTIAL_KEY);
 }
 
-/** In the commit that ends the warm standby. */
+/** Deletes the source's entries, in the commit that ends the warm standby. */
 export function forgetSource(tx: Tx): void {
   for (const key of [SOURCE_CREDENTIAL_KEY, SOURCE_KEYS_KEY, APPLIED_KEY]) tx.delete(key);
 }

@@ -1,4 +1,4 @@
-/** Checks what an operator gives for a warm standby, and merges it into what is stored. Pure. */
+/** Validates an operator's settings for a warm standby, and merges them into the stored ones. Pure. */
 import { badRequest } from '../../../base/refusal.ts';
 import type { SourceAccess } from './follower.ts';
 import type { Source, SourceCredential, SourceLogin } from './rows.ts';
@@ -28,13 +28,13 @@ const INTERVAL_MS_MIN = 1000;
 const INTERVAL_MS_MAX = 86_400_000;
 const ORIGIN = /^https?:\/\/(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?(?=\/|$)/i;
 
-/** `https://host:8200` of a URL without a user. */
+/** Returns the origin of a URL without a user, such as `https://host:8200`. */
 export function originOf(url: string): string | undefined {
   return ORIGIN.exec(url)?.[0].toLowerCase();
 }
 
-/** Throws Refusal 400. */
-export function withOptions(
+/** Merges `options` into the stored settings. Throws Refusal 400 for invalid ones. */
+export function mergeSourceOptions(
   before: SourceAccess,
   options: SourceOptions,
 ): { readonly source: Source; readonly credential: SourceCredential } {

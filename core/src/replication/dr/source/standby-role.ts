@@ -29,7 +29,7 @@ export class WarmStandbyRole {
   }
 }
 
-/** How both roles with a source begin. */
+/** Starts watching the source. Both roles that have a source begin with this. */
 export async function watchSource(
   { deps, keys, source }: DrParts,
   scope: Scope,

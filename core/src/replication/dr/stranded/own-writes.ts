@@ -1,4 +1,4 @@
-/** What belongs in a stranded set of DR: every WAL entry after the fork, with the cluster's own keyring. */
+/** Saves DR stranded sets: every WAL entry after the fork, with the cluster's own keyring. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { FETCH_KEYS_MAX } from '../../../base/limits.ts';
@@ -22,7 +22,7 @@ import { findFork } from '../../sync/fork.ts';
 import { relate } from '../../sync/lineage.ts';
 
 /** Saves the WAL entries after `fork`. When the fork is unknown it saves those after `assumed`, or else all that are retained. */
-export function keepStranded(
+export function saveStrandedEntries(
   barrier: BarrierControl,
   facts: {
     readonly setId: string;
@@ -52,7 +52,10 @@ export function keepStranded(
   return saveLostWrites(barrier, lost, UNPACED);
 }
 
-/** For a cluster that serves its own history after all. What it had saved for a rejoin is then not lost. */
+/**
+ * Drops the stranded set that was saved for a rejoin, when the cluster serves its own history after all. Those writes are then
+ * not lost.
+ */
 export async function dropLiveWrites(barrier: BarrierControl): Promise<void> {
   const set = await barrier.read((tx) => findStranded(tx, idOf(barrier.ledger.head())));
   if (set !== undefined && set.cause === undefined && set.records > 0) await dropStranded(barrier, set.id);
@@ -73,10 +76,10 @@ export async function keyringOf(barrier: BarrierControl, tx: Tx): Promise<Bytes 
 }
 
 /**
- * For the initial sync, before the `staged` copy of the primary's data replaces the local data. Undefined when the primary has every
- * write, and when the two have no common history.
+ * Saves this cluster's unreplicated writes before an initial sync replaces the local data with the `staged` copy. Returns
+ * undefined if the primary has every write, or the two have no common history.
  */
-export async function keepOwnWrites(options: {
+export async function saveOwnWrites(options: {
   readonly barrier: BarrierControl;
   readonly staged: Reading;
   readonly primary: SyncClient;
@@ -97,13 +100,13 @@ export async function keepOwnWrites(options: {
   const fork = await findFork(ledger, primary, limit);
   if (fork === head.index) return undefined;
   const assumed = partial ? undefined : limit;
-  const kept = await keepStranded(barrier, { setId, fork, assumed, now });
-  if (!kept.set.complete) await keepDifferences(barrier, staged, kept.set.id);
+  const kept = await saveStrandedEntries(barrier, { setId, fork, assumed, now });
+  if (!kept.set.complete) await saveDifferences(barrier, staged, kept.set.id);
   return isEmpty(kept.set) ? undefined : kept;
 }
 
 /** Saves the local entries that differ from the staged data or are missing in it. */
-export async function keepDifferences(barrier: BarrierControl, staged: Reading, id: string): Promise<void> {
+export async function saveDifferences(barrier: BarrierControl, staged: Reading, id: string): Promise<void> {
   const { ledger } = barrier;
   for (const keyClass of ['shared', 'local'] as const) {
     const frontier = [''];

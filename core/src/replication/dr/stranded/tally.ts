@@ -1,4 +1,4 @@
-/** How many stranded sets and records of DR this cluster keeps. Status and heartbeats read it without touching storage. */
+/** Counts this cluster's DR stranded sets and their WAL entries. Status and heartbeats read it without touching storage. */
 import type { Store } from '../../../storage/barrier/store.ts';
 import { countStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
 

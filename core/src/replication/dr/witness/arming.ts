@@ -3,23 +3,23 @@
  *
  *   unchanged → open ⇄ armed          a new active node leaves everything as it is, and may also arm directly
  */
-import type { Position } from './record.ts';
+import type { RequiredPosition } from './record.ts';
 
-export type Intent = 'unchanged' | 'open' | 'armed';
+export type ArmingIntent = 'unchanged' | 'open' | 'armed';
 
 export class Arming {
-  #intent: Intent = 'unchanged';
+  #intent: ArmingIntent = 'unchanged';
   /** While arming: writes up to this WAL index may have been acknowledged without the loss gate. */
   #from: number | undefined;
   #isOpenAtWitness = false;
-  #atSecondary: Intent = 'unchanged';
+  #atSecondary: ArmingIntent = 'unchanged';
   #changes = 0;
 
-  get intent(): Intent {
+  get intent(): ArmingIntent {
     return this.#intent;
   }
 
-  /** The witness or the secondary rules out a takeover, so the loss gate is open. */
+  /** Whether the witness or the secondary rules out a takeover, so that the loss gate is open. */
   get isFree(): boolean {
     const isOpen = this.#isOpenAtWitness || this.#atSecondary === 'open';
     return isOpen && this.#intent === 'open' && this.#from === undefined;
@@ -29,23 +29,26 @@ export class Arming {
     return this.#atSecondary === 'armed';
   }
 
-  /** Closes the loss gate. */
+  /** Starts arming, and closes the loss gate. */
   arm(headIndex: number): void {
     if (this.#intent !== 'armed') this.#from ??= headIndex;
   }
 
-  /** Leaves an armed pair armed. */
+  /** Abandons an unfinished arming. An armed pair stays armed. */
   stopArming(): void {
     this.#from = undefined;
   }
 
-  /** This alone frees nothing. */
+  /** Starts disarming. The loss gate opens only once the witness or the secondary has stored that. */
   open(): void {
     this.#become('open');
   }
 
-  /** For a heartbeat to the designated secondary, which has the WAL up to `durable` and once had `confirmed`. Call `answered` at its grant. */
-  heartbeat(durable: number, confirmed: number): { readonly intent: Intent; answered?(): void } {
+  /**
+   * Returns the intent for a heartbeat to the designated secondary, which has the WAL up to `durable` and once confirmed
+   * `confirmed`. Call `answered` when its grant arrives.
+   */
+  heartbeat(durable: number, confirmed: number): { readonly intent: ArmingIntent; answered?(): void } {
     if (this.#from !== undefined && durable >= this.#from) this.#become('armed');
     const [intent, changes] = [this.#intent, this.#changes];
     // A secondary of 0.3.0 takes over on its permit alone, until the next write.
@@ -59,8 +62,11 @@ export class Arming {
     };
   }
 
-  /** For a write over the position `stored`. Call `landed` if it succeeds. */
-  renewal(stored: Position, confirmed: number): { readonly position: Position; landed(): void } {
+  /** Returns the position that a renewal writes over `stored`. Call `landed` if the write succeeds. */
+  renewal(
+    stored: RequiredPosition,
+    confirmed: number,
+  ): { readonly position: RequiredPosition; landed(): void } {
     if (this.#intent === 'unchanged' && stored === 'open') this.open();
     const position = { unchanged: stored, open: 'open' as const, armed: confirmed }[this.#intent];
     if (position !== 'open' || stored !== 'open') this.#isOpenAtWitness = false;
@@ -72,7 +78,7 @@ export class Arming {
     };
   }
 
-  #become(intent: Intent): void {
+  #become(intent: ArmingIntent): void {
     this.#from = undefined;
     if (intent === this.#intent) return;
     this.#intent = intent;

@@ -1,4 +1,7 @@
-/** Automatic failover as the rest of the node sees it. It outlasts the roles, each of which runs one side. DESIGN.md has the rules. */
+/**
+ * Automatic failover as the rest of the node sees it. It outlives the roles, each of which runs one side. DESIGN.md has the
+ * rules.
+ */
 import type { Signal } from '../../../base/env.ts';
 import { badRequest, sealedRefusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
@@ -6,7 +9,7 @@ import type { KnownSecondary } from '../known-secondaries.ts';
 import type { LeaseWitness } from '../safety/lease-witness.ts';
 import { TEXT } from '../texts.ts';
 import { WitnessClient } from './client.ts';
-import { configure, mustBeUnbound } from './configure.ts';
+import { configureAutoFailover, mustBeOffOrSuspended } from './configure.ts';
 import { mayBeArmed, type WitnessParts } from './parts.ts';
 import { PrimarySide } from './primary-side.ts';
 import { type PromotionRequest, WitnessedPromotion } from './promotion.ts';
@@ -30,13 +33,13 @@ export class AutoFailover {
     this.#client = new WitnessClient(parts);
   }
 
-  /** The side of a role that is starting. It ends with `scope`. */
+  /** Creates the primary's side for a role that is starting. It ends with `scope`. */
   asPrimary(scope: Scope, fence: RenewerDeps['fence']): PrimarySide {
     this.#side = new PrimarySide(this.#parts, this.#client, scope, fence);
     return this.#side;
   }
 
-  /** `lastContact` is the Unix time in ms at which an earlier role last heard the primary. */
+  /** Creates the secondary's side. `lastContact` is the Unix time in ms of an earlier role's last contact with the primary. */
   asSecondary(scope: Scope, lastContact: number | undefined): SecondarySide {
     this.#side = new SecondarySide(this.#parts, this.#client, scope, lastContact);
     return this.#side;
@@ -47,7 +50,7 @@ export class AutoFailover {
     return this.#primary();
   }
 
-  /** Refusal with the cause, and then the settings are unchanged. */
+  /** Changes the settings. A Refusal gives the cause, and leaves them unchanged. */
   configure(change: SettingsChange): Promise<void> {
     return this.#parts.command(async () => {
       const role = this.#parts.store.role();
@@ -55,7 +58,7 @@ export class AutoFailover {
       if (role !== 'primary') throw badRequest(role === 'fenced' ? TEXT.fenced : TEXT.notPrimary);
       const side = this.#primary();
       if (side === undefined) throw sealedRefusal();
-      await configure(this.#parts, side, change);
+      await configureAutoFailover(this.#parts, side, change);
     });
   }
 
@@ -76,17 +79,17 @@ export class AutoFailover {
     };
   }
 
-  /** This primary is unfit, and lets its lease lapse on purpose. */
+  /** Whether this primary is unfit, and is deliberately letting its lease lapse. */
   awaitsTakeover(): boolean {
     return this.#primary()?.awaitsTakeover() === true;
   }
 
-  /** On a secondary. */
+  /** On a secondary: whether the primary reports that it cannot serve. */
   isPrimaryUnfit(): boolean {
     return this.#secondary()?.isPrimaryUnfit() === true;
   }
 
-  /** One bounded read. */
+  /** Reads the witness once, within a deadline. */
   async checkWitness(signal: Signal): Promise<WitnessView | undefined> {
     await this.#client.read(signal);
     return this.#client.view();
@@ -98,12 +101,12 @@ export class AutoFailover {
     return mode === 'on' ? leaseMsMax({ ttlMs }) : 0;
   }
 
-  /** Call it under the command lock. */
+  /** Creates the witness's part of a promotion. Call it under the command lock. */
   promotion(request: PromotionRequest): WitnessedPromotion {
     return new WitnessedPromotion(this.#parts, this.#client, this.#secondary(), request);
   }
 
-  /** For a command that the secondary must not take for an outage. If the pair cannot be disarmed, it warns and goes on. */
+  /** Runs a command that the secondary must not mistake for an outage. If the pair cannot be disarmed, it warns and continues. */
   whileDisarmed<T>(what: string, work: () => Promise<T>): Promise<T> {
     const side = this.#armable();
     if (side === undefined) return work();
@@ -113,12 +116,12 @@ export class AutoFailover {
     });
   }
 
-  /** Before a write that a failover must not lose, and that cannot fail after its commit. The pair arms again when it can. */
+  /** Disarms before a write that a failover must not lose, and that cannot fail after its commit. The pair arms again when it can. */
   disarm(): void {
     this.#armable()?.disarm();
   }
 
-  /** Before a switchover. Beside a third cluster the target serves only once it has written the record. */
+  /** Checks the target before a switchover. If there is a third cluster, the target can serve only once it has written the record. */
   checkSuccessor({ id, usedBy = '' }: KnownSecondary): void {
     const side = this.#parts.settings().mode === 'on' ? this.#primary() : undefined;
     const error = side?.sessionOf(usedBy)?.failover?.witnessError;
@@ -126,17 +129,17 @@ export class AutoFailover {
       throw badRequest(WITNESS_TEXT.noWitnessAt(id, error));
   }
 
-  /** For a command that leaves the replication set, or replaces the data. Refusal 503 while the secondary may take over. */
+  /** Runs a command that leaves the replication set or replaces the data. Refusal 503 while the secondary may take over. */
   onlyIfDisarmed<T>(what: string, work: () => Promise<T>): Promise<T> {
     const side = this.#armable();
     if (side === undefined) return work();
     return side.whileDisarmed(what, async (isFree) => {
-      if (!isFree || !(await side.confirmLease())) mustBeUnbound(this.#parts);
+      if (!isFree || !(await side.confirmLease())) mustBeOffOrSuspended(this.#parts);
       return work();
     });
   }
 
-  /** An emergency seal must not open the secondary. Every wait is bounded. */
+  /** Disarms, then runs `seal`: an emergency seal must not cause the secondary to take over. Every wait is bounded. */
   async sealing(seal: () => Promise<void>): Promise<void> {
     const { settings, deps } = this.#parts;
     if (!mayBeArmed(this.#parts)) return seal();
@@ -153,12 +156,15 @@ export class AutoFailover {
     );
   }
 
-  /** On the active node, while another one announces its seal. Returns whether a takeover is ruled out. */
+  /** Disarms on the active node when another node announces its seal. Returns whether a takeover is ruled out. */
   disarmForSeal(): boolean {
     return !mayBeArmed(this.#parts) || this.#primary()?.disarmForSeal() === true;
   }
 
-  /** For a node that cannot renew, whose seal may leave the cluster without an active node. False if the secondary may take over. */
+  /**
+   * Marks the record for a node that cannot renew, whose seal may leave the cluster without an active node. Returns false if the
+   * secondary may still take over.
+   */
   async #markSealing(): Promise<boolean> {
     const isOwn = ({ holder }: WitnessRecord) => holder === this.#parts.deps.identity()?.clusterId;
     const { from, result } = await this.#client.update(createScope().signal, (record) =>

@@ -1,6 +1,7 @@
 /**
- * The loss gate (rule 3): the writes that have come to it, and that the designated secondary has not confirmed. A write passes while
- * the oldest is young enough. A renewal passes once the secondary has every renewal that its promotion would not assume (R58).
+ * The loss gate (rule 3): tracks the writes that have reached it, and that the designated secondary has not confirmed. A write
+ * passes while the oldest is young enough. A renewal passes once the secondary has every renewal that its promotion would not
+ * assume (R58).
  */
 import { utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -15,7 +16,7 @@ import type { WitnessParts } from './parts.ts';
 /** Entries share the time of the first in their span, which only makes them look older. */
 const SPAN_MS = 50;
 const SPANS_MAX = 4096;
-/** Added to an inherited age: the former active node served on after it had stored that, and its clock may differ. */
+/** Added to an inherited age: the former active node kept serving after it stored that age, and its clock may differ. */
 const MARGIN_MS = 5000;
 const MARKS: readonly string[] = [UNASSUMABLE_KEY, featureKey(ASSUMED_RENEWALS_FEATURE)];
 
@@ -51,7 +52,7 @@ export class Backlog {
     else this.#spans.push({ lastIndex: index, since: momentOf(clock) });
   }
 
-  /** For every commit. */
+  /** Call it for every commit. */
   written(keys: readonly string[], index: number): void {
     if (MARKS.some((mark) => keys.includes(mark))) this.#marked = index;
   }
@@ -61,7 +62,7 @@ export class Backlog {
     while (this.#spans[0] !== undefined && this.#spans[0].lastIndex <= index) this.#spans.shift();
   }
 
-  /** An unknown age is too old. */
+  /** The age of the oldest unconfirmed write. An unknown age counts as too old. */
   oldestMs(): number {
     const [oldest] = this.#spans;
     return oldest === undefined ? 0 : ageMs(this.#deps.env.clock, oldest.since);
@@ -79,7 +80,10 @@ export class Backlog {
     return { confirmed: this.#confirmed, oldestMs, time, scope: this.#scope() };
   }
 
-  /** A clock that is behind can hide only the time between two active nodes, in which no write was acknowledged. */
+  /**
+   * Adopts the previous active node's summary. A slow clock can hide only the time between two active nodes, in which no write
+   * was acknowledged.
+   */
   async inherit({ confirmed, oldestMs, time, scope }: BacklogSummary): Promise<void> {
     const { env, barrier } = this.#deps;
     if (scope !== this.#scope()) return;

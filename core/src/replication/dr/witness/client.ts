@@ -1,4 +1,4 @@
-/** Reads and writes the record of this replication set, each call within a deadline, and remembers how the last call went. */
+/** Reads and writes the record of this replication set, each call within a deadline, and remembers the result of the last call. */
 import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -16,17 +16,18 @@ import { REASON } from './texts.ts';
 import { SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { WitnessView } from './view.ts';
 
-/** From a successful write to the next test write. */
+/** The interval from a successful write to the next test write. */
 const WRITE_CHECK_MS = 60_000;
-/** For all calls of the probe. */
+/** The total deadline for all calls of the probe. */
 const PROBE_MS_MAX = 15_000;
 const KEY_PROOFS_MAX = 8;
 
-export type Found = {
+/** A valid record, as read from the witness. */
+export type FoundRecord = {
   readonly kind: 'ok';
   readonly record: WitnessRecord;
   readonly version: string;
-  /** Names this one write. A version alone could come up again in a witness that was rebuilt. */
+  /** Identifies this write. A version alone could recur in a witness that was rebuilt. */
   readonly stamp: string;
 };
 
@@ -36,19 +37,19 @@ type Failed = {
   readonly version?: string;
 };
 
-export type Reading = Found | Failed;
-type Written = Reading | { readonly kind: 'conflict'; readonly error: string };
+export type WitnessReadResult = FoundRecord | Failed;
+type Written = WitnessReadResult | { readonly kind: 'conflict'; readonly error: string };
 
-/** Its calls reject only when their signal is aborted. */
+/** Accesses the witness. Its calls reject only when their signal is aborted. */
 export class WitnessClient {
   readonly #parts: WitnessParts;
-  #last: Reading | undefined;
+  #last: WitnessReadResult | undefined;
   #lastContact: number | undefined;
   #writeError: string | undefined;
   /** Monotonic. */
   #checkAt = Number.NEGATIVE_INFINITY;
   #isChecking = false;
-  #reported: Reading['kind'] = 'ok';
+  #reported: WitnessReadResult['kind'] = 'ok';
 
   constructor(parts: WitnessParts) {
     this.#parts = parts;
@@ -59,9 +60,9 @@ export class WitnessClient {
     return this.#writeError;
   }
 
-  async read(signal: Signal, msMax = CALL_MS_MAX): Promise<Reading> {
+  async read(signal: Signal, msMax = CALL_MS_MAX): Promise<WitnessReadResult> {
     const setId = this.#setId();
-    const reading = await this.#call(signal, msMax, async (store, deadline): Promise<Reading> => {
+    const reading = await this.#call(signal, msMax, async (store, deadline): Promise<WitnessReadResult> => {
       const stored = await store.read(setId, deadline);
       if (stored === undefined) return { kind: 'missing', error: REASON.missing };
       const { value, version } = stored;
@@ -75,7 +76,11 @@ export class WitnessClient {
   }
 
   /** Writes over the version of `from`. After `unreachable` the write may still land, but its late response is ignored (rule 3). */
-  async swap(from: Reading, next: Omit<WitnessRecord, 'setId' | 'nonce'>, signal: Signal): Promise<Written> {
+  async swap(
+    from: WitnessReadResult,
+    next: Omit<WitnessRecord, 'setId' | 'nonce'>,
+    signal: Signal,
+  ): Promise<Written> {
     const { barrier, env } = this.#parts.deps;
     // A claim repeats the epoch of the record before it, for which this cluster vouches only if it has that epoch.
     const hasEpoch = barrier.ledger.epochs().some(({ id }) => id === next.epoch.id);
@@ -91,7 +96,7 @@ export class WitnessClient {
     return written ?? { kind: 'conflict', error: REASON.conflict };
   }
 
-  /** Reads and swaps, again after a conflict. `result` is `from` if there is no valid record, or `change` leaves it. */
+  /** Reads and swaps, retrying after a conflict. `result` is `from` if there is no valid record, or `change` leaves it unchanged. */
   async update(signal: Signal, change: (record: WitnessRecord) => WitnessRecord | undefined) {
     for (let attempt = 1; ; attempt++) {
       const from = await this.read(signal);
@@ -153,8 +158,9 @@ export class WitnessClient {
   }
 
   /**
-   * A revoked cluster has the key of the MAC. Once every secondary has the present root key, a record needs that too if it would
-   * fence this primary, add a grantor or replace its settings. Any other record may be its own from before the rotation.
+   * Whether `record` can be trusted, given that a revoked cluster has the MAC key. Once every secondary has the current root key,
+   * a record needs that key too if it would fence this primary, add a grantor or replace its settings. Any other record may be
+   * its own from before the rotation.
    */
   async #isCredible(record: WitnessRecord): Promise<boolean> {
     const { deps, store, clusterId } = this.#parts;
@@ -213,12 +219,12 @@ export class WitnessClient {
     if (result !== undefined) this.#noteWrite(typeof result === 'string' ? undefined : result.error);
   }
 
-  #health(): Reading | undefined {
+  #health(): WitnessReadResult | undefined {
     const error = this.#writeError;
     return this.#last?.kind === 'ok' && error !== undefined ? { kind: 'unreachable', error } : this.#last;
   }
 
-  #note(reading: Reading): void {
+  #note(reading: WitnessReadResult): void {
     const { deps, settings } = this.#parts;
     this.#last = reading;
     if (reading.kind !== 'unreachable') this.#lastContact = deps.env.clock.now();
@@ -244,7 +250,7 @@ export class WitnessClient {
   }
 }
 
-function found(record: WitnessRecord, version: string): Found {
+function found(record: WitnessRecord, version: string): FoundRecord {
   return { kind: 'ok', record, version, stamp: `${version} ${record.nonce}` };
 }
 

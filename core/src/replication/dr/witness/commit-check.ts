@@ -10,7 +10,7 @@ import type { WitnessParts } from './parts.ts';
 
 const CHECK_KEY = 'own/replication/dr/commit-check';
 const INTERVAL_MS = 2000;
-/** With the 3 s that `Fitness` waits, longer than a slow disk or an election of the storage holds up a commit. */
+/** Together with the 3 s that `Fitness` waits, this exceeds the time for which a slow disk or a storage election delays a commit. */
 const STALL_MS = 2000;
 
 type Row = { readonly leaseEnd?: number; readonly backlog?: BacklogSummary | undefined };
@@ -51,17 +51,17 @@ export class CommitCheck {
     return this.#waitingSince !== undefined && this.#now() - this.#waitingSince >= STALL_MS;
   }
 
-  /** A check that is queued behind this commit may still hang. */
+  /** Records a successful commit. A check that is queued behind it may still hang. */
   committed(): void {
     this.#waitingSince = this.#isChecking ? this.#now() : undefined;
   }
 
-  /** As an earlier active node has stored it. */
+  /** Returns the backlog summary that an earlier active node stored. */
   async storedBacklog(): Promise<BacklogSummary | undefined> {
     return (await this.#parts.deps.barrier.read((tx) => getJson<Row>(tx, CHECK_KEY)))?.backlog;
   }
 
-  /** A failure shows in `isStalled`. */
+  /** Runs the check if it is due. A failure shows in `isStalled`. */
   async runIfDue(signal: Signal, backlog: BacklogSummary | undefined): Promise<void> {
     if (this.#now() < this.#dueAt) return;
     this.#dueAt = this.#now() + INTERVAL_MS;

@@ -1,8 +1,8 @@
 /**
- * An operator's change of the settings.
+ * Applies an operator's change to the automatic failover settings.
  *
  * Invariants
- *   -  The primary is free when it stores a change, so no takeover happens under the former settings.
+ *   -  The pair is disarmed when the primary stores a change, so no takeover happens under the former settings.
  *   -  Before the mode is `on`, the lease is held, and the record and every secondary say that a promotion must claim.
  *   -  Only a new renewal or new grants let it leave `on`: a promotion may be under way. A suspension overrides this.
  */
@@ -14,20 +14,20 @@ import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
 import type { PrimarySide } from './primary-side.ts';
 import {
-  changed,
+  applySettingsChange,
   type FailoverSettings,
   promisesRenewals,
   type SettingsChange,
   whyUnsafe,
 } from './settings.ts';
 import { WITNESS_TEXT } from './texts.ts';
-import { ANSWER_MS_MAX } from './timing.ts';
+import { RESPONSE_MS_MAX } from './timing.ts';
 
 export const FAILOVER_FEATURE: Feature = 'local-auto-failover';
 
 type Secondary = { readonly id: string; readonly clusterId: string; readonly name?: string | undefined };
 
-export async function configure(
+export async function configureAutoFailover(
   parts: WitnessParts,
   side: PrimarySide,
   change: SettingsChange,
@@ -35,8 +35,8 @@ export async function configure(
   const { deps, report } = parts;
   const before = parts.settings();
   const secondaries = await activatedSecondaries(parts, side);
-  const next = { ...changed(before, change), ...designation(before, change, secondaries) };
-  // A cluster that has outgrown its delay can still be paused and turned off.
+  const next = { ...applySettingsChange(before, change), ...designation(before, change, secondaries) };
+  // A cluster whose delay has become too short for it can still be paused and turned off.
   const isStopping = (next.mode === 'off' || change.paused === true) && next.delayMs === before.delayMs;
   const unsafe = whyUnsafe(next, isStopping ? 0 : (deps.leadership?.electionMs() ?? 0));
   if (unsafe !== undefined) throw badRequest(unsafe);
@@ -48,7 +48,7 @@ export async function configure(
   if (setsUp) await checkWitness(parts, side);
   side.run();
   await side.whileDisarmed('its settings are being changed', async (isFree) => {
-    if (!isFree || (next.mode !== 'on' && !(await side.confirmLease()))) mustBeUnbound(parts);
+    if (!isFree || (next.mode !== 'on' && !(await side.confirmLease()))) mustBeOffOrSuspended(parts);
     if (setsUp) await setUp(parts, side, { ...next, primaryClusterId: parts.clusterId() }, secondaries);
     else await store(parts, next);
   });
@@ -57,13 +57,13 @@ export async function configure(
   if (!setsUp || next.mode !== 'on') await silentAmong(parts, side, parts.guard.following());
 }
 
-/** For a command that could not rule out a takeover. */
-export function mustBeUnbound({ settings, guard }: WitnessParts): void {
+/** For a command that could not rule out a takeover: throws Refusal 503 if the mode is `on`, unless an operator has suspended it. */
+export function mustBeOffOrSuspended({ settings, guard }: WitnessParts): void {
   if (settings().mode === 'on' && guard.suspension()?.reason !== 'operator')
     throw new Refusal(503, WITNESS_TEXT.notDisarmed);
 }
 
-/** A cluster that has rejoined may have several IDs. The one in use comes first. */
+/** Lists the activated secondaries. A cluster that has rejoined may have several IDs, and the one in use comes first. */
 async function activatedSecondaries(
   { deps }: WitnessParts,
   side: PrimarySide,
@@ -101,7 +101,7 @@ function designation(
   throw badRequest(WITNESS_TEXT.whichSecondary(ids));
 }
 
-/** The first, if all are IDs of one cluster. */
+/** Returns the first secondary, if all are IDs of one cluster. */
 function onlyCluster([first, ...others]: readonly Secondary[]): Secondary | undefined {
   return others.every(({ clusterId }) => clusterId === first?.clusterId) ? first : undefined;
 }
@@ -139,14 +139,14 @@ async function setUp(
   if (parts.settings().mode === 'on') await confirm();
   const recordId = await side.renewer.recreate(confirm);
   const report = () => side.sessionOf(designated.clusterId)?.failover;
-  await parts.guard.until(() => report()?.recordId === recordId, 2 * ANSWER_MS_MAX);
+  await parts.guard.until(() => report()?.recordId === recordId, 2 * RESPONSE_MS_MAX);
   const error = report()?.recordId === recordId ? report()?.witnessError : 'it did not respond';
   if (error) throw badRequest(WITNESS_TEXT.noWitnessAt(designated.id, error));
   const commit = () => side.renewer.renewBefore(next, () => store(parts, next));
   await (next.mode === 'on' ? side.proposing(next, () => confirm().then(commit)) : commit());
 }
 
-/** Waits, bounded, until each of `secondaries` has answered a new heartbeat. Resolves with one that has not. */
+/** Waits, bounded, until each of `secondaries` has responded to a new heartbeat. Resolves with one that has not. */
 async function silentAmong(
   { deps, guard }: WitnessParts,
   side: PrimarySide,
@@ -154,7 +154,7 @@ async function silentAmong(
 ): Promise<Secondary | undefined> {
   const since = deps.env.clock.monotonic();
   const silent = () => secondaries.find(({ clusterId }) => !side.hasAnswered(clusterId, since));
-  await guard.until(() => silent() === undefined, ANSWER_MS_MAX);
+  await guard.until(() => silent() === undefined, RESPONSE_MS_MAX);
   return silent();
 }
 

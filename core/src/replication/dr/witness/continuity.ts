@@ -1,6 +1,7 @@
 /**
- * Whether a renewal counts (rule 9). A witness that was restored from a backup may have lost the claim of a cluster that serves by
- * now. So a primary whose lease has lapsed first renews for one `ttl`, in which that cluster fences it or loses its own lease.
+ * Decides whether a renewal counts (rule 9). A witness that was restored from a backup may have lost the claim of a cluster that
+ * serves by now. So a primary whose lease has lapsed first renews for one `ttl`, in which that cluster fences it or loses its own
+ * lease.
  */
 import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';
@@ -10,26 +11,26 @@ import { leaseMsMax, RESTORE_MS_MIN } from './timing.ts';
 export class Continuity {
   readonly #parts: WitnessParts;
   #held: Moment | undefined;
-  /** Unix time in ms. */
+  /** The end of the inherited lease, in Unix ms. */
   #inheritedEnd = 0;
-  /** This node's writes in a row: when the first one landed (monotonic), and the last one. */
+  /** This node's consecutive writes: when the first one succeeded (monotonic), and the last one. */
   #run: { readonly since: number; readonly stamp: string; readonly requested: Moment } | undefined;
 
   constructor(parts: WitnessParts) {
     this.#parts = parts;
   }
 
-  /** Call it often. */
+  /** Records whether the lease is held now. Call it often. */
   watchLease(): void {
     if (this.#parts.guard.lease()?.remainingMs) this.#held = momentOf(this.#parts.deps.env.clock);
   }
 
-  /** The end of the lease that an earlier active node of this cluster has stored. */
+  /** Adopts the end of the lease that an earlier active node of this cluster stored. */
   inherit(leaseEnd: number): void {
     this.#inheritedEnd = leaseEnd;
   }
 
-  /** For a write over `stamp` that is requested now. */
+  /** Begins a write over `stamp`. Returns whether it counts as a renewal; call `landed` if it succeeds. */
   begin(stamp: string | undefined, ttlMs: number): { readonly counts: boolean; landed(stamp: string): void } {
     const { clock } = this.#parts.deps.env;
     this.watchLease();

@@ -1,5 +1,5 @@
 /** Whether the record lets the designated secondary claim (rule 6). Pure. */
-import { positionOf, type WitnessRecord } from './record.ts';
+import { requiredPositionOf, type WitnessRecord } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 
@@ -17,9 +17,9 @@ export function whyIneligible(record: WitnessRecord, claimant: Claimant): string
   const { clusterId } = claimant;
   if (record.holder !== claimant.primaryClusterId) return REASON.otherHolder;
   if (record.claims.some((claim) => claim.clusterId !== clusterId)) return REASON.claimed;
-  // A primary of 0.3.0 stores no position. Any of its writes frees it.
+  // A primary of 0.3.0 stores no position, and any of its writes rules out a takeover.
   if (record.required === undefined) return claimant.hasPermit ? undefined : REASON.voided;
-  const position = positionOf(record);
+  const position = requiredPositionOf(record);
   if (position === 'open' || record.settings.revision !== claimant.settings.revision) return REASON.voided;
   const isReached = claimant.epochIds.includes(record.epoch.id) && claimant.durable >= position;
   return isReached ? undefined : REASON.outdated(position);

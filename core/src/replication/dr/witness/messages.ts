@@ -1,4 +1,4 @@
-/** What automatic failover adds to the heartbeats. An empty text stands for none. */
+/** What automatic failover adds to the heartbeats. An empty string means none. */
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import {
   appended,
@@ -19,7 +19,7 @@ const REASON = shown(300);
 /** The secondaries of a primary, and those of the one before it. */
 const RIVALS_MAX = 2 * SECONDARIES_MAX;
 
-/** No stamp looks like these, so a secondary of 0.3.0 takes them for void permits. */
+/** No stamp looks like these, so a secondary of 0.3.0 treats them as invalid permits. */
 export const PERMITS = { open: '', unchanged: 'unchanged', armed: 'armed' } as const;
 
 const SENT_TERMS = struct({
@@ -39,14 +39,14 @@ const SENT_TERMS = struct({
     isTtlChosen: flag,
     rivals: list(RIVALS_MAX, text),
   }),
-  /** Without it the secondary's delay runs, and `permit` can only arm. */
+  /** Whether the primary requests a grant. Otherwise the secondary's delay runs, and `permit` can only arm. */
   isAsking: flag,
   /** One of `PERMITS`. The stamp of the primary's last write to the record also means `armed`. */
   permit: text,
   /** Why the pair is not armed. */
   reason: REASON,
   recordId: text,
-  /** The primary reads `isUnstored` in a grant. Any grant frees one of 0.3.0. */
+  /** The primary understands `isUnstored` in a grant. A primary of 0.3.0 treats any grant as confirming a disarm. */
   takesUnstored: appended(flag, false),
   /** For how long the primary has been unable to serve clients; 0 if it can. */
   unfitMs: appended(whole, 0),
@@ -58,7 +58,7 @@ export type FailoverTerms = Omit<SentTerms, 'settings' | 'losslessRenewals'> & {
   readonly settings: FailoverSettings;
 };
 
-/** In a pong. */
+/** The automatic failover fields of a pong. */
 export const FAILOVER_TERMS = mapped<SentTerms, FailoverTerms>(
   SENT_TERMS,
   (terms) => ({ ...terms, losslessRenewals: terms.settings.losslessRenewals }),
@@ -66,7 +66,7 @@ export const FAILOVER_TERMS = mapped<SentTerms, FailoverTerms>(
     losslessRenewals === false ? { ...terms, settings: { ...terms.settings, losslessRenewals } } : terms,
 );
 
-/** In a ping. */
+/** The automatic failover fields of a ping. */
 export const FAILOVER_REPORT = struct({
   /** Why this secondary would not promote itself. */
   obstacle: REASON,

@@ -13,7 +13,7 @@ export type ArmingFacts = {
   readonly witnessError: string | undefined;
   /** The designated secondary is enrolled, and has finished its first copy. */
   readonly isEnrolled: boolean;
-  /** The designated secondary's latest. */
+  /** The designated secondary's latest session. */
   readonly session: SessionView | undefined;
   readonly isSilent: boolean;
   readonly confirmed: number;
@@ -22,7 +22,10 @@ export type ArmingFacts = {
   readonly isAwaited: boolean;
 };
 
-/** None of these disarms: the secondary checks its own readiness before a takeover, and claims when the witness returns. */
+/**
+ * Returns why the pair does not arm. None of these reasons disarms: the secondary checks its own readiness before a takeover, and
+ * claims when the witness returns.
+ */
 export function whyNotArm(facts: ArmingFacts): string | undefined {
   const { settings, session } = facts;
   if (session === undefined || facts.isSilent) return REASON.absent;
@@ -39,6 +42,7 @@ export function whyNotArm(facts: ArmingFacts): string | undefined {
   return report?.stamp ? undefined : REASON.unconfirmed;
 }
 
+/** Returns why the settings or a suspension forbid arming. */
 export function whyForbidden({ settings, now, electionMs, isSuspended }: ArmingFacts): string | undefined {
   if (settings.mode === 'off') return REASON.off;
   if (settings.paused) return REASON.paused;
@@ -47,8 +51,8 @@ export function whyForbidden({ settings, now, electionMs, isSuspended }: ArmingF
   return whyUnsafe(settings, electionMs);
 }
 
-/** The secondary lacks writes that the primary has acknowledged, or must now. */
-export function whyLeftBehind(facts: ArmingFacts): string | undefined {
+/** Returns a reason if the secondary lacks writes that the primary has acknowledged, or must acknowledge now. */
+export function whySecondaryBehind(facts: ArmingFacts): string | undefined {
   const { isEnrolled, session, confirmed, isAwaited, lagMs } = facts;
   if (!isEnrolled) return REASON.unenrolled;
   // It has come back with an old disk.

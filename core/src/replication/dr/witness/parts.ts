@@ -11,7 +11,7 @@ export type WitnessParts = Pick<DrContext, 'deps' | 'log' | 'observer'> & {
   readonly report: WriteGuardDeps['report'];
   readonly sessions: () => readonly SessionView[];
   readonly clusterId: () => string;
-  /** The stored ones, or the defaults. */
+  /** The stored settings, or the defaults. */
   readonly settings: () => FailoverSettings;
   /** Runs `work` under the command lock. */
   readonly command: <T>(work: () => Promise<T>) => Promise<T>;

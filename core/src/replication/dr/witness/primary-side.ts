@@ -18,19 +18,19 @@ import { Backlog } from './backlog.ts';
 import type { WitnessClient } from './client.ts';
 import { CommitCheck } from './commit-check.ts';
 import { type FailoverTerms, PERMITS } from './messages.ts';
-import { type ArmingFacts, whyForbidden, whyLeftBehind, whyNotArm } from './obstacle.ts';
+import { type ArmingFacts, whyForbidden, whyNotArm, whySecondaryBehind } from './obstacle.ts';
 import { mayBeArmed, type WitnessParts } from './parts.ts';
 import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
-import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
+import { BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, RESPONSE_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
 import { recoverSettings, refreshSettings } from './upkeep.ts';
 
 /** What a pong requests. */
-export type Asked = {
+export type PongRequest = {
   readonly leaseMs: number | undefined;
   readonly failover?: FailoverTerms;
-  /** Called at the secondary's grant, with whether it has stored what `permit` says. */
+  /** Called when the secondary's grant arrives, with whether it has stored what `permit` says. */
   readonly answered?: (isStored: boolean) => void;
 };
 
@@ -44,7 +44,7 @@ export class PrimarySide implements LeaseWitness {
   readonly #scope: Scope;
   readonly #arming = new Arming();
   readonly #commits: CommitCheck;
-  /** By cluster ID: when the last heartbeat that it answered was sent. */
+  /** By cluster ID: the send time of the last heartbeat to which it responded. */
   readonly #answers = new Map<string, Moment>();
   /** The commands that keep the pair disarmed. */
   readonly #holds = new Set<{ readonly reason: string }>();
@@ -56,7 +56,7 @@ export class PrimarySide implements LeaseWitness {
   #wasArmed = false;
   /** The designated secondary has found the position in the witness. */
   #isConfirmed = false;
-  /** What the record had to say at the last review. */
+  /** The content that the record needed at the last review. */
   #wanted = '';
   /** A request has waited at the loss gate for this WAL index. */
   #awaited = -1;
@@ -124,8 +124,8 @@ export class PrimarySide implements LeaseWitness {
     this.#tick();
   }
 
-  /** For each pong. */
-  ask({ clusterId, durable = -1 }: SessionView): Asked {
+  /** Returns what a pong requests. Call it for each pong. */
+  pongRequest({ clusterId, durable = -1 }: SessionView): PongRequest {
     const { deps, guard } = this.#parts;
     const configuredMs = guard.settings.writeLease?.ttlMs;
     if (!this.#isRunning) return { leaseMs: configuredMs };
@@ -162,7 +162,7 @@ export class PrimarySide implements LeaseWitness {
     return this.renewer.remainingMs();
   }
 
-  /** Rule 3. */
+  /** The loss gate (rule 3). */
   isWithinLoss(index: number, lossMsMax: number): boolean {
     if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
@@ -187,8 +187,9 @@ export class PrimarySide implements LeaseWitness {
   }
 
   /**
-   * The clusters that could be promoted. Without any it is the designated one, so that the lease depends on the witness. A designated
-   * former primary that has not rejoined counts even when it is revoked: it would serve on a witness that has lost the failover.
+   * The clusters that could be promoted. If there are none it is the designated one, so that the lease depends on the witness. A
+   * designated former primary that has not rejoined counts even when it is revoked: it would serve on a witness that has lost the
+   * failover.
    */
   grantors(): readonly string[] {
     const { guard, settings, clusterId } = this.#parts;
@@ -201,8 +202,8 @@ export class PrimarySide implements LeaseWitness {
   }
 
   /**
-   * Before the lease is given up, and only while disarmed. That it is held proves nothing, since a promotion may be waiting for
-   * its end. So this waits, bounded, for a new renewal or new grants.
+   * Waits, bounded, for a new renewal or new grants. Call it before the lease is given up, and only while disarmed. Holding the
+   * lease proves nothing, since a promotion may be waiting for it to end.
    */
   async confirmLease(): Promise<boolean> {
     const { guard, settings } = this.#parts;
@@ -211,7 +212,7 @@ export class PrimarySide implements LeaseWitness {
     const isConfirmed = () =>
       this.renewer.hasRenewed(since) || this.grantors().every((id) => this.hasAnswered(id, since));
     this.#pollAt = 0;
-    await guard.until(isConfirmed, ANSWER_MS_MAX);
+    await guard.until(isConfirmed, RESPONSE_MS_MAX);
     return isConfirmed() && guard.mayWrite();
   }
 
@@ -225,14 +226,14 @@ export class PrimarySide implements LeaseWitness {
     return sessions.sort((a, b) => b.lastHeardMonotonic - a.lastHeardMonotonic)[0];
   }
 
-  /** Disarms, waits a bounded time to be free, and stays disarmed during `work`. */
+  /** Disarms, waits a bounded time until a takeover is ruled out, and stays disarmed during `work`. */
   async whileDisarmed<T>(reason: string, work: (isFree: boolean) => Promise<T>): Promise<T> {
     const hold = { reason };
     const isFree = () => this.#isFree() || this.#parts.settings().mode === 'off';
     this.#holds.add(hold);
     try {
       this.#tick();
-      const waitMs = this.#parts.settings().mode === 'on' ? ANSWER_MS_MAX : BRIEF_MS_MAX;
+      const waitMs = this.#parts.settings().mode === 'on' ? RESPONSE_MS_MAX : BRIEF_MS_MAX;
       await this.#parts.guard.until(() => isFree() || this.signal.aborted, waitMs);
       return await work(isFree());
     } finally {
@@ -244,7 +245,7 @@ export class PrimarySide implements LeaseWitness {
     this.#arming.open();
   }
 
-  /** Returns whether it is free already. */
+  /** Disarms for a seal. Returns whether a takeover is already ruled out. */
   disarmForSeal(): boolean {
     this.renewer.noteSeal();
     this.#tick();
@@ -260,7 +261,7 @@ export class PrimarySide implements LeaseWitness {
     });
   }
 
-  /** It asks a connected secondary for no grants, so that this takes over. */
+  /** Whether it has stopped requesting grants from a connected secondary, so that the secondary takes over. */
   awaitsTakeover(): boolean {
     return this.#designated()?.connected === true && this.#yields();
   }
@@ -276,7 +277,7 @@ export class PrimarySide implements LeaseWitness {
       this.#whyGated(facts) ??
       whyForbidden(facts);
     if (cause !== undefined) return cause;
-    const obstacle = whyLeftBehind(facts) ?? whyNotArm(facts);
+    const obstacle = whySecondaryBehind(facts) ?? whyNotArm(facts);
     if (armedStamps.length === 0) return error ?? obstacle ?? REASON.unconfirmed;
     if ((obstacle === REASON.absent || obstacle === REASON.lagging) && !this.#isFree())
       return REASON.undecided(obstacle);
@@ -306,7 +307,7 @@ export class PrimarySide implements LeaseWitness {
   #review(): string | undefined {
     const { armedStamps, record, error } = this.renewer;
     const facts = this.#facts();
-    const cause = this.#whyHeld() ?? whyForbidden(facts) ?? whyLeftBehind(facts);
+    const cause = this.#whyHeld() ?? whyForbidden(facts) ?? whySecondaryBehind(facts);
     const mayHavePosition = record ? typeof record.required === 'number' : this.#lacksWitness();
     const obstacle = cause ?? (mayHavePosition ? undefined : error) ?? whyNotArm(facts);
     if (cause !== undefined) this.#arming.open();
@@ -348,7 +349,7 @@ export class PrimarySide implements LeaseWitness {
         this.#awaited > backlog.confirmed &&
         // The secondary first has to find a new active node.
         this.#now() - this.#startedAt >= REGAIN_MS_MAX &&
-        // Its last write is not worth the failover that this node is about to need.
+        // Acknowledging one more write is not worth blocking the failover that this node is about to need.
         !deps.commitsFail?.(),
     };
   }
@@ -395,14 +396,17 @@ export class PrimarySide implements LeaseWitness {
     return isCutOff ? REASON.noLease : undefined;
   }
 
-  /** It is 1 while a standby node may yet take over, so that the secondary tests itself meanwhile. */
+  /**
+   * How long this primary has been unfit. It is 1 while a standby node may still take over, so that the secondary tests itself
+   * meanwhile.
+   */
   #unfitMs(): number {
     if (this.#whyUnfit() === undefined)
       return this.#parts.deps.unfitCauses?.().some((cause) => LOCAL_CAUSES.includes(cause)) ? 1 : 0;
     return Math.max(1, Math.floor(this.#now() - (this.#unfitSince ?? this.#now())));
   }
 
-  /** Rule 10: an unfit primary lets the delay of its secondary run, if that can take over. */
+  /** Whether this unfit primary lets its secondary's delay run, which it does if the secondary can take over (rule 10). */
   #yields(): boolean {
     if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
     const session = this.#designated();
@@ -428,7 +432,10 @@ export class PrimarySide implements LeaseWitness {
     return this.#parts.guard.promotable().includes(this.#parts.settings().secondaryClusterId);
   }
 
-  /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must not be armed. */
+  /**
+   * Whether the lease may stop depending on the rivals. Once the record has this epoch and these secondaries, any other cluster
+   * is promoted only by force. It must not be armed.
+   */
   readonly #mayDropRivals = (): boolean =>
     this.renewer.stamp !== undefined && this.#holds.size === 0 && (this.#arming.isFree || this.#isEnrolled());
 
@@ -444,7 +451,7 @@ export class PrimarySide implements LeaseWitness {
     return this.#backlog;
   }
 
-  /** Once it is off, the record only has to say so. */
+  /** Once the mode is off, the record only has to be updated to say so. */
   #isPollDue(): boolean {
     const { store, settings } = this.#parts;
     if (this.#isPolling || this.#now() < this.#pollAt || store.role() !== 'primary') return false;

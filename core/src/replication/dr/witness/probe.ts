@@ -15,7 +15,7 @@ type TestRecord = {
   swap(from: Versioned | undefined): Promise<Versioned | undefined>;
 };
 
-/** Why `store` cannot be a witness; undefined if it passes. Rejects when a call fails, which proves nothing. */
+/** Returns why `store` cannot be a witness, or undefined if it passes. Rejects when a call fails, which proves nothing. */
 export async function probeWitness(
   store: WitnessStore,
   entropy: Entropy,
@@ -47,7 +47,7 @@ async function flawOf(record: TestRecord): Promise<string | undefined> {
   };
   const first = await record.swap(undefined);
   if (first === undefined) return 'it refused to create a record';
-  // This read also fills any cache on the way, for the later one to notice.
+  // This read also fills any intermediate cache, so that the later read detects it.
   const stale = await staleness(first);
   if (stale !== undefined) return stale;
   const second = await record.swap(first);

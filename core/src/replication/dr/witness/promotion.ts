@@ -20,7 +20,7 @@ import { BRIEF_MS_MAX, leaseMsMax } from './timing.ts';
 import type { Claim } from './view.ts';
 
 export type PromotionRequest = {
-  /** Of an automatic failover. */
+  /** The claim of an automatic failover. */
   readonly claim?: Claim | undefined;
   readonly withoutWitness?: boolean | undefined;
   /** What is known of the primary. `handed-over`: it follows this cluster already. */
@@ -54,7 +54,7 @@ export class WitnessedPromotion {
     this.#wasArmed = side?.isArmed() === true;
   }
 
-  /** The new primary has to begin with a suspended write lease. */
+  /** Whether the new primary must begin with a suspended write lease. */
   get isOverridden(): boolean {
     return this.#isOverridden;
   }
@@ -64,29 +64,29 @@ export class WitnessedPromotion {
     return this.#record?.secondaries ?? [];
   }
 
-  /** The new epoch must be higher. */
+  /** The epoch counter that the new epoch must exceed. */
   get epochCounter(): number {
     return this.#record?.epoch.counter ?? 0;
   }
 
-  /** While the secondary still runs, so that a refusal does not restart its delay. */
+  /** Checks the witness while the secondary still runs, so that a refusal does not restart its delay. */
   async check(): Promise<void> {
     const { claim, primary, signal } = this.#request;
     if (claim !== undefined) return this.#mustHold(claim);
     if (primary === 'handed-over' || this.#parts.store.role() === 'warm-standby') return;
-    // Also when this cluster believes that it is off: it may have missed the change.
+    // Read even if this cluster has automatic failover off: it may have missed the change.
     const found = await this.#client.read(
       signal,
       this.#parts.settings().mode === 'on' ? undefined : BRIEF_MS_MAX,
     );
     if (found.kind === 'ok') this.#record = found.record;
     if (this.#latestSettings()?.mode !== 'on') return;
-    if (found.kind !== 'ok') return this.#doWithout(found.error);
+    if (found.kind !== 'ok') return this.#continueWithoutWitness(found.error);
     this.#mustBeEligible(found.record);
     this.#mustClaim = true;
   }
 
-  /** After the secondary has stopped granting. Resolves when no renewal of another cluster can be running. */
+  /** Call it after the secondary has stopped granting. Resolves when no other cluster's renewal can still be valid. */
   async secure(): Promise<void> {
     const { claim, signal } = this.#request;
     if (claim !== undefined) return this.#mustHold(claim);
@@ -96,12 +96,12 @@ export class WitnessedPromotion {
       this.#mustBeEligible(record);
       return withClaim(record, clusterId(), uuid(deps.env.entropy));
     });
-    if (result.kind !== 'ok') return this.#doWithout(result.error);
+    if (result.kind !== 'ok') return this.#continueWithoutWitness(result.error);
     if (from.kind === 'ok') this.#servedUntil = this.#side?.servedUntil(from.record.settings, from.stamp);
     return this.#awaitRenewal(result.record);
   }
 
-  /** Those of the new primary, which may have `enrolled` the former one. */
+  /** Returns the settings of the new primary, which may have `enrolled` the former one. */
   settings(enrolled: KnownSecondary | undefined): FailoverSettings | undefined {
     const { deps, clusterId } = this.#parts;
     const before = this.#latestSettings();
@@ -166,8 +166,11 @@ export class WitnessedPromotion {
     await deps.env.timers.sleep(waitMs, signal);
   }
 
-  /** A demoted primary renews nothing. Its successor then serves as soon as all others follow, or the witness returns. */
-  #doWithout(error: string): void {
+  /**
+   * Continues without the witness. A demoted primary renews nothing, so its successor serves as soon as all others follow, or the
+   * witness returns.
+   */
+  #continueWithoutWitness(error: string): void {
     if (this.#request.withoutWitness) this.#isOverridden = true;
     else if (this.#request.primary !== 'demoted') throw badRequest(WITNESS_TEXT.needsOverride(error));
   }

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Standing, standingOf, type WitnessRecord, withClaim, withoutClaim } from './record.ts';
+import {
+  type RenewalStatus,
+  renewalStatusOf,
+  type WitnessRecord,
+  withClaim,
+  withoutClaim,
+} from './record.ts';
 import { defaultSettings } from './settings.ts';
 
 const epoch = (counter: number, id: string) => ({
@@ -27,7 +33,7 @@ test('a primary renews over its own history and its own claim, and over nothing 
   const primary = { clusterId: 'b', epochs: [epoch(1, 'a'), epoch(3, 'b')], term: 4, headIndex: 7 };
   const forked = { ...RECORD, epoch: epoch(2, 'c') };
   const contested = withClaim(withClaim(RECORD, 'c', '1'), 'b', '2');
-  const cases: readonly (readonly [WitnessRecord, Standing])[] = [
+  const cases: readonly (readonly [WitnessRecord, RenewalStatus])[] = [
     [RECORD, 'renewable'],
     [{ ...RECORD, term: 5 }, 'renewable'],
     [{ ...RECORD, holder: 'b', epoch: epoch(3, 'b'), term: 5 }, 'deposed'],
@@ -42,5 +48,5 @@ test('a primary renews over its own history and its own claim, and over nothing 
     [withoutClaim(contested, 'b'), 'claimed'],
   ];
   for (const [record, standing] of cases)
-    assert.equal(standingOf(record, primary), standing, JSON.stringify(record));
+    assert.equal(renewalStatusOf(record, primary), standing, JSON.stringify(record));
 });

@@ -10,12 +10,12 @@ import type { FailoverSettings } from './settings.ts';
 
 const LABEL = 'holdfast witness v1';
 
-/** The WAL index that the designated secondary needs for a takeover. None is enough for `open`. */
-export type Position = number | 'open';
+/** The WAL index that the designated secondary needs for a takeover. `open` allows no takeover at any index. */
+export type RequiredPosition = number | 'open';
 
 export type WitnessRecord = {
   readonly setId: string;
-  /** New with each write of an operator. Two sites that read the same ID use the same witness. */
+  /** Changes with each write by an operator. Two sites that read the same ID use the same witness. */
   readonly id: string;
   readonly epoch: Epoch;
   /** Cluster ID of the primary that renewed last. */
@@ -24,10 +24,10 @@ export type WitnessRecord = {
   readonly secondaries: readonly string[];
   /** Grows with each active node that renews. */
   readonly term: number;
-  /** Those of the last renewal, which lasts no longer than their `ttlMs`. */
+  /** The settings of the last renewal, which lasts no longer than their `ttlMs`. */
   readonly settings: FailoverSettings;
   /** Absent if a primary of 0.3.0 wrote the record. */
-  readonly required?: Position;
+  readonly required?: RequiredPosition;
   /** The holder renews only to serve what it still can, until the designated secondary claims. */
   readonly unfit?: true | undefined;
   /** This renewal gave the holder no lease (rule 9), so it does not restart the delay of the designated secondary. */
@@ -36,33 +36,33 @@ export type WitnessRecord = {
   readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
   /** A node of the holder wrote this just before its seal. The next renewal drops it. */
   readonly sealing?: true;
-  /** Of `epoch`, in hex (`link/rotation.ts`). */
+  /** Key proofs of `epoch`, in hex (`link/rotation.ts`). */
   readonly keyProofs?: readonly string[] | undefined;
-  /** The same of `claims` and `settings`. */
+  /** Key proofs of `claims` and `settings`. */
   readonly claimProofs?: readonly string[] | undefined;
-  /** New with each write, so that no value and no ETag repeats. */
+  /** Changes with each write, so that no value and no ETag repeats. */
   readonly nonce: string;
 };
 
 type Mac = (message: Bytes) => Bytes;
 
-export type Primary = {
+export type RenewingPrimary = {
   readonly clusterId: string;
   readonly epochs: readonly Epoch[];
   /** Undefined until this node has renewed. */
   readonly term: number | undefined;
-  /** Of its WAL. Undefined while it may write anyway: its secondaries follow it, or an operator has decided. */
+  /** The head of its WAL. Undefined while it may write anyway: its secondaries follow it, or an operator has decided. */
   readonly headIndex: number | undefined;
 };
 
 /**
- *   superseded  another cluster was promoted after this one, or beside it
+ * Whether a primary may renew the record, or why not. ¶   superseded  another cluster was promoted after this one, or beside it
  *   claimed     another cluster may be about to serve
  *   forked      the holder has a lower epoch, but one that this cluster did not succeed
  *   deposed     a later active node, or a clone of this cluster, has renewed
  *   rolledBack  this cluster lacks a WAL entry that it has required of its secondary
  */
-export type Standing = 'renewable' | 'superseded' | 'claimed' | 'forked' | 'deposed' | 'rolledBack';
+export type RenewalStatus = 'renewable' | 'superseded' | 'claimed' | 'forked' | 'deposed' | 'rolledBack';
 
 export function encodeRecord(record: WitnessRecord, mac: Mac): string {
   return signed(JSON.stringify(record), mac);
@@ -77,7 +77,10 @@ export function decodeRecord(value: string, setId: string, mac: Mac): WitnessRec
 }
 
 /** Rule 1: a primary never renews over a claim, a higher epoch, a higher term or a position beyond its head. */
-export function standingOf(record: WitnessRecord, { clusterId, epochs, term, headIndex }: Primary): Standing {
+export function renewalStatusOf(
+  record: WitnessRecord,
+  { clusterId, epochs, term, headIndex }: RenewingPrimary,
+): RenewalStatus {
   const isInHistory = epochs.some(({ id }) => id === record.epoch.id);
   if (!isInHistory && record.epoch.counter >= (epochs.at(-1)?.counter ?? 0)) return 'superseded';
   const claim = record.claims.at(-1);
@@ -90,7 +93,7 @@ export function standingOf(record: WitnessRecord, { clusterId, epochs, term, hea
   return typeof required === 'number' && required > (headIndex ?? required) ? 'rolledBack' : 'renewable';
 }
 
-export function positionOf({ required = 'open', sealing }: WitnessRecord): Position {
+export function requiredPositionOf({ required = 'open', sealing }: WitnessRecord): RequiredPosition {
   return sealing ? 'open' : required;
 }
 

@@ -14,15 +14,21 @@ import { Mutex } from '../../../base/mutex.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
-import type { LeaseAsked } from '../primary/session-view.ts';
+import type { LeaseRequest } from '../primary/session-view.ts';
 import { PROMOTION_KEY, type Promotion } from '../rows.ts';
-import { leftMs, momentOf } from '../safety/quorum.ts';
+import { momentOf, remainingLeaseMs } from '../safety/quorum.ts';
 import type { Arming } from './arming.ts';
-import type { Found, Reading, WitnessClient } from './client.ts';
+import type { FoundRecord, WitnessClient, WitnessReadResult } from './client.ts';
 import { proveActive } from './commit-check.ts';
 import { Continuity } from './continuity.ts';
 import type { WitnessParts } from './parts.ts';
-import { type Position, positionOf, type Standing, standingOf, type WitnessRecord } from './record.ts';
+import {
+  type RenewalStatus,
+  type RequiredPosition,
+  renewalStatusOf,
+  requiredPositionOf,
+  type WitnessRecord,
+} from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 import { advanceMs } from './timing.ts';
@@ -48,11 +54,11 @@ export class Renewer {
   readonly continuity: Continuity;
   readonly #deps: RenewerDeps;
   readonly #mutex = new Mutex();
-  /** Of the last writes, if all of them had a position. */
+  /** The stamps of the last writes, if all of them had a position. */
   #armedStamps: readonly string[] = [];
   #term: number | undefined;
-  #renewal: LeaseAsked | undefined;
-  #written: Found | undefined;
+  #renewal: LeaseRequest | undefined;
+  #written: FoundRecord | undefined;
   #record: WitnessRecord | undefined;
   #error: string | undefined;
   /** Both are monotonic. */
@@ -64,7 +70,7 @@ export class Renewer {
     this.continuity = new Continuity(deps);
   }
 
-  /** Of this node's last write, until the record, the settings or the secondaries are known to have changed. */
+  /** The stamp of this node's last write, until the record, the settings or the secondaries are known to have changed. */
   get stamp(): string | undefined {
     const written = this.#written;
     if (written?.record.secondaries.join() !== this.#deps.guard.promotable().join()) return undefined;
@@ -75,7 +81,7 @@ export class Renewer {
     return this.#armedStamps;
   }
 
-  /** The next poll has something to write. */
+  /** Whether the next poll has something to write. */
   get isDue(): boolean {
     const { arming, deps, mustRenew, isUnfit, confirmed, mayAdvance } = this.#deps;
     const { required, unfit } = this.#written?.record ?? {};
@@ -84,7 +90,7 @@ export class Renewer {
     return mayAdvance() && confirmed() > required && deps.env.clock.monotonic() >= this.#advanceAt;
   }
 
-  /** The last valid one that it saw. */
+  /** The last valid record that it read. */
   get record(): WitnessRecord | undefined {
     return this.#record;
   }
@@ -94,13 +100,13 @@ export class Renewer {
     return this.#error;
   }
 
-  /** The witness responds, but only `recreate` may write over what it has. */
+  /** Whether the witness responds, but only `recreate` may overwrite its record. */
   get needsOperator(): boolean {
     const responds = this.#deps.client.view()?.state !== 'unreachable';
     return responds && this.#error !== undefined && this.#written === undefined;
   }
 
-  /** Another node was just sealed. If that has cost the quorum, the leader lease of this one ends meanwhile. */
+  /** Whether another node was just sealed. If that has cost the quorum, this node's leader lease ends meanwhile. */
   get isNodeSealing(): boolean {
     return this.#deps.deps.env.clock.monotonic() < this.#sealingUntil;
   }
@@ -111,14 +117,14 @@ export class Renewer {
     this.#sealingUntil = env.clock.monotonic() + (leadership?.electionMs() ?? 0);
   }
 
-  /** Whether a renewal that was requested after the monotonic time `since` has landed. */
+  /** Whether a renewal that was requested after the monotonic time `since` has succeeded. */
   hasRenewed(since: number): boolean {
     return (this.#renewal?.monotonic ?? since) > since;
   }
 
   remainingMs(): number {
     const { deps, settings } = this.#deps;
-    return leftMs(deps.env.clock, this.#renewal, settings().ttlMs);
+    return remainingLeaseMs(deps.env.clock, this.#renewal, settings().ttlMs);
   }
 
   /** Reads the record, and renews if that is due. */
@@ -178,9 +184,9 @@ export class Renewer {
     return error ?? (this.#deps.guard.mayWrite() ? undefined : REASON.probation);
   }
 
-  #standing({ record }: Found): Standing {
+  #standing({ record }: FoundRecord): RenewalStatus {
     const { deps, guard, clusterId } = this.#deps;
-    return standingOf(record, {
+    return renewalStatusOf(record, {
       clusterId: clusterId(),
       epochs: deps.barrier.ledger.epochs(),
       term: this.#term,
@@ -188,7 +194,7 @@ export class Renewer {
     });
   }
 
-  async #nextTerm(from: Reading): Promise<number> {
+  async #nextTerm(from: WitnessReadResult): Promise<number> {
     // An election may follow a promotion before the first lease is stored.
     const assuredMs = from.kind === 'ok' && (await this.#succeeds(from)) ? this.#deps.settings().ttlMs : 0;
     this.continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, { assuredMs }));
@@ -197,16 +203,16 @@ export class Renewer {
   }
 
   /** A position holds only for the primary that wrote it, and under the same settings. */
-  #positionIn(from: Reading, { revision }: FailoverSettings): Position {
+  #positionIn(from: WitnessReadResult, { revision }: FailoverSettings): RequiredPosition {
     if (from.kind !== 'ok') return 'open';
     const { holder, settings } = from.record;
     return holder === this.#deps.clusterId() && settings.revision === revision
-      ? positionOf(from.record)
+      ? requiredPositionOf(from.record)
       : 'open';
   }
 
-  /** The first renewal after a promotion, which has waited out the former lease or followed a demotion. */
-  async #succeeds({ record }: Found): Promise<boolean> {
+  /** Whether this is the first renewal after a promotion, which has waited out the former lease or followed a demotion. */
+  async #succeeds({ record }: FoundRecord): Promise<boolean> {
     const { deps, clusterId, settings } = this.#deps;
     if (record.claims.at(-1)?.clusterId === clusterId()) return true;
     if (record.holder === clusterId() || !settings().rivals.includes(record.holder)) return false;
@@ -215,7 +221,7 @@ export class Renewer {
 
   /** Resolves with the error, if any. */
   async #write(
-    from: Reading,
+    from: WitnessReadResult,
     fields: Pick<WitnessRecord, 'id' | 'term' | 'settings'>,
   ): Promise<string | undefined> {
     const { client, arming, deps, guard, clusterId, settings, confirmed, isUnfit, signal } = this.#deps;

@@ -1,9 +1,10 @@
 /**
- * Automatic failover on a secondary, from the start of its role to its stop (rules 6 and 7). Until it has settings it runs no task.
+ * Automatic failover on a secondary, from the start of its role to its stop (rules 6 and 7). Until it has settings it runs no
+ * task.
  *
  * Invariants
  *   -  What a heartbeat says of the arming is stored before the grant, or else the grant says that it is not.
- *   -  A grant abandons a claim. None leaves while a claim is being written, or during the promotion.
+ *   -  A grant abandons a claim. None is sent while a claim is being written, or during the promotion.
  *   -  A commit precedes the first grant and every withdrawal. So neither comes from a deposed node, nor after a promotion whose
  *      commit only seemed to fail.
  */
@@ -15,9 +16,9 @@ import { Mutex } from '../../../base/mutex.ts';
 import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { reasonOf } from '../../skeleton/words.ts';
-import type { Granted } from '../protocol/heartbeat.ts';
+import type { GrantResult } from '../protocol/heartbeat.ts';
 import { failoverIn } from '../rows.ts';
-import type { Found, Reading, WitnessClient } from './client.ts';
+import type { FoundRecord, WitnessClient, WitnessReadResult } from './client.ts';
 import { proveActive } from './commit-check.ts';
 import { whyIneligible } from './eligibility.ts';
 import { type FailoverReport, type FailoverTerms, PERMITS } from './messages.ts';
@@ -30,7 +31,7 @@ import { REASON } from './texts.ts';
 import { pollMs, silenceMsMax, TICK_MS } from './timing.ts';
 import type { Claim } from './view.ts';
 
-/** From a claim until the promotion stops this role. Nobody serves meanwhile. */
+/** The time limit from a claim until the promotion stops this role. No cluster serves meanwhile. */
 const PROMOTION_MS_MAX = 60_000;
 /** How long a grant waits for the arming to be stored. */
 const STORE_MS_MAX = 500;
@@ -48,18 +49,21 @@ export class SecondarySide {
   readonly #client: WitnessClient;
   readonly #scope: Scope;
   readonly #silence: Silence;
-  /** The write for a heartbeat may outlast its connection. */
+  /** The write for a heartbeat may outlive its connection. */
   readonly #storing = new Mutex();
-  /** Such a write that changes only the arming is running. */
+  /** Whether such a write is running that changes only the arming. */
   #isArming = false;
   #state: State = { kind: 'watching' };
-  /** Unix time in ms, with what has been reported about the silence since then. Undefined if that silence is no outage. */
+  /**
+   * The last grant in Unix ms, and what has been reported about the silence since then. Undefined if that silence is not an
+   * outage.
+   */
   #lastGrant: { readonly time: number; reported?: 'obstacle' | 'failover' } | undefined;
-  /** Both are those of the last heartbeat. */
+  /** Both come from the last heartbeat. */
   #permit = '';
   #reason: string = REASON.disarmed;
   /** The last response of the witness. */
-  #reading: Reading | undefined;
+  #reading: WitnessReadResult | undefined;
   #recordId = '';
   #seen: Omit<FailoverReport, 'obstacle'> = { recordId: '', stamp: '', witnessError: '' };
   /** A probe that found a flaw is repeated only when an operator sets up the record again. */
@@ -92,11 +96,11 @@ export class SecondarySide {
     });
   }
 
-  /** For each pong. Resolves with whether this cluster may grant. */
-  async heard(terms: FailoverTerms | undefined): Promise<Granted> {
+  /** Handles the terms of each pong. Resolves with whether this cluster may grant. */
+  async onPong(terms: FailoverTerms | undefined): Promise<GrantResult> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
-    this.#silence.heard(terms);
+    this.#silence.onHeartbeat(terms);
     const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
     this.#logUnfit();
@@ -105,7 +109,7 @@ export class SecondarySide {
     const isNewPermit = permit !== this.#permit && permit !== this.#seen.stamp;
     if (isNewPermit || recordId !== this.#recordId) this.#polledAt = Number.NEGATIVE_INFINITY;
     [this.#recordId, this.#permit] = [recordId, permit];
-    // The first heartbeat of a connection still calls this cluster absent.
+    // The first heartbeat of a connection still reports this cluster as absent.
     this.#reason = reason === REASON.absent ? REASON.disarmed : reason;
     this.#lastGrant = { time: deps.env.clock.now() };
     this.#silence.restart();
@@ -113,13 +117,13 @@ export class SecondarySide {
     return isStored || 'unstored';
   }
 
-  /** The silence that follows is no outage. Undefined if there is nothing to store. */
+  /** Disarms, so that the silence that follows is not an outage. Returns undefined if there is nothing to store. */
   disarm(reason: string): Promise<void> | undefined {
     this.#lastGrant = undefined;
     return this.#storeDisarmed(reason);
   }
 
-  /** For each ping. */
+  /** Returns the report for a ping. */
   report(): FailoverReport | undefined {
     return this.#isRunning ? { ...this.#seen, obstacle: this.#obstacle() ?? '' } : undefined;
   }
@@ -142,12 +146,12 @@ export class SecondarySide {
     return REASON.withoutWitness(reason === undefined || reason === error ? error : `${reason}; ${error}`);
   }
 
-  /** The primary is alive, and says that it cannot serve. */
+  /** Whether the primary is alive and reports that it cannot serve. */
   isPrimaryUnfit(): boolean {
     return this.#silence.isUnfit(this.#parts.settings());
   }
 
-  /** Once for each period of unfitness. */
+  /** Logs once for each period of unfitness. */
   #logUnfit(): void {
     const isUnfit = this.isPrimaryUnfit();
     if (isUnfit && !this.#hasLoggedUnfit)
@@ -177,7 +181,7 @@ export class SecondarySide {
     return this.#state.kind === 'claiming' || this.#state.kind === 'promoting';
   }
 
-  /** As this cluster has stored it. */
+  /** Whether this cluster has stored that it is armed. */
   isArmed(): boolean {
     const { armedRevision, revision } = this.#parts.settings();
     return armedRevision === revision && !this.#wasRecovered();
@@ -287,25 +291,28 @@ export class SecondarySide {
     this.#client.checkWritesIfDue(this.#scope);
   }
 
-  /** A read proves little: this site may lack the right to write, or have a gateway that drops the condition of a swap. */
+  /**
+   * Probes the witness. A read proves little: this site may lack the right to write, or have a gateway that drops the condition
+   * of a swap.
+   */
   async #probe(recordId: string): Promise<string> {
     if (this.#probed !== undefined && (this.#probed.flaw === '' || this.#probed.recordId === recordId))
       return this.#probed.flaw;
-    // It holds up the polls, so a lost route must show as soon as in a read.
+    // The probe delays the polls, so it must detect a lost route as fast as a read does.
     const failure = await this.#client.probe(this.signal, CALL_MS_MAX);
     if (failure?.kind === 'unreachable') return failure.error;
     this.#probed = { recordId, flaw: failure?.error ?? '' };
     return this.#probed.flaw;
   }
 
-  #isOwnClaim(reading: Reading): boolean {
+  #isOwnClaim(reading: WitnessReadResult): boolean {
     const attempt = this.#state.kind === 'watching' ? this.#state.attempt : undefined;
     return (
       attempt !== undefined && reading.kind === 'ok' && reading.record.claims.at(-1)?.attempt === attempt.id
     );
   }
 
-  async #onSilence(reading: Reading): Promise<void> {
+  async #onSilence(reading: WitnessReadResult): Promise<void> {
     const [settings, silence, now] = [this.#parts.settings(), this.#silence, this.#now()];
     const refusal = this.#whyNoClaim();
     // The primary must be able to renew again.
@@ -339,7 +346,7 @@ export class SecondarySide {
       );
   }
 
-  async #claim(from: Found): Promise<void> {
+  async #claim(from: FoundRecord): Promise<void> {
     const { deps, clusterId, settings } = this.#parts;
     const { clock, entropy } = deps.env;
     if (deps.leadership?.isCertain() === false || this.#state.kind !== 'watching') return;
@@ -389,7 +396,7 @@ export class SecondarySide {
   }
 
   /** Rule 7: takes back a claim of this cluster that no attempt is using. */
-  async #withdraw(from: Found): Promise<void> {
+  async #withdraw(from: FoundRecord): Promise<void> {
     const { clusterId, report } = this.#parts;
     const own = from.record.claims.find((claim) => claim.clusterId === clusterId());
     if (own === undefined || (this.#state.kind === 'watching' && this.#state.attempt?.id === own.attempt))
@@ -405,7 +412,7 @@ export class SecondarySide {
   }
 }
 
-function errorOf(reading: Reading, recordId: string): string {
+function errorOf(reading: WitnessReadResult, recordId: string): string {
   if (reading.kind === 'unreachable') return reading.error;
   return reading.kind === 'ok' && (recordId === '' || reading.record.id === recordId)
     ? ''

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DR } from '../../../testing/sites.ts';
 import { viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
-import { changed, defaultSettings, whyUnsafe } from './settings.ts';
+import { applySettingsChange, defaultSettings, whyUnsafe } from './settings.ts';
 
 test('a ttl that nobody chose follows the delay', () => {
   let settings = defaultSettings();
@@ -13,15 +13,21 @@ test('a ttl that nobody chose follows the delay', () => {
     [2040, 2000],
     [60_000, 10_000],
   ]) {
-    settings = changed(settings, { delayMs });
+    settings = applySettingsChange(settings, { delayMs });
     assert.deepEqual([settings.ttlMs, whyUnsafe(settings, 0)], [ttlMs, undefined]);
   }
-  assert.match(whyUnsafe(changed(settings, { delayMs: 2000 }), 0) ?? '', /at least 2.04s.*writes$/);
+  assert.match(
+    whyUnsafe(applySettingsChange(settings, { delayMs: 2000 }), 0) ?? '',
+    /at least 2.04s.*writes$/,
+  );
 });
 
 test('a chosen ttl stays, and the refusal says to lower it', () => {
-  for (const chosen of [defaultSettings(10_000), changed(defaultSettings(), { ttlMs: 10_000 })])
-    assert.match(whyUnsafe(changed(chosen, { delayMs: 5000 }), 0) ?? '', /at least 10.2s.*lower "ttl"/);
+  for (const chosen of [defaultSettings(10_000), applySettingsChange(defaultSettings(), { ttlMs: 10_000 })])
+    assert.match(
+      whyUnsafe(applySettingsChange(chosen, { delayMs: 5000 }), 0) ?? '',
+      /at least 10.2s.*lower "ttl"/,
+    );
 });
 
 test('the secondary learns whether the ttl was chosen', async () => {

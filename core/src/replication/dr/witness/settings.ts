@@ -1,6 +1,6 @@
 /**
  * The settings of automatic failover. Pure. They are part of the role row, so a snapshot restore leaves them alone. The primary
- * sends them with every heartbeat, and each secondary stores them before it answers.
+ * sends them with every heartbeat, and each secondary stores them before it responds.
  */
 import { goDuration } from '../../../base/time.ts';
 import {
@@ -36,24 +36,24 @@ export type FailoverSettings = Chosen & {
   readonly secondaryClusterId: string;
   /** Unix time in ms before which the pair does not arm; 0 without a cooldown. */
   readonly cooldownUntil: number;
-  /** By an operator, or by a configured write lease. Until then `ttlMs` follows `delayMs`. */
+  /** Whether an operator or a configured write lease set the TTL. Until then `ttlMs` follows `delayMs`. */
   readonly isTtlChosen: boolean;
   /** Cluster IDs whose grants the lease needs until the next renewal, enrolled or not. On a secondary: its primary's grantors. */
   readonly rivals: readonly string[];
   /** The cluster ID of the former primary, until it rejoins. */
   readonly absentPrimary?: string | undefined;
   /**
-   * On the designated secondary: the primary has armed it under this revision. A node of 0.3.0 drops the field before it answers a
-   * heartbeat, so that answer frees the primary too.
+   * On the designated secondary: the primary has armed it under this revision. A node of 0.3.0 drops the field before it answers
+   * a heartbeat, so that response also rules out a takeover.
    */
   readonly armedRevision?: number | undefined;
-  /** The last Raft recovery before that, if any. A later one may have taken the data back, and so disarms. */
+  /** The last Raft recovery before that, if any. A later one may have rolled the data back, and so disarms. */
   readonly armedRecovery?: number | undefined;
 };
 
 const DURATION_MS_MAX = 30 * 24 * 3_600_000;
 
-/** `ttlMs` is that of a configured write lease. */
+/** Returns the default settings. `ttlMs` is that of a configured write lease. */
 export function defaultSettings(ttlMs?: number): FailoverSettings {
   return {
     mode: 'off',
@@ -73,8 +73,8 @@ export function defaultSettings(ttlMs?: number): FailoverSettings {
   };
 }
 
-/** A write of `mode` ends the cooldown, and so does a resume. `off` also ends a pause. */
-export function changed(before: FailoverSettings, change: SettingsChange): FailoverSettings {
+/** Applies `change` to the settings. Writing `mode` or resuming ends the cooldown, and `off` also ends a pause. */
+export function applySettingsChange(before: FailoverSettings, change: SettingsChange): FailoverSettings {
   const named = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
   const endsCooldown = change.mode !== undefined || change.paused === false;
   const isTtlChosen = before.isTtlChosen || change.ttlMs !== undefined;
@@ -106,6 +106,7 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
   };
 }
 
+/** Whether acknowledged renewals of tokens and leases must survive an automatic failover. */
 export function promisesRenewals({ mode, losslessRenewals }: FailoverSettings): boolean {
   return mode === 'on' && losslessRenewals !== false;
 }
@@ -114,7 +115,7 @@ export function withRivals(settings: FailoverSettings, clusterIds: readonly stri
   return { ...settings, rivals: [...new Set([...settings.rivals, ...clusterIds])] };
 }
 
-/** Why these durations cannot be safe. `electionMs` is how long this cluster may be without an active node. */
+/** Returns why these durations are unsafe, if they are. `electionMs` is how long this cluster may be without an active node. */
 export function whyUnsafe(settings: FailoverSettings, electionMs: number): string | undefined {
   const { delayMs, maxLossMs, ttlMs, cooldownMs } = settings;
   for (const [name, ms] of Object.entries({ delay: delayMs, max_loss: maxLossMs, cooldown: cooldownMs })) {
@@ -132,7 +133,7 @@ export function whyUnsafe(settings: FailoverSettings, electionMs: number): strin
   return undefined;
 }
 
-/** The most whole seconds that are safe with this delay, between the shortest lease and the default one. */
+/** Returns the longest TTL in whole seconds that is safe with this delay, between the shortest lease and the default one. */
 function ttlMsFor(delayMs: number): number {
   const safeMs = 1000 * Math.floor(delayMs / Math.round(1000 * CLOCK_RATE_MAX));
   return Math.max(WRITE_LEASE_MS_MIN, Math.min(safeMs, WRITE_LEASE_DEFAULTS.ttlMs));

@@ -1,22 +1,22 @@
 /** How long the primary has been silent or unfit, on the link and at the witness, as one node of a secondary sees it (rules 6 and 7). */
 import type { Clock } from '../../../base/env.ts';
-import type { Reading } from './client.ts';
+import type { WitnessReadResult } from './client.ts';
 import type { FailoverTerms } from './messages.ts';
 import type { FailoverSettings } from './settings.ts';
 import { CALL_MS_MAX } from './store.ts';
 import { leaseMsMax, objectionMs, REGAIN_MS_MAX, RESTORE_MS_MIN } from './timing.ts';
 
-/** Times are monotonic. A new active node knows nothing of the time before it. */
+/** Tracks that silence in monotonic time. A new active node knows nothing of the time before it started. */
 export class Silence {
   readonly #clock: Clock;
   #grantedAt: number;
   /** When a renewal was last seen, unless that asked for a takeover or gave no lease. */
   #renewedAt = Number.NEGATIVE_INFINITY;
   #stamp: string | undefined;
-  /** Since then the record has been read without a gap, and nobody else has written it. */
+  /** Since this time the record has been read without a gap, and no other node has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
-  /** By the last heartbeat. */
+  /** According to the last heartbeat. */
   #unfitUntil = 0;
   /** When the last renewal was seen, if it asked for a takeover. */
   #unfitAt = Number.NEGATIVE_INFINITY;
@@ -30,7 +30,7 @@ export class Silence {
     this.#grantedAt = clock.monotonic();
   }
 
-  /** Of the last write before this node's claim. */
+  /** The stamp of the last write before this node's claim. */
   get stamp(): string | undefined {
     return this.#stamp;
   }
@@ -43,7 +43,7 @@ export class Silence {
     return this.#renewedAt;
   }
 
-  /** The primary has said within the delay that it cannot serve, in its last heartbeat or its last renewal. */
+  /** Whether the primary has reported within the delay that it cannot serve, in its last heartbeat or its last renewal. */
   isUnfit({ delayMs }: FailoverSettings): boolean {
     return this.isUnfitByHeartbeat() || this.#clock.monotonic() < this.#unfitAt + delayMs;
   }
@@ -56,21 +56,24 @@ export class Silence {
     this.#grantedAt = this.#clock.monotonic();
   }
 
-  /** For each heartbeat. */
-  heard(terms: FailoverTerms | undefined): void {
+  /** Call it for each heartbeat. */
+  onHeartbeat(terms: FailoverTerms | undefined): void {
     const at = this.#clock.monotonic();
     this.#unfitUntil = terms?.unfitMs ? at + terms.settings.delayMs : 0;
     this.#yielding = terms?.unfitMs && !terms.isAsking ? { since: at - terms.unfitMs, at } : undefined;
     this.#mayBeCopy = false;
   }
 
-  /** A node that has never heard the primary may be a copy, to which an idle pair looks silent. Its original withdraws the claim. */
+  /**
+   * Records this node's claim. A node that has never been in contact with the primary may be a copy, to which an idle pair looks
+   * silent. Its original withdraws the claim.
+   */
   claimed(): void {
     if (this.#mayBeCopy) this.#claimedAt = this.#clock.monotonic();
   }
 
-  /** For each read, except those that show this node's claim, which proves that nobody has renewed. */
-  note(reading: Reading): void {
+  /** Call it for each read, except those that show this node's claim, which proves that no node has renewed. */
+  note(reading: WitnessReadResult): void {
     const now = this.#clock.monotonic();
     const hasGap = now - this.#readAt > RESTORE_MS_MIN + CALL_MS_MAX;
     this.#readAt = reading.kind === 'ok' ? now : Number.NEGATIVE_INFINITY;
@@ -83,13 +86,16 @@ export class Silence {
     this.#stamp = stamp;
   }
 
-  /** An unfit primary renews until the claim, which therefore comes early. */
+  /** When this node may claim. An unfit primary renews until the claim, which therefore comes early. */
   claimAt(settings: FailoverSettings): number {
     const earlyMs = Number.isFinite(this.#unfitAt) ? Math.min(leaseMsMax(settings), settings.delayMs / 2) : 0;
     return this.outageAt(settings) - earlyMs;
   }
 
-  /** While the primary asks for a takeover, the delay counts from the start of its unfitness, so an election here does not restart it. */
+  /**
+   * When the silence counts as an outage. While the primary asks for a takeover, the delay counts from the start of its
+   * unfitness, so an election here does not restart it.
+   */
   outageAt(settings: FailoverSettings): number {
     const silentSince = Math.max(this.#grantedAt, this.#renewedAt);
     const yielding = this.#yielding;
@@ -98,12 +104,12 @@ export class Silence {
     return Math.max(since + settings.delayMs, silentSince + leaseMsMax(settings));
   }
 
-  /** By then the primary's lease had ended, unless it has written the record since `stamp`. */
+  /** The time by which the primary's lease had ended, unless it has written the record since `stamp`. */
   servedUntil(settings: FailoverSettings): number {
     return Math.max(this.#grantedAt, this.#unchangedSince) + leaseMsMax(settings);
   }
 
-  /** By then every grant and every renewal has ended. */
+  /** When this node may promote itself: every grant and every renewal has ended by then. */
   promoteAt(settings: FailoverSettings): number {
     return Math.max(
       this.outageAt(settings),

@@ -6,7 +6,7 @@
  */
 import type { Signal } from '../../../base/env.ts';
 
-/** A new TLS connection to another continent, and a write there. */
+/** The deadline of a call. It allows for a new TLS connection to another continent, and a write there. */
 export const CALL_MS_MAX = 3000;
 
 /** A version is opaque. No value is ever written twice, so a hash of the value will do. */
@@ -17,7 +17,7 @@ export interface WitnessStore {
   readonly type: string;
   /** For operators, without credentials. Two sites may reach one witness at different locations. */
   readonly location: string;
-  /** Undefined when there is no such record. A name consists of letters, digits and hyphens. */
+  /** Reads a record; undefined if it does not exist. A name consists of letters, digits and hyphens. */
   read(name: string, signal: Signal): Promise<Versioned | undefined>;
   /**
    * Writes `value` if the record has the version `expected`, or if there is none and none is expected. Resolves with the new
@@ -29,6 +29,6 @@ export interface WitnessStore {
     value: string,
     signal: Signal,
   ): Promise<string | undefined>;
-  /** Only for the records of the probe. */
+  /** Deletes a record. Only the probe uses it. */
   remove?(name: string, signal: Signal): Promise<void>;
 }

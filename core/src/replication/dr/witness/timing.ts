@@ -1,17 +1,17 @@
-/** The intervals of the protocol. Only `leaseMsMax` and `RESTORE_MS_MIN` bear on who may serve. */
+/** The intervals of the protocol. Only `leaseMsMax` and `RESTORE_MS_MIN` affect who may serve. */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { CLOCK_RATE_MAX } from '../safety/settings.ts';
 import type { FailoverSettings } from './settings.ts';
 
-/** Between two looks of a side at its timers. */
+/** The interval at which each side checks its timers. */
 export const TICK_MS = 200;
-/** A secondary that keeps a request waiting for this long is left behind. */
+/** The pair disarms when the secondary keeps a request waiting for this long. */
 export const LAG_MS_MIN = 1000;
-/** Requests wait through the beginning of a lapse: a secondary reconnects and grants within this time. */
+/** How long requests wait after the lease lapses. A secondary reconnects and grants within this time. */
 export const REGAIN_MS_MAX: number = 3 * HEARTBEAT_MS;
 /** How long a command waits for a heartbeat's round trip or a call to the witness. */
-export const ANSWER_MS_MAX: number = 5 * HEARTBEAT_MS;
-/** The same unless the mode is `on`. */
+export const RESPONSE_MS_MAX: number = 5 * HEARTBEAT_MS;
+/** Replaces `RESPONSE_MS_MAX` when the mode is not `on`. */
 export const BRIEF_MS_MAX = 500;
 /** Each conflict is a renewal, and those are much further apart than a read and a swap. */
 export const SWAP_ATTEMPTS_MAX = 5;
@@ -28,12 +28,15 @@ export function redialMs({ delayMs }: FailoverSettings): number {
   return Math.min(Math.max(delayMs / 3, 2 * HEARTBEAT_MS), 4 * HEARTBEAT_MS);
 }
 
-/** Between two renewals, or two reads of the record. */
+/** The interval between renewals, or between reads of the record. */
 export function pollMs({ ttlMs }: FailoverSettings): number {
   return Math.min(2000, ttlMs / 4);
 }
 
-/** Between two advances of the required position. A secondary's disk image that lacks less than this, and a poll, passes for current. */
+/**
+ * The interval between advances of the required position. A secondary's disk image that is behind by less than this plus a poll
+ * is treated as current.
+ */
 export function advanceMs({ maxLossMs }: FailoverSettings): number {
   return Math.min(maxLossMs / 2, 10_000);
 }
@@ -43,12 +46,12 @@ export function objectionMs(settings: FailoverSettings): number {
   return pollMs(settings) + HEARTBEAT_MS;
 }
 
-/** After this long without a grant the primary renews. Half of the shortest lease would pass between any two heartbeats. */
+/** After this long without a grant the primary renews. Half of the shortest lease would elapse between any two heartbeats. */
 export function silenceMsMax({ ttlMs }: FailoverSettings): number {
   return Math.max(ttlMs / 2, 1.4 * HEARTBEAT_MS);
 }
 
-/** The pair does not arm with more lag. */
+/** The largest lag with which the pair arms. */
 export function lagMsMax({ maxLossMs }: FailoverSettings): number {
   return Math.max(maxLossMs / 2, LAG_MS_MIN);
 }

@@ -24,7 +24,10 @@ export async function refreshSettings(
   }));
 }
 
-/** An old disk, or a copy from a snapshot, may not know that automatic failover is on. Resolves with whether the witness says so. */
+/**
+ * Recovers the settings from the witness, because an old disk or a copy from a snapshot may not know that automatic failover is
+ * on. Resolves with whether it is.
+ */
 export async function recoverSettings(
   { deps, store }: WitnessParts,
   client: WitnessClient,

@@ -35,7 +35,7 @@ export type Claim = {
   readonly claimed: number;
   readonly delayMs: number;
   readonly maxLossMs: number;
-  /** The primary had asked for it. */
+  /** The primary had requested the takeover. */
   readonly isUnfit?: true;
 };
 

@@ -29,7 +29,7 @@ export type ActivationPayload = {
   readonly id: string;
   readonly cluster_id: string;
   readonly primary_cluster_addr: string;
-  /** Of all nodes, since another may be active when the token is used. Absent for a single address. */
+  /** The addresses of all nodes, since another may be active when the token is used. Absent for a single address. */
   readonly primary_cluster_addrs?: readonly string[];
   readonly ca_cert: string;
   readonly client_cert: string;
@@ -70,7 +70,7 @@ export function activationPayload(
 }
 
 /**
- * The set and the link that a payload describes; root keys will be sealed to `pair`. Refusal 400 when it is
+ * Returns the replication set and the link that a payload describes; root keys will be sealed to `pair`. Refusal 400 when it is
  * invalid.
  */
 export function linkOfPayload(
@@ -124,7 +124,7 @@ function clientKey(crypto: Crypto, value: unknown): Bytes {
   }
 }
 
-/** The form sealed to `publicKey`: base64url, without dots, so that it cannot be mistaken for a JWT. */
+/** Encrypts the payload to `publicKey`. The result is base64url without dots, so that it cannot be mistaken for a JWT. */
 export function sealActivation(crypto: Crypto, publicKey: Bytes, payload: ActivationPayload): string {
   return toBase64Url(sealTo(crypto, publicKey, 'activation', utf8(JSON.stringify(payload))));
 }
@@ -150,8 +150,8 @@ export function isJwt(token: string): boolean {
 }
 
 /**
- * The claim `addr` of a wrapping JWT, '' when it has none. The signature is checked by the primary that made
- * the token, when it is unwrapped there; here it only gives the address. Refusal 400 when it is not a JWT.
+ * The claim `addr` of a wrapping JWT, '' when it has none. The signature is checked by the primary that issued the token, when it
+ * is unwrapped there; here it only gives the address. Refusal 400 when it is not a JWT.
  */
 export function addressOfJwt(token: string): string {
   const middle = fromBase64(token.trim().split('.')[1] ?? '');

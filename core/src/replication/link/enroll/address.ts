@@ -18,7 +18,7 @@ export function dialAddress(address: string): string | undefined {
   return port < 1 || port > 65_535 ? undefined : `${found[1]}:${port}`;
 }
 
-/** As status shows it. */
+/** Formats a dial address as the status shows it. */
 export function shownAddress(dial: string): string {
   return `https://${dial}`;
 }

@@ -7,7 +7,10 @@ import type { Certificate } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import type { TlsMaterial } from '../network.ts';
 
-/** No clock is asked, since it may be wrong just then. The end is RFC 5280's date for "no well-defined expiration" (4.1.2.5). */
+/**
+ * A validity period that does not depend on the clock, which may be wrong at creation. The end is RFC 5280's date for "no
+ * well-defined expiration" (4.1.2.5).
+ */
 export const ALWAYS_VALID: { readonly notBefore: number; readonly notAfter: number } = {
   notBefore: Date.UTC(1970, 0, 2),
   notAfter: Date.UTC(9999, 11, 31, 23, 59, 59),
@@ -16,7 +19,7 @@ export const ALWAYS_VALID: { readonly notBefore: number; readonly notAfter: numb
 /** `authority` is the CA, `server` the primary's leaf. The field names are stored. */
 export type SetCertificates = { readonly authority: Certificate; readonly server: Certificate };
 
-/** A new CA and the primary's own leaf. */
+/** Creates a new CA and the primary's own leaf certificate. */
 export async function createSetCa(env: Env, setId: string): Promise<SetCertificates> {
   const authority = await env.crypto.createAuthority({ commonName: `rep-${setId}`, ...ALWAYS_VALID });
   const server = await env.crypto.createLeaf(authority, {
@@ -27,7 +30,7 @@ export async function createSetCa(env: Env, setId: string): Promise<SetCertifica
   return { authority, server };
 }
 
-/** A leaf for one secondary. */
+/** Creates the leaf certificate of one secondary. */
 export function createSecondaryLeaf(env: Env, ca: Certificate, id: string): Promise<Certificate> {
   return env.crypto.createLeaf(ca, {
     commonName: `secondary-${id}`.slice(0, 64),
@@ -36,7 +39,7 @@ export function createSecondaryLeaf(env: Env, ca: Certificate, id: string): Prom
   });
 }
 
-/** One leaf for all nodes of a cluster. The CA's key is discarded, since it signs nothing else. */
+/** Creates one leaf certificate for all nodes of a cluster. The CA's key is discarded, since it signs nothing else. */
 export async function createNodeCa(env: Env): Promise<TlsMaterial> {
   const authority = await env.crypto.createAuthority({ commonName: 'nodes', ...ALWAYS_VALID });
   const identity = await env.crypto.createLeaf(authority, {

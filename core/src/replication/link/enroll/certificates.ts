@@ -10,9 +10,9 @@ import { loadBytes, loadCertificate, type StoredCertificate, storeCertificate } 
 export type CertificatePair = { readonly authority: StoredCertificate; readonly server: StoredCertificate };
 
 export type Certificates = CertificatePair & {
-  /** `rotationOf` at their creation. */
+  /** The value of `rotationOf` when they were created. */
   readonly rotation?: string | undefined;
-  /** Newest first. They let a peer of their time connect. Its pinned key decides what it may do. */
+  /** Newest first. They let a peer that still trusts them connect. Its pinned key decides what it may do. */
   readonly retired?: readonly CertificatePair[] | undefined;
 };
 
@@ -29,12 +29,12 @@ export async function createCertificates(
   });
 }
 
-/** Without the other fields of a row. */
+/** Returns only the certificate fields of a row. */
 export function certificatesIn({ authority, server, rotation, retired }: Certificates): Certificates {
   return { authority, server, ...(rotation && { rotation }), ...(retired && { retired }) };
 }
 
-/** The present pair first. */
+/** Returns all certificate pairs, the current one first. */
 export function pairsIn({ authority, server, retired = [] }: Certificates): readonly CertificatePair[] {
   return [{ authority, server }, ...retired];
 }

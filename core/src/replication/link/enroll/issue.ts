@@ -25,13 +25,13 @@ export type Issuer = {
   readonly setId: string;
   readonly authority: StoredCertificate;
   readonly server: StoredCertificate;
-  /** `rotationOf` now. */
+  /** The current value of `rotationOf`. */
   readonly rotation: string | undefined;
   readonly apiAddress: string;
   readonly clusterAddresses: readonly string[];
-  /** Without a configured `primary_cluster_addr`. */
+  /** Used when no `primary_cluster_addr` is configured. */
   readonly nodeAddresses: readonly string[];
-  /** Stores the secondary in the request's transaction, so that it, the wrapping token and its answer are one WAL entry. */
+  /** Stores the secondary in the request's transaction, so that it, the wrapping token and its response are one WAL entry. */
   enroll(secondary: EnrolledSecondary): Promise<void>;
 };
 

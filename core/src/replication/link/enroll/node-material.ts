@@ -1,7 +1,7 @@
 /**
- * The TLS material with which the nodes of one cluster forward requests to each other: one certificate for all of them, under
- * a CA that signs nothing else. Only an unsealed node of this cluster can read it. A former root key opens the material of
- * its time, so each root key has its own.
+ * The TLS material with which the nodes of one cluster forward requests to each other: one certificate for all of them, under a
+ * CA that signs nothing else. Only an unsealed node of this cluster can read it. A former root key decrypts the material that was
+ * stored under it, so each root key has its own.
  */
 
 import { toBase64 } from '../../../base/bytes.ts';
@@ -25,7 +25,7 @@ type Stored = {
   readonly rootKeyId?: string;
 };
 
-export async function readMaterial(store: Store): Promise<NodeMaterial | undefined> {
+export async function readNodeMaterial(store: Store): Promise<NodeMaterial | undefined> {
   const stored = await store.read((tx) => getJson<Stored>(tx, MATERIAL_KEY));
   return (
     stored && {
@@ -36,15 +36,18 @@ export async function readMaterial(store: Store): Promise<NodeMaterial | undefin
   );
 }
 
-export function isOutdated({ rootKeyId }: NodeMaterial, barrier: BarrierControl): boolean {
+export function isNodeMaterialOutdated({ rootKeyId }: NodeMaterial, barrier: BarrierControl): boolean {
   const { id, generation } = barrier.rootKeyInfo();
   return rootKeyId === undefined ? generation > 1 : rootKeyId !== id;
 }
 
-/** Creates the material unless that of the present root key is stored. A full disk leaves the outdated one, so that reads go on. */
-export async function ensureMaterial(barrier: BarrierControl, env: Env): Promise<NodeMaterial> {
-  const known = await readMaterial(barrier);
-  if (known !== undefined && !isOutdated(known, barrier)) return known;
+/**
+ * Creates the material unless it is already stored under the current root key. On a full disk the outdated material stays, so
+ * that reads continue.
+ */
+export async function ensureNodeMaterial(barrier: BarrierControl, env: Env): Promise<NodeMaterial> {
+  const known = await readNodeMaterial(barrier);
+  if (known !== undefined && !isNodeMaterialOutdated(known, barrier)) return known;
   const made = { ...(await createNodeCa(env)), rootKeyId: barrier.rootKeyInfo().id };
   const stored: Stored = {
     identity: storeCertificate(made.identity),

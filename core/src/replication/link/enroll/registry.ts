@@ -34,12 +34,13 @@ export type EnrolledSecondary = {
   /** The pin under which it knows its primary. Absent until the first rotation after its enrolment. */
   readonly primaryPin?: string | undefined;
   /** Renewed credentials that it may have stored, newest first. All are valid until it confirms one. */
-  readonly offers?: readonly Offer[] | undefined;
+  readonly offers?: readonly CredentialOffer[] | undefined;
   /** The pin of its activation token, once that is replaced. */
   readonly firstPin?: string | undefined;
 };
 
-export type Offer = {
+/** Renewed credentials that a secondary has not confirmed yet. */
+export type CredentialOffer = {
   readonly pin: string;
   readonly packageKey: string;
   readonly rotation: string;
@@ -66,7 +67,10 @@ export function isSameEnrolment(
   return (one?.firstPin ?? one?.pin) === (other?.firstPin ?? other?.pin);
 }
 
-/** A rotation ends the certificate of an unused activation token, because the old keys decrypt it from a snapshot or the WAL. */
+/**
+ * Whether the activation token has expired. A rotation also invalidates an unused token's certificate, because the old keys
+ * decrypt it from a snapshot or the WAL.
+ */
 export function isExpired(row: EnrolledSecondary, now: number, rotation: string | undefined): boolean {
   return row.usedBy === undefined && (now > row.expires || row.tokenRotation !== rotation);
 }

@@ -1,4 +1,4 @@
-/** From an activation token to a link: unwrapped at the primary's API, or opened with this cluster's own key. */
+/** Resolves an activation token to a link, by unwrapping it at the primary's API or opening it with this cluster's own key. */
 
 import { isPassingStatus } from '@holdfast/api/retry';
 import { OUTAGE_STATUS, statusForFailedCheck } from '../../../base/outage.ts';
@@ -19,7 +19,10 @@ type Options = ConnectOptions & { readonly token: string };
 /** A kind of replication, and where it stores the key pair of `generate-public-key`. */
 export type Enrolment = TokenKind & { readonly keyPairKey: string };
 
-/** Refusal 400 with Vault's texts, which clients compare. This spends a JWT, whatever happens later. */
+/**
+ * Resolves the token, or throws Refusal 400 with Vault's messages, which clients compare. This spends a JWT, whatever happens
+ * later.
+ */
 export async function resolveActivation(
   deps: Deps,
   enrolment: Enrolment,

@@ -13,7 +13,7 @@ export type ConnectOptions = {
   readonly clientKeyPem: string;
 };
 
-/** The primary's API answered the unwrap call with a status that is no success. */
+/** The primary's API responded to the unwrap call with an error status. */
 export class UnwrapRefused extends Error {
   override readonly name = 'UnwrapRefused';
   readonly status: number;
@@ -26,8 +26,8 @@ export class UnwrapRefused extends Error {
 }
 
 /**
- * PUT `<apiAddress>/v1/sys/wrapping/unwrap` with `token`; resolves with the `data` of the answer. Rejects with
- * UnwrapRefused for another status, with Error (whose message may be shown) when it was not reached.
+ * PUT `<apiAddress>/v1/sys/wrapping/unwrap` with `token`; resolves with the `data` of the response. Rejects with UnwrapRefused
+ * for another status, with Error (whose message may be shown) when it was not reached.
  */
 export type UnwrapAtPrimary = (
   request: Omit<ConnectOptions, 'token' | 'primaryApiAddr'> & {

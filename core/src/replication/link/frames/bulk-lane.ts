@@ -1,9 +1,9 @@
 /**
- * Keeps large frames from holding up the small ones of the same connection, such as heartbeats and grants. The network gets only as
- * much of them as it delivers in a round trip and `QUEUE_MS`. The rest waits here, where other frames can pass it.
+ * Keeps large frames from holding up the small ones of the same connection, such as heartbeats and grants. The network gets only
+ * as much of them as it delivers in a round trip and `QUEUE_MS`. The rest waits here, where other frames can overtake it.
  *
- * The receiver reports how many bytes it has read (`credit`). A frame that does not fit the window is sent as `part` frames.
- * Bulk frames keep their order. The reader must never wait for `send`, because it takes the credits.
+ * The receiver reports how many bytes it has read (`credit`). A frame that does not fit the window is sent as `part` frames. Bulk
+ * frames keep their order. The reader must never wait for `send`, because it handles the credits.
  */
 import { type Bytes, concat } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
@@ -34,21 +34,21 @@ export type Throughput = {
 export const LINK_LOAD = struct({ writeRate: number, capacity: optional(number), isSaturated: flag });
 export type LinkLoad = Of<typeof LINK_LOAD>;
 
-/** The receiver sends a credit after so much, and no part but the last is smaller. */
+/** The receiver sends a credit after this many bytes, and only the last part is smaller. */
 const CREDIT_BYTES = 16 * 1024;
-/** Uncredited bytes stay below `CREDIT_BYTES`, so this always leaves room for a part. */
+/** Uncredited bytes stay below `CREDIT_BYTES`, so this always leaves space for a part. */
 const WINDOW_BYTES_MIN = 2 * CREDIT_BYTES;
 /** Only a whole frame is credited, so with one in flight the link would be idle for each round trip. */
 const PARTS_IN_WINDOW = 8;
 const QUEUE_MS = 250;
-/** It also stands for the round trip until that is measured. */
+/** Also used as the round trip until that is measured. */
 const ROUND_TRIP_MS_MAX = 1000;
 export const METER_MS = 5000;
 /** A sender that has not waited for this long has caught up. */
 const IDLE_MS = 1000;
 
 export class BulkLane<F extends AnyFrame> {
-  /** Of the parts so far. It tells a large response that is on its way from one that never comes. */
+  /** Bytes of the parts read so far. It distinguishes a large response in transit from one that never arrives. */
   partBytesRead = 0;
   readonly #env: Env;
   readonly #channel: FrameChannel<F | LaneFrame>;
@@ -57,7 +57,7 @@ export class BulkLane<F extends AnyFrame> {
   readonly #order = new Mutex();
   readonly #credits: Wakeup;
   readonly #delivered: Meter;
-  /** Totals: what the peer has read of ours, and what we have reported of its. */
+  /** Totals: how many of our bytes the peer has read, and how many of its bytes we have reported as read. */
   #credited = 0;
   #reported = 0;
   #parts: Bytes[] = [];
@@ -78,7 +78,7 @@ export class BulkLane<F extends AnyFrame> {
     this.#delivered = new Meter(env.clock, METER_MS);
   }
 
-  /** Waits for as long as the session lasts: a peer whose disk is slow goes on sending heartbeats. */
+  /** Sends a bulk frame. It waits for as long as the session lasts, because a peer with a slow disk still sends heartbeats. */
   send(whole: F): Promise<void> {
     const encoded = this.#channel.encode(whole);
     return this.#order.run(async () => {
@@ -99,7 +99,7 @@ export class BulkLane<F extends AnyFrame> {
     });
   }
 
-  /** For every frame that is read. Returns the frame that it completes, or else itself. */
+  /** Call it for every frame that is read. Returns the frame that it completes, or else the frame itself. */
   take(read: F | LaneFrame): F | LaneFrame {
     const total = this.#channel.totals.read;
     if (total - this.#reported >= CREDIT_BYTES) {
@@ -109,7 +109,7 @@ export class BulkLane<F extends AnyFrame> {
         .sendWithin({ kind: 'credit', total }, LINK_SILENCE_MS_MAX, 'silence')
         .catch(() => this.#channel.close());
     }
-    if (!isOfLane(read)) return read;
+    if (!isLaneFrame(read)) return read;
     if (read.kind === 'part') return this.#join(read) ?? read;
     this.#credit(read.total);
     return read;
@@ -168,7 +168,7 @@ export class BulkLane<F extends AnyFrame> {
     if (!isLast) return undefined;
     const whole = this.#channel.decode(concat(...this.#parts));
     [this.#parts, this.#partsBytes] = [[], 0];
-    if (isOfLane(whole)) throw new MalformedFrame(`a ${whole.kind} came in parts`);
+    if (isLaneFrame(whole)) throw new MalformedFrame(`a ${whole.kind} came in parts`);
     return whole;
   }
 
@@ -177,6 +177,6 @@ export class BulkLane<F extends AnyFrame> {
   }
 }
 
-export function isOfLane(read: AnyFrame): read is LaneFrame {
+export function isLaneFrame(read: AnyFrame): read is LaneFrame {
   return read.kind === 'part' || read.kind === 'credit';
 }

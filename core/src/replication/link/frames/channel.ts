@@ -13,10 +13,10 @@ export type ChannelEnv = Pick<Env, 'timers' | 'crypto'>;
 export class PeerSilent extends Fault {}
 
 /** What a deadline bounds: the whole frame, as in a handshake, or a time in which none of its bytes move. */
-export type Bound = 'frame' | 'silence';
+export type DeadlineKind = 'frame' | 'silence';
 
-/** How often the bytes are counted within the deadline. */
-const LOOKS = 4;
+/** How many times the byte count is checked within the deadline. */
+const CHECKS_PER_DEADLINE = 4;
 
 export class FrameChannel<F extends AnyFrame> {
   readonly connection: Connection;
@@ -42,7 +42,7 @@ export class FrameChannel<F extends AnyFrame> {
     return this.#codec.decode(bytes, this.#crc32);
   }
 
-  /** Resolves when there is room for another frame. It may be encoded already. */
+  /** Sends a frame, which may already be encoded. Resolves when the connection can accept another. */
   send(frame: F | Bytes): Promise<void> {
     const bytes = frame instanceof Uint8Array ? frame : this.encode(frame);
     this.totals.sent += bytes.length;
@@ -50,7 +50,7 @@ export class FrameChannel<F extends AnyFrame> {
   }
 
   /** Like `send`, but closes the connection and throws Fault when the peer does not read for `ms`. */
-  async sendWithin(frame: F | Bytes, ms: number, bound: Bound = 'frame'): Promise<void> {
+  async sendWithin(frame: F | Bytes, ms: number, bound: DeadlineKind = 'frame'): Promise<void> {
     const moved = () => (bound === 'silence' ? this.connection.bytesSent : 0);
     const { outcome, timedOut } = await this.#withDeadline(ms, moved, () => this.send(frame));
     if (timedOut) throw new Fault(`the peer read nothing for ${ms} ms`);
@@ -61,7 +61,7 @@ export class FrameChannel<F extends AnyFrame> {
    * The next frame, or undefined when the connection has ended. Closes the connection and throws Fault when nothing
    * arrives within `ms`, or MalformedFrame when the bytes do not decode.
    */
-  async receiveWithin(ms: number, bound: Bound = 'frame'): Promise<F | undefined> {
+  async receiveWithin(ms: number, bound: DeadlineKind = 'frame'): Promise<F | undefined> {
     const moved = () => (bound === 'silence' ? this.connection.bytesReceived : 0);
     const { outcome, timedOut } = await this.#withDeadline(ms, moved, () => this.#receive());
     if (outcome.status === 'rejected') throw outcome.reason;
@@ -86,14 +86,14 @@ export class FrameChannel<F extends AnyFrame> {
     }
   }
 
-  /** Runs `work`, and ends it by closing the connection when the count of `moved` has stood still for `ms`. */
+  /** Runs `work`, and ends it by closing the connection when the count of `moved` has not changed for `ms`. */
   async #withDeadline<T>(
     ms: number,
     moved: () => number,
     work: () => Promise<T>,
   ): Promise<{ readonly outcome: PromiseSettledResult<T>; readonly timedOut: boolean }> {
     const scope = createScope();
-    const deadline = standstill(this.#timers, ms, moved, scope.signal).then(
+    const deadline = untilStalled(this.#timers, ms, moved, scope.signal).then(
       () => {
         this.close();
         return true;
@@ -109,16 +109,16 @@ export class FrameChannel<F extends AnyFrame> {
   }
 }
 
-/** Resolves when the count of `moved` has stood still for `ms`. */
-export async function standstill(
+/** Resolves when the count of `moved` has not changed for `ms`. */
+export async function untilStalled(
   timers: Timers,
   ms: number,
   moved: () => number,
   signal: Signal,
 ): Promise<void> {
-  for (let looks = 0; looks < LOOKS; ) {
+  for (let looks = 0; looks < CHECKS_PER_DEADLINE; ) {
     const before = moved();
-    await timers.sleep(ms / LOOKS, signal);
+    await timers.sleep(ms / CHECKS_PER_DEADLINE, signal);
     looks = moved() === before ? looks + 1 : 0;
   }
 }

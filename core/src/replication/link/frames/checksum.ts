@@ -10,7 +10,7 @@ import { MalformedFrame } from './wire.ts';
 export type Crc32 = (bytes: Bytes) => number;
 
 export const SUM_BYTES = 4;
-/** For tools without an `Env`. A channel uses the platform's, which is several times as fast. */
+/** A portable implementation for tools without an `Env`. A channel uses the platform's, which is several times as fast. */
 const PORTABLE: Crc32 = crcOf(0xedb88320);
 
 /** Fills the last `SUM_BYTES` of `bytes` with the checksum of the rest, big-endian, and returns `bytes`. */

@@ -14,7 +14,7 @@ export type Field<T> = {
 
 export type FrameFormat<F> = Field<F> & { readonly kind: string; readonly number: number };
 
-/** The value of a field or a frame. */
+/** The value type of a field or a frame. */
 export type Of<F extends Field<unknown>> = ReturnType<F['read']>;
 
 type Appended = { readonly isAppended: true };

@@ -1,4 +1,4 @@
-/** Values of the ledger as fields of frames. Those that come by the thousand are written out, which is faster than a `struct`. */
+/** Frame fields for ledger values. The high-volume ones have their own encoders, which are faster than a `struct`. */
 import { FRAME_KEY_BYTES_MAX, SHIP_RECORDS_MAX } from '../../../base/limits.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { EncodedRecord, Epoch, Head } from '../../../storage/ledger/ledger.ts';
@@ -27,7 +27,7 @@ export const HEAD: Field<Head> = struct({
   time: number,
 });
 
-/** Of features or mount types. */
+/** A list of names of features or mount types. */
 export const NAMES = list(NAMES_MAX, textUpTo(NAME_BYTES_MAX));
 
 export const WAL_ENTRIES = list<EncodedRecord>(SHIP_RECORDS_MAX, {

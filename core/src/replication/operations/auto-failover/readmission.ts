@@ -15,7 +15,7 @@ import type { Dr } from '../../dr/dr.ts';
 import { findSecondary, saveSecondary } from '../../dr/known-secondaries.ts';
 import {
   callPeer,
-  PeerDeclined,
+  Declined,
   type PeerRequestOf,
   type PeerResponses,
   UNKNOWN_REQUEST,
@@ -54,7 +54,7 @@ export async function requestReadmission(
   const keyProofs = proofsOf(dr, `readmit ${packageKey}`);
   const request = { kind: 'readmit', id: former.secondaryId, packageKey, keyProofs } as const;
   const response = await callPeer(dr.deps, await route(signal), request, signal).catch((error: unknown) => {
-    if (!(error instanceof PeerDeclined) || error.message !== UNKNOWN_REQUEST) throw error;
+    if (!(error instanceof Declined) || error.message !== UNKNOWN_REQUEST) throw error;
     return { refused: 'runs an earlier release' };
   });
   if ('refused' in response) return { primary, refused: response.refused };

@@ -1,6 +1,6 @@
 /** The checks of a warm standby's data and link. Stopped updates only warn: the last snapshot stays promotable. Pure. */
 import type { Check } from '@holdfast/api/failover';
-import type { CredentialLife, SourceView } from '../../dr/source/follower.ts';
+import type { CredentialLifetime, SourceView } from '../../dr/source/follower.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import { sourceWords } from '../facts/source.ts';
@@ -69,7 +69,7 @@ function lagCheck({ applied, settings, state }: SourceView, now: number): Check 
   return warn('lag', '', reason, state === 'following' ? slow : 'See the check "link".');
 }
 
-function credentialCheck(life: CredentialLife, now: number): Check {
+function credentialCheck(life: CredentialLifetime, now: number): Check {
   const passed = (reason: string) => go('link', 'credential', reason);
   const warned = (reason: string) =>
     warn(

@@ -1,7 +1,7 @@
 /** The role table as clients read it: which commands are allowed now, and why the others are not. */
 
 import type { CommandStatus } from '@holdfast/api/dr-status';
-import { COMMANDS, type Command, decide, explained, isAllowed, type Role } from '../../dr/role.ts';
+import { COMMANDS, type Command, decide, isAllowed, type Role, refusalText } from '../../dr/role.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { TEXT } from '../../dr/texts.ts';
 
@@ -23,7 +23,7 @@ export function commandViews(
     if (unenforced > 0 && isAllowed(decision) && decision.epoch === 'next')
       return { command, allowed: false, reason: SOURCE_TEXT.unenforced(unenforced), forcible: true };
     if (isAllowed(decision)) return { command, allowed: true };
-    const reason = decision.text === TEXT.fenced ? fenced : explained(decision, detail(command));
+    const reason = decision.text === TEXT.fenced ? fenced : refusalText(decision, detail(command));
     const { forcible } = decision;
     return { command, allowed: false, reason, ...(forcible !== undefined && { forcible: true }) };
   });

@@ -10,7 +10,7 @@ import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { servingClusterOf, servingFacts } from '../../dr/facts/serving.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
-import { callPeer, PeerDeclined, type PeerResponses } from '../../dr/peer-rpc.ts';
+import { callPeer, Declined, type PeerResponses } from '../../dr/peer-rpc.ts';
 import { ALPN_DR } from '../../dr/protocol/frames.ts';
 import { type Link, type Peer, PUBLIC_KEY_KEY, type RoleRow } from '../../dr/rows.ts';
 import { loadAgreement } from '../../dr/switchover-agreement.ts';
@@ -77,7 +77,7 @@ async function requestActivationToken(
   try {
     return (await callPeer(deps, await primary.route(signal), message, signal)).activation;
   } catch (error) {
-    if (!(error instanceof PeerDeclined)) throw error;
+    if (!(error instanceof Declined)) throw error;
     throw badRequest(
       `${nameOf(primary.self)} did not create an activation token for "primary_token": ${error.message}`,
     );

@@ -19,10 +19,10 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { callPrimary, PeerDeclined, servePeerRequest } from '../../dr/peer-rpc.ts';
+import { callPrimary, Declined, servePeerRequest } from '../../dr/peer-rpc.ts';
 import { ALPN_DR, channelOver } from '../../dr/protocol/frames.ts';
 import type { Hello } from '../../dr/protocol/handshake.ts';
-import { isProven } from '../../dr/protocol/lineage-proof.ts';
+import { hasLineageProof } from '../../dr/protocol/lineage-proof.ts';
 import type { Link } from '../../dr/rows.ts';
 import { loadAgreement, type SwitchoverAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
 import { TEXT } from '../../dr/texts.ts';
@@ -134,7 +134,7 @@ async function requestHandOver(
   const failure = await callPrimary(dr.deps, link, request, signal).catch((error: unknown) => error);
   if (signal.aborted) return;
   // A request of an earlier attempt may still be in flight, whatever the primary responds to this one.
-  if (failure instanceof PeerDeclined && prepared.agreed === undefined) {
+  if (failure instanceof Declined && prepared.agreed === undefined) {
     await saveAgreement(dr, undefined);
     throw badRequest(`${name} did not hand over: ${failure.message}`);
   }
@@ -144,7 +144,7 @@ async function requestHandOver(
     );
   }
   await dr.deps.env.timers.sleep(HELLO_MS_MAX, signal);
-  if (failure instanceof PeerDeclined) throw badRequest(`${name} did not hand over: ${failure.message}`);
+  if (failure instanceof Declined) throw badRequest(`${name} did not hand over: ${failure.message}`);
   throw new Fault(
     `${name} became unreachable during the switchover, so there may be no active primary. Start and unseal it, or run "failover" here if it is lost`,
   );
@@ -173,7 +173,8 @@ async function acceptPrimary(
       return;
     }
     const hello = expectFrame(frame, 'hello');
-    if (hello.clusterId === prepared.former.usedBy && isProven(deps.barrier, hello)) helloReceived(hello);
+    if (hello.clusterId === prepared.former.usedBy && hasLineageProof(deps.barrier, hello))
+      helloReceived(hello);
   } finally {
     channel.close();
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { damageRecord } from '../../../storage/ledger/testing/world.ts';
-import { keepStranded } from '../../dr/stranded/own-writes.ts';
+import { saveStrandedEntries } from '../../dr/stranded/own-writes.ts';
 import { World } from '../../testing/world.ts';
 import { exportStranded, readStranded } from './export.ts';
 import { ownStrandedRows, replacedIn, setsIn, walEntriesIn } from './rows.ts';
@@ -16,7 +16,7 @@ async function tenRecords() {
   for (let i = 0; i < 10; i++) await a.write(`k/${i}`, `v${i}`);
   let now = 0;
   const keep = (fork: number | undefined, assumed?: number) =>
-    keepStranded(a.barrier, { setId: 's', fork, assumed, now: ++now });
+    saveStrandedEntries(a.barrier, { setId: 's', fork, assumed, now: ++now });
   const indexes = async (id: string) =>
     (await a.barrier.read((tx) => readStranded(tx, id, 0, 1000)))?.map(({ index }) => index);
   return { world, a, first, last: a.ledger.head().index, keep, indexes };
@@ -148,7 +148,7 @@ test('a set of format 1 is read beside one of format 2, and a later format is re
   const { world, a, first } = await tenRecords();
   const old = `${STRANDED_PREFIX}${JSON.parse(WRITTEN_BY_0_1_0).id}/set`;
   await a.barrier.transact(async (tx) => tx.put(old, utf8(WRITTEN_BY_0_1_0)));
-  const { set } = await keepStranded(a.barrier, {
+  const { set } = await saveStrandedEntries(a.barrier, {
     setId: 's',
     fork: first,
     assumed: undefined,

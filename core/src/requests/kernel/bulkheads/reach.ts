@@ -12,7 +12,7 @@ import type { EpochStart } from '../../../model/logical/context.ts';
 import type { ExternalContext, RunExternal } from '../../../model/logical/external-call.ts';
 import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
 import type { Coverage } from '../../../replication/dr/keys/key-guard.ts';
-import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { envOf } from '../mounts/env.ts';
@@ -75,7 +75,7 @@ export function reachFrom(
     const { signal } = scope;
     let endCall: (() => void) | undefined;
     const admit: Admit = async (noLease, change) => {
-      if (!mayWrite()) throw new Uncovered(503, noLease);
+      if (!mayWrite()) throw new UnconfirmedWrite(503, noLease);
       if (!signal.aborted) endCall ??= deps.calls?.begin(instance);
       return change();
     };

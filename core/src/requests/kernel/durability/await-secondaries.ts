@@ -4,7 +4,7 @@
  */
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
-import { type Demand, Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { type DurabilityDemand, UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { changesOtherMounts, demandsOf } from './mount-demands.ts';
@@ -61,15 +61,15 @@ export async function admitWrites(pass: Pass): Promise<void> {
 
 /** A 503 says that nothing was written. That is wrong once the intent is stored, and perhaps carried out. Otherwise it names an export that is the cause. */
 export function afterIntent(pass: Pass, failure: unknown): unknown {
-  if (!(failure instanceof Uncovered) || failure.status !== 503) return failure;
-  if (pass.intended) return new Uncovered(504, SAFETY_TEXT.interrupted);
+  if (!(failure instanceof UnconfirmedWrite) || failure.status !== 503) return failure;
+  if (pass.intended) return new UnconfirmedWrite(504, SAFETY_TEXT.interrupted);
   return refusalByExport(pass) ?? failure;
 }
 
 /** Defined while an export stops writes. A request worker hands every write to the main thread. */
-export function refusalByExport(pass: Pass): Uncovered | undefined {
+export function refusalByExport(pass: Pass): UnconfirmedWrite | undefined {
   return !pass.isOnWorker && pass.core.replication.guard.isHeld
-    ? new Uncovered(503, SAFETY_TEXT.heldForExport)
+    ? new UnconfirmedWrite(503, SAFETY_TEXT.heldForExport)
     : undefined;
 }
 
@@ -101,7 +101,7 @@ function vouchesForState({ request, response, envelope, target, forwarding }: Pa
   return content === undefined || target.route.endpoint.revokes !== undefined;
 }
 
-async function admit(pass: Pass): Promise<readonly Demand[]> {
+async function admit(pass: Pass): Promise<readonly DurabilityDemand[]> {
   const demands = await demandsOf(pass);
   await pass.core.replication.guard.admit(demands);
   pass.admitted = demands;

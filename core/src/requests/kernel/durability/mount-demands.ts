@@ -7,7 +7,7 @@ import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.t
 import { mountPath } from '../../../model/mounts/mount-path.ts';
 import { findMountInCluster } from '../../../model/mounts/table.ts';
 import { LEASE_PREFIX } from '../../../model/tokens/keys.ts';
-import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
+import type { DurabilityDemand } from '../../../replication/dr/safety/write-guard.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
@@ -16,7 +16,7 @@ import type { Pass } from '../matrix/pass.ts';
 const ISSUERS_MAX = 32;
 const LEASES_FOLDER = 'local/lease/';
 
-export function demandOfMount({ replication }: Core, mount: MountEntry): Demand {
+export function demandOfMount({ replication }: Core, mount: MountEntry): DurabilityDemand {
   const secondaries = mount.config.durability;
   return {
     path: mountRequestPath(mount),
@@ -32,7 +32,7 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
   return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
 }
 
-export async function demandsOf(pass: Pass): Promise<readonly Demand[]> {
+export async function demandsOf(pass: Pass): Promise<readonly DurabilityDemand[]> {
   const demands = await demandsOfMounts(pass);
   if (!pass.target.route.endpoint.renews) return demands;
   const renewal = writesOnlyRenewal(pass) ? 'alone' : 'among-writes';
@@ -52,7 +52,7 @@ async function demandsOfMounts({
   target,
   validated,
   response,
-}: Pass): Promise<readonly Demand[]> {
+}: Pass): Promise<readonly DurabilityDemand[]> {
   const { endpoint } = target.route;
   const own = demandOfMount(core, response?.admitted?.mount ?? target.mount);
   if (!changesOtherMounts(endpoint)) return [own];
@@ -70,7 +70,7 @@ async function demandsOfMounts({
   return (await core.store.read((tx) => Promise.all(paths.map((path) => demandsAt(core, tx, path))))).flat();
 }
 
-async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly Demand[]> {
+async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly DurabilityDemand[]> {
   const found = await findMountInCluster(tx, path);
   if (found !== undefined) return [demandOfMount(core, found.mount)];
   // Other mounts below the prefix may follow the server.
@@ -81,8 +81,8 @@ async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly
  * The synchronous mounts whose credentials may end with a token. The token itself cannot tell: its tree may be of any size,
  * and a repeated revocation no longer finds it. But it has nothing outside its namespace.
  */
-async function issuers(tx: ReadTx, namespace: string): Promise<readonly Demand[]> {
-  const found: Demand[] = [];
+async function issuers(tx: ReadTx, namespace: string): Promise<readonly DurabilityDemand[]> {
+  const found: DurabilityDemand[] = [];
   for (const [at, mount] of (await synchronousMounts(tx, ISSUERS_MAX + 1)).entries()) {
     if (at < ISSUERS_MAX && !mount.path.startsWith(namespace)) continue;
     if (

@@ -5,7 +5,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { dropLease, revokeMade } from '../../../model/leases/revoke.ts';
 import { NothingCreated } from '../../../model/logical/external-call.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
-import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import { confirmRead } from '../consistency/standby-read.ts';
 import { refusalByExport } from '../durability/await-secondaries.ts';
 import { refusalOf } from '../response/respond.ts';
@@ -60,7 +60,7 @@ async function spendUse(pass: Pass, refusal: Refusal): Promise<Refusal> {
     isAudited(pass) &&
     caller !== undefined &&
     caller.token.numUses > 0 &&
-    !(refusal instanceof Uncovered)
+    !(refusal instanceof UnconfirmedWrite)
   ) {
     // Its use cannot be stored, so it learns nothing.
     const held = refusalByExport(pass);

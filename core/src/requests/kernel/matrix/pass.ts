@@ -15,7 +15,7 @@ import type { MountConfig, MountEntry } from '../../../model/mounts/mount.ts';
 import type { AccessQuestion, Acl } from '../../../model/policy/acl.ts';
 import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
-import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
+import type { DurabilityDemand } from '../../../replication/dr/safety/write-guard.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { type TouchedKeys, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
@@ -117,7 +117,7 @@ export type Pass = Site & {
   /** The handler has stored an intent during its call to the outside. */
   intended: boolean;
   /** The durability demands under which the write guard admitted it, and the durability reached. */
-  admitted: readonly Demand[] | undefined;
+  admitted: readonly DurabilityDemand[] | undefined;
   durability: string | undefined;
   /** The entries that its transactions have used; undefined unless this cluster is a DR primary, or it may change a paths filter. */
   readonly touched: TouchedKeys | undefined;

@@ -37,7 +37,7 @@ import {
   type Supervision,
 } from '../../../model/logical/supervision.ts';
 import { type CatalogEntry, notRegistered, resolvePlugin } from '../../../model/mounts/external-plugins.ts';
-import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
+import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { OutsideCalls } from '../bulkheads/outside-calls.ts';
 import { roleLeft } from '../bulkheads/reach.ts';
@@ -207,7 +207,7 @@ export class Supervisor implements Supervision {
 
   #mustBeActive(): void {
     if (this.#scope.signal.aborted || this.#deps.calls.isClosed) throw roleLeft();
-    if (!this.#deps.mayWrite()) throw new Uncovered(503, NO_LEASE);
+    if (!this.#deps.mayWrite()) throw new UnconfirmedWrite(503, NO_LEASE);
   }
 
   #seat(mount: Mount, user: PluginUser<unknown>, entry: CatalogEntry | undefined): Seat {
