@@ -1,6 +1,6 @@
 /**
- * What Vault or OpenBao showed of a migrated item, where Holdfast's own fields cannot reproduce it: nanoseconds, time zones and
- * authors. Clients compare whole responses, and restart workloads when one differs.
+ * Preserves the values that Vault or OpenBao returned for a migrated item and that Holdfast's own fields cannot reproduce:
+ * nanoseconds, time zones and authors. Clients compare whole responses, and restart workloads when one differs.
  *
  * Each value is tied to one of the item's times, and is shown only while that time is unchanged. So no write has to remove it,
  * and neither does an older version that copies it. Only responses depend on it.
@@ -16,7 +16,7 @@ export type Migrated = {
 
 const RFC_3339 = /^[1-9]\d{3}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
 
-/** `item` with the source's texts of its times, by field. */
+/** Returns `item` with the source server's formatting of each time field, where that differs from ours. */
 export function withTimeTexts<T extends object>(
   item: T & Migrated,
   texts: { readonly [field in keyof T]?: string | undefined },
@@ -30,6 +30,7 @@ export function withTimeTexts<T extends object>(
   return result;
 }
 
+/** Returns `item` with the source server's value for `name`, which stays valid while the item's time equals `time`. */
 export function withMigrated<T extends Migrated>(
   item: T,
   name: string,
@@ -40,12 +41,13 @@ export function withMigrated<T extends Migrated>(
   return { ...item, asMigrated: { ...item.asMigrated, [name]: [time, shown] } };
 }
 
+/** Returns the source server's value for `name`, or undefined if there is none or `time` has changed since the migration. */
 export function asMigrated(item: Migrated, name: string, time: number | undefined): DisplayValue | undefined {
   const kept = item.asMigrated?.[name];
   return kept?.[0] === time ? kept?.[1] : undefined;
 }
 
-/** A time of `item` for a response; undefined when it has none. */
+/** Formats a time field of `item` for a response. Returns undefined if the field is not set. */
 export function displayTime<F extends string>(
   item: Migrated & { readonly [field in NoInfer<F>]?: number | undefined },
   field: F,

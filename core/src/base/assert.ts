@@ -1,4 +1,4 @@
-/** Checks for our own bugs. They stay on in production: a wrong answer is worse than a stop. */
+/** Assertions against our own bugs. They stay enabled in production: a wrong result is worse than a crash. */
 
 export class AssertionError extends Error {
   override readonly name = 'AssertionError';

@@ -11,7 +11,10 @@ export type AwsKeys = {
   readonly sessionToken?: string;
 };
 
-/** As AWS's API reference names them: `{ Tags: [{ Key, Value }] }`. Undefined values and empty lists are not sent. */
+/**
+ * Request parameters, named as in AWS's API reference: `{ Tags: [{ Key, Value }] }`. Undefined values and empty lists are not
+ * sent.
+ */
 export type AwsParameters = { readonly [name: string]: AwsValue | undefined };
 export type AwsValue = string | number | boolean | AwsParameters | readonly AwsValue[];
 
@@ -23,7 +26,7 @@ export type AwsCall = {
   /** A URL, or a host for https. Empty for the endpoint that AWS has for the region. */
   readonly endpoint: string;
   readonly keys: AwsKeys;
-  /** It gets more time than a first attempt. */
+  /** A retry gets a longer timeout than a first attempt. */
   readonly isRetry?: boolean;
 };
 
@@ -33,27 +36,27 @@ export type AwsCall = {
  */
 export type AwsResponse = unknown;
 
-/** What the server's environment, files or instance role provide. Only `logical/aws-client.ts` may use it. */
+/** The region and credentials from the server's environment, files or instance role. Only `logical/aws-client.ts` may use them. */
 export interface AmbientAws {
   region(): string | undefined;
   /** Rejects with AwsFailure when the server has none, or when `endpoint` would get them in the clear. */
   keys(endpoint: string): Promise<AwsKeys>;
-  /** AWS has refused the keys: the next call looks for them again. */
+  /** Drops the cached credentials after AWS has rejected them, so that the next call resolves them again. */
   forget(): void;
 }
 
-/** Pauses after a failed attempt. False when the call gets no further one. */
+/** Backs off after a failed attempt. Returns false if the call must not be retried. */
 export type AwsRetries = (failure: AwsFailure, signal: Signal) => Promise<boolean>;
 
 export interface Aws {
   /** One attempt. Rejects with AwsFailure. */
-  call(call: AwsCall, signal: Signal, keeper?: ConnectionOwner): Promise<AwsResponse>;
-  /** For one call; a negative maximum is the default. Absent where nothing is retried. */
+  call(call: AwsCall, signal: Signal, connectionOwner?: ConnectionOwner): Promise<AwsResponse>;
+  /** Creates the retry strategy for one call; a negative maximum selects the default. Absent where nothing is retried. */
   readonly retries?: ((retriesMax: number) => AwsRetries) | undefined;
   readonly ambient?: AmbientAws;
 }
 
-/** Only after `lost` may the call have had its effect. */
+/** How a call failed. Only after `lost` may it have taken effect. */
 export type AwsFailureKind =
   /** The request was not sent. */
   | 'unreached'
@@ -66,7 +69,7 @@ export type AwsFailureKind =
   /** The request was sent, and no answer or a server error came back. */
   | 'lost';
 
-/** Its message may be shown: it holds no secret, and nothing of a response that is not from AWS. */
+/** A failed call. Its message is safe to show: it holds no secret, and nothing of a response that is not from AWS. */
 export class AwsFailure extends Error {
   override readonly name = 'AwsFailure';
   readonly kind: AwsFailureKind;
@@ -86,7 +89,10 @@ export function awsFailedAs(failure: unknown, ...kinds: readonly AwsFailureKind[
   return failure instanceof AwsFailure && kinds.includes(failure.kind);
 }
 
-/** A refused key counts too, unless its secret is wrong: AWS needs some seconds to know a new one. */
+/**
+ * Whether the failure may be transient. A rejected key counts too, unless its secret is wrong: a new key takes some seconds to
+ * propagate.
+ */
 export function isAwsOutage({ kind, code }: AwsFailure): boolean {
   return kind !== 'refused' && code !== 'SignatureDoesNotMatch';
 }
@@ -95,17 +101,17 @@ export function hasAwsCode(failure: unknown, code: string): boolean {
   return failure instanceof AwsFailure && failure.code === code;
 }
 
-/** Whether the action leaves the account as it is. Tokens of STS count: they end by themselves. */
+/** Whether the action leaves the account unchanged. STS actions count as read-only, because their tokens expire. */
 export function isReadOnlyAction({ service, action }: Pick<AwsCall, 'service' | 'action'>): boolean {
   return service === 'sts' || /^(?:Get|List|Describe)/.test(action);
 }
 
-/** A region becomes part of a host name. */
+/** Whether `text` is a valid region name, which becomes part of a host name. */
 export function isAwsRegion(text: string): boolean {
   return /^[a-z\d][a-z\d-]{0,62}$/i.test(text);
 }
 
-/** An http or https URL, or a host, without credentials, query or fragment. */
+/** Whether `text` is an http or https URL, or a host, without credentials, query or fragment. */
 export function isAwsEndpoint(text: string): boolean {
   return /^(?:https?:\/\/)?(?:[\w.-]+|\[[\da-f:.]+\])(?::\d{1,5})?(?:\/[^\s\\@?#]*)?$/i.test(text);
 }

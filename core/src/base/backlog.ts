@@ -36,7 +36,7 @@ export class Backlog {
   readonly #env: Pick<Env, 'clock'>;
   readonly #arrivals: Arrivals;
   readonly #throttle: Throttle;
-  /** The arrivals that batches have used up. Undefined while there is no backlog: arrivals are not saved up. */
+  /** The arrivals that batches have used up. Undefined while there is no backlog, so credit does not accumulate. */
   #spent: number | undefined;
 
   constructor(env: Pick<Env, 'budget' | 'clock' | 'timers'>, arrivals: Arrivals, signal: Signal) {

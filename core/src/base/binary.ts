@@ -33,7 +33,7 @@ export class BinaryWriter {
     return this;
   }
 
-  /** A whole number up to 2^53 - 1 in 8 bytes. */
+  /** Writes an integer up to 2^53 - 1 in 8 bytes. */
   uint64(value: number): this {
     const at = this.#reserve(8);
     this.#view.setUint32(at, Math.floor(value / UINT32));
@@ -41,38 +41,35 @@ export class BinaryWriter {
     return this;
   }
 
-  /** Bytes of a length that the reader knows. */
+  /** Writes bytes without a length prefix. */
   raw(bytes: Bytes): this {
     const at = this.#reserve(bytes.length);
     this.#bytes.set(bytes, at);
     return this;
   }
 
-  /** UTF-8 text of at most 65,535 bytes behind its length in 2 bytes. Throws RangeError when longer. */
+  /** Writes UTF-8 text with a 2-byte length prefix. Throws RangeError above 65,535 bytes. */
   text16(value: string): this {
     return this.bytes16(utf8(value));
   }
 
-  /** At most 65,535 bytes behind their length in 2 bytes. Throws RangeError when there are more. */
+  /** Writes bytes with a 2-byte length prefix. Throws RangeError above 65,535 bytes. */
   bytes16(bytes: Bytes): this {
     if (bytes.length > 0xffff) throw new RangeError('too long for the length field');
     return this.uint16(bytes.length).raw(bytes);
   }
 
-  /** Bytes behind their length in 4 bytes. */
+  /** Writes bytes with a 4-byte length prefix. */
   bytes32(bytes: Bytes): this {
     return this.uint32(bytes.length).raw(bytes);
   }
 
-  /**
-   * What was written, in an array of its own: the buffer itself when the size hint was exact, so that the
-   * writer must not be used any more.
-   */
+  /** Returns the written bytes. If the size hint was exact this is the buffer itself, so do not use the writer afterwards. */
   finish(): Bytes {
     return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#length);
   }
 
-  /** Overwrites the buffer, for a writer that was given secrets and a size that it did not outgrow. */
+  /** Zeroes the buffer after secrets were written. It is effective only if the buffer never grew. */
   wipe(): void {
     this.#bytes.fill(0);
   }
@@ -137,7 +134,7 @@ export class BinaryReader {
     return this.#bytes.slice(at, at + count);
   }
 
-  /** The next `count` bytes of the input itself. */
+  /** The next `count` bytes, as a view of the input. */
   view(count: number): Bytes {
     const at = this.#take(count);
     return this.#bytes.subarray(at, at + count);
@@ -152,7 +149,7 @@ export class BinaryReader {
     }
   }
 
-  /** A view, as the values of a record are. */
+  /** Reads bytes with a 4-byte length prefix. Returns a view of the input, as for the values of a WAL entry. */
   bytes32(): Bytes {
     return this.view(this.uint32());
   }

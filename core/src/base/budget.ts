@@ -23,7 +23,7 @@ const IDLE_LOAD = 0.05;
 /** Shorter pauses are added up. */
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 1000;
-/** Work that takes no step for this long after its pause has ended or hangs, and its share goes to the others. */
+/** Work that takes no step for this long after its pause counts as finished or hung, and its share goes to other work. */
 const CLAIM_MS = 500;
 /** The write rate is measured over at least this time, which is longer than a slow sync of the disk. */
 const WRITES_WINDOW_MS = 100;
@@ -61,7 +61,7 @@ export const TIME_SHARES: Readonly<
   awaitedScrub: { busy: 1 / 2, idle: 1 / 2, isGuaranteed: true },
 };
 
-/** Each node has one, in `Env`. All times are monotonic. */
+/** Divides a node's time between client requests and background work. Each node has one, in `Env`. All times are monotonic. */
 export class BackgroundBudget {
   /** How many times longer than estimated this host takes to archive its data. */
   readonly cpuFactor: number;
@@ -112,7 +112,7 @@ export class BackgroundBudget {
 
 type Wal = { head(): { readonly index: number } };
 
-/** The load of writers alone, for work that slows them down more than it does readers. */
+/** Measures the load of writers alone, for work that slows them down more than it does readers. */
 export class WriteLoad {
   readonly #clock: Clock;
   readonly #wal: Wal;
@@ -149,7 +149,7 @@ export class WriteLoad {
   }
 }
 
-/** Keeps one piece of long work within the node's budget. */
+/** Keeps one long-running task within the node's budget. */
 export class Throttle {
   share: TimeShare;
   readonly #env: Pick<Env, 'budget' | 'clock' | 'timers'>;
@@ -175,8 +175,8 @@ export class Throttle {
   }
 
   /**
-   * Await it after each step. By default, all the time since the last pause was work. Rejects when the signal is aborted.
-   * A `sleep` that ends early forgives the rest of the pause.
+   * Pauses as long as the budget requires; await it after each step. By default, all the time since the last pause counts as
+   * work. Rejects when the signal is aborted. If `sleep` ends early, the rest of the pause is dropped.
    */
   async pause(
     workMs?: number,
@@ -188,7 +188,10 @@ export class Throttle {
     this.#resumedAt = this.#env.clock.monotonic();
   }
 
-  /** The same for a caller that sleeps by itself. Time since the last pause that was not work counts as a pause. */
+  /**
+   * Returns the length of the next pause, for a caller that sleeps by itself. Time since the last pause that was not work counts
+   * as a pause.
+   */
   pauseMs(workMs: number = Number.POSITIVE_INFINITY): number {
     const now = this.#env.clock.monotonic();
     const elapsedMs = Math.max(0, now - this.#resumedAt);
@@ -208,7 +211,7 @@ export class Throttle {
   }
 }
 
-/** A scheduled backup or restore test is as fast as a manual one, which may be queued behind it. */
+/** Creates the throttle of a backup or restore test. A scheduled one is as fast as a manual one, which may be queued behind it. */
 export function backupThrottle(
   env: Pick<Env, 'budget' | 'clock' | 'timers'>,
   wal: Wal,

@@ -48,12 +48,12 @@ export function text(bytes: Bytes): string {
   return decoder.decode(bytes);
 }
 
-/** Undefined when there are no bytes, or they are not UTF-8. */
+/** Like `text`, but returns undefined if `bytes` is absent or is not valid UTF-8. */
 export function tryText(bytes: Bytes | undefined): string | undefined {
   try {
     return bytes && text(bytes);
   } catch {
-    // The decoder says only by throwing that something is no text.
+    // The decoder reports invalid UTF-8 only by throwing.
     return undefined;
   }
 }
@@ -74,7 +74,7 @@ export function concat(...parts: readonly Bytes[]): Bytes {
 /** Bytes that are copied in one step. */
 const STEP_BYTES: number = 1024 * 1024;
 
-/** As `concat`, for many megabytes. */
+/** Like `concat`, but in steps, for many megabytes. */
 export function* concatInSteps(parts: readonly Bytes[]): Steps<Bytes> {
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;
@@ -105,16 +105,19 @@ export function wipe(bytes: Bytes): void {
   bytes.fill(0);
 }
 
-/** A view of an array this small would move its bytes out of the heap, which costs more than a copy. */
+/**
+ * A scratch buffer for small inputs. A view of an array this small would move its bytes out of the heap, which costs more than a
+ * copy.
+ */
 const small = Buffer.from(new ArrayBuffer(64));
 
 function encoded(bytes: Bytes, encoding: Encoding): string {
   if (bytes.length > small.length)
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding);
   small.set(bytes);
-  const letters = small.toString(encoding, 0, bytes.length);
+  const chars = small.toString(encoding, 0, bytes.length);
   Uint8Array.prototype.fill.call(small, 0);
-  return letters;
+  return chars;
 }
 
 /** Lower-case hexadecimal. */
@@ -135,11 +138,11 @@ export function fromHex(hex: string): Bytes | undefined {
   return bytes;
 }
 
-/** Value of a digit by its UTF-16 unit, -1 for any other letter. */
+/** The value of a hex digit given as a UTF-16 code unit, or -1 for any other character. */
 function hexDigit(unit: number): number {
   if (unit >= 0x30 && unit <= 0x39) return unit - 0x30;
-  const letter = unit | 0x20;
-  return letter >= 0x61 && letter <= 0x66 ? letter - 0x57 : -1;
+  const char = unit | 0x20;
+  return char >= 0x61 && char <= 0x66 ? char - 0x57 : -1;
 }
 
 /** Standard base64 with padding (RFC 4648 section 4). */
@@ -166,7 +169,10 @@ export function fromBase64(given: string): Bytes | undefined {
   return fromBase64Digits(body.replaceAll('-', '+').replaceAll('_', '/'));
 }
 
-/** The same for base64 that users bring: `base64` breaks its lines, and Go's decoder ignores that. A token has only one spelling. */
+/**
+ * Like `fromBase64`, but ignores line breaks, for user input: `base64` wraps its lines, and Go's decoder accepts that. Not for
+ * tokens, which must have only one encoding.
+ */
 export function fromBase64Lines(given: string): Bytes | undefined {
   return fromBase64(given.replace(/[\r\n]/g, '').trim());
 }
@@ -174,21 +180,24 @@ export function fromBase64Lines(given: string): Bytes | undefined {
 /** The digits whose spare bits are zero, by the length of the last group. */
 const LAST_DIGITS: Readonly<Record<number, string>> = { 2: 'AQgw', 3: 'AEIMQUYcgkosw048' };
 
-/** Letters that `atob` forgives, besides line ends. */
-const FORGIVEN: readonly string[] = [' ', '\t', '\f', '='];
+/** Characters that `atob` tolerates, besides line breaks. */
+const TOLERATED: readonly string[] = [' ', '\t', '\f', '='];
 
-/** Bytes of digits of the standard alphabet, with line ends anywhere. Undefined for another letter, or a lone last digit. */
+/**
+ * Decodes unpadded base64 in the standard alphabet, with line breaks anywhere. Returns undefined for any other character, or a
+ * lone last digit.
+ */
 export function fromBase64Digits(body: string): Bytes | undefined {
-  if (FORGIVEN.some((letter) => body.includes(letter))) return undefined;
-  let letters: string;
+  if (TOLERATED.some((char) => body.includes(char))) return undefined;
+  let chars: string;
   try {
-    letters = atob(body);
+    chars = atob(body);
   } catch {
     return undefined;
   }
-  const bytes = new Uint8Array(letters.length);
-  if (bytes.length > small.length) Buffer.from(bytes.buffer).write(letters, 'latin1');
-  else for (let i = 0; i < bytes.length; i++) bytes[i] = letters.charCodeAt(i);
+  const bytes = new Uint8Array(chars.length);
+  if (bytes.length > small.length) Buffer.from(bytes.buffer).write(chars, 'latin1');
+  else for (let i = 0; i < bytes.length; i++) bytes[i] = chars.charCodeAt(i);
   return bytes;
 }
 

@@ -1,6 +1,6 @@
 /** The extensions that all certificates of a role have in common. */
 
-/** In the order of their bits (RFC 5280, 4.2.1.3). */
+/** The key usages, in the order of their bits (RFC 5280, 4.2.1.3). */
 export const KEY_USAGES = [
   'digitalsignature',
   'contentcommitment',
@@ -40,7 +40,7 @@ export type Profile = {
   readonly keyUsages?: readonly KeyUsage[];
   /** Object ids. */
   readonly extendedKeyUsages?: readonly string[];
-  /** Absent: no basic constraints. */
+  /** The CA flag. If it is absent, the certificate has no basic constraints. */
   readonly isAuthority?: boolean;
   /** Absent or negative: no limit. */
   readonly pathLengthMax?: number;

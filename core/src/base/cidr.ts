@@ -1,6 +1,6 @@
-/** Address ranges (RFC 4632, RFC 4291) for tokens that are bound to where they are used. */
+/** Address ranges (RFC 4632, RFC 4291), for tokens that are bound to client addresses. */
 
-/** Value and width of an address, or undefined when it is none. IPv4 inside IPv6 (::ffff:a.b.c.d) is IPv4. */
+/** Parses an address into its value and width; undefined if it is invalid. An IPv4-mapped address (::ffff:a.b.c.d) counts as IPv4. */
 function parseAddress(text: string): { readonly value: bigint; readonly bits: 32 | 128 } | undefined {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(text);
   const v4 = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(mapped?.[1] ?? text);
@@ -36,13 +36,16 @@ function parseRange(
 
 const PORT_MAX = 65_535;
 
-/** `10.0.0.1:8200` and `[::1]:8200` without the port, which Vault takes and never compares. Other texts stay. */
+/**
+ * Strips the port from `10.0.0.1:8200` or `[::1]:8200`; Vault accepts a port and never compares it. Other input is returned
+ * unchanged.
+ */
 function withoutPort(range: string): string {
   const [, v4, v6, port] = /^(?:([\d.]+)|\[([\da-f:.]+)\]):(\d{1,5})$/i.exec(range) ?? [];
   return Number(port) <= PORT_MAX ? (v4 ?? v6 ?? range) : range;
 }
 
-/** The 4 or 16 bytes of an address; undefined when it is none. */
+/** The 4 or 16 bytes of an address; undefined if it is invalid. */
 export function addressBytes(text: string): Uint8Array | undefined {
   const parsed = text.includes('%') ? undefined : parseAddress(text);
   if (parsed === undefined) return undefined;
@@ -57,7 +60,7 @@ export function isCidr(cidr: string): boolean {
   return parseRange(cidr) !== undefined;
 }
 
-/** Whether a token can be bound to `range`: a range, or an address with a port. Vault looks host names up; here they are none. */
+/** Whether a token can be bound to `range`: a range, or an address with a port. Vault resolves host names; here they are invalid. */
 export function isTokenRange(range: string): boolean {
   return isCidr(withoutPort(range));
 }
@@ -68,7 +71,7 @@ export function shortRange(range: string): string {
   return parsed !== undefined && parsed.length === parsed.bits ? (range.split('/', 1)[0] as string) : range;
 }
 
-/** `range` without host bits: `10.1.2.3/8` is `10.0.0.0/8`. An unreadable range stays. */
+/** `range` without host bits: `10.1.2.3/8` is `10.0.0.0/8`. An invalid range is returned unchanged. */
 export function networkOf(range: string): string {
   const parsed = parseRange(range);
   if (parsed === undefined) return range;
@@ -82,7 +85,7 @@ export function networkOf(range: string): string {
   return `${groups.join(separator)}/${length}`;
 }
 
-/** Whether all of `range` lies in one of `ranges`. An unreadable range lies nowhere and holds nothing. */
+/** Whether all of `range` lies in one of `ranges`. An invalid range never matches. */
 export function isWithin(range: string, ranges: readonly string[]): boolean {
   const inner = parseRange(range);
   if (inner === undefined) return false;
@@ -93,14 +96,14 @@ export function isWithin(range: string, ranges: readonly string[]): boolean {
   );
 }
 
-/** Whether `address` lies in one of `ranges`. An unreadable address or range never matches. */
+/** Whether `address` lies in one of `ranges`. An invalid address or range never matches. */
 export function inRanges(address: string, ranges: readonly string[]): boolean {
-  const asked = parseAddress(address);
-  if (asked === undefined) return false;
+  const parsed = parseAddress(address);
+  if (parsed === undefined) return false;
   return ranges.some((cidr) => {
     const range = parseRange(withoutPort(cidr));
-    if (range === undefined || range.bits !== asked.bits) return false;
+    if (range === undefined || range.bits !== parsed.bits) return false;
     const shift = BigInt(range.bits - range.length);
-    return range.value >> shift === asked.value >> shift;
+    return range.value >> shift === parsed.value >> shift;
   });
 }

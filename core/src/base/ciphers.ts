@@ -1,11 +1,11 @@
 /**
- * Symmetric ciphers and HMACs with keys that callers bring along, many at once: `env.crypto.ciphers`. For the few keys
- * that the server itself uses all the time, `aeadKey` and `macKey` of `env.crypto` are faster.
+ * Symmetric ciphers and HMACs with caller-supplied keys, in batches: `env.crypto.ciphers`. For the few keys that the server
+ * itself uses all the time, `aeadKey` and `macKey` of `env.crypto` are faster.
  */
 import type { Bytes } from './bytes.ts';
 import type { HashAlgorithm } from './keys.ts';
 
-/** All have tags of 16 bytes. */
+/** The supported AEAD ciphers. All have 16-byte tags. */
 export type Cipher = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305' | 'xchacha20-poly1305';
 
 export const NONCE_BYTES: { readonly [cipher in Cipher]: number } = {
@@ -16,7 +16,7 @@ export const NONCE_BYTES: { readonly [cipher in Cipher]: number } = {
 };
 
 export type CipherTask =
-  /** Gives ciphertext || tag. */
+  /** Encrypts. The result is ciphertext || tag. */
   | {
       readonly kind: 'seal';
       readonly cipher: Cipher;
@@ -25,7 +25,7 @@ export type CipherTask =
       readonly aad: Bytes;
       readonly message: Bytes;
     }
-  /** Gives the plaintext of such a message, or undefined when the tag does not match. */
+  /** Decrypts. The result is the plaintext, or undefined if the tag does not match. */
   | {
       readonly kind: 'open';
       readonly cipher: Cipher;
@@ -38,12 +38,12 @@ export type CipherTask =
 
 export interface Ciphers {
   /**
-   * The results in the order of the tasks. Few and small ones are done at once, others beside the main thread; Refusal
-   * 503 when too much waits there.
+   * Returns the results in the order of the tasks. Small batches run on the main thread, others on a worker thread. Throws
+   * Refusal 503 if its queue is full.
    */
   run(tasks: readonly CipherTask[]): Promise<readonly (Bytes | undefined)[]>;
   /** AES key wrap with padding (RFC 5649). */
   wrapKey(wrappingKey: Bytes, key: Bytes): Bytes;
-  /** Undefined when it was wrapped with another key. */
+  /** The inverse of `wrapKey`. Returns undefined if the key was wrapped with another key. */
   unwrapKey(wrappingKey: Bytes, wrapped: Bytes): Bytes | undefined;
 }

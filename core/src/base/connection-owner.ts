@@ -1,10 +1,10 @@
-/** For whom the edge may keep the connection and the TLS context of a call to the outside. */
+/** Identifies for whom the edge may cache the connection and TLS context of an external call. */
 import type { Signal } from './env.ts';
 import type { Owner } from './shares.ts';
 
 export type ConnectionOwner = {
-  /** No other owner gets them, and they count towards this one's share. */
+  /** They are never shared with another owner, and count towards this owner's share. */
   readonly owner: Owner;
-  /** Aborted at a seal, or earlier. */
+  /** They are closed when this is aborted: at a seal, or earlier. */
   readonly until: Signal;
 };

@@ -1,7 +1,10 @@
 /** Reflected CRCs of 32 bits, eight bytes a step ("slicing by eight"). */
 import type { Bytes } from './bytes.ts';
 
-/** The sum for a reflected `polynomial`, begun and ended with all bits flipped. `previous` is the sum of the bytes before. */
+/**
+ * Creates the CRC function for a reflected `polynomial`, with all bits inverted at the start and the end. `previous` is the CRC
+ * of the preceding bytes.
+ */
 export function crcOf(polynomial: number): (bytes: Bytes, previous?: number) => number {
   let table: Int32Array | undefined;
   return (bytes, previous = 0) => {
@@ -10,7 +13,7 @@ export function crcOf(polynomial: number): (bytes: Bytes, previous?: number) => 
   };
 }
 
-/** Row n holds the sum of each byte with n zero bytes behind it. */
+/** Builds the lookup table. Row n holds the CRC of each byte followed by n zero bytes. */
 function tableOf(polynomial: number): Int32Array {
   const table = new Int32Array(8 * 256);
   for (let at = 0; at < table.length; at++) {

@@ -11,7 +11,10 @@ import type { Steps } from './pace.ts';
 
 /** An AES-256-GCM key held by the implementation. */
 export interface AeadKey {
-  /** ciphertext || 16-byte tag. `nonce` is 12 bytes and must never repeat under one key. `sealed` is room for the result. */
+  /**
+   * Returns ciphertext || 16-byte tag. `nonce` is 12 bytes and must never repeat under one key. `sealed` is an optional output
+   * buffer.
+   */
   seal(nonce: Bytes, plaintext: Bytes, aad: Bytes, sealed?: Bytes): Bytes;
   /** The plaintext, or undefined when the tag does not match. */
   open(nonce: Bytes, sealed: Bytes, aad: Bytes): Bytes | undefined;
@@ -22,10 +25,10 @@ export interface MacKey {
   mac(message: Bytes): Bytes;
 }
 
-/** Certificates that browsers have to accept are on P-256: they know no P-521. */
+/** The curve of a generated certificate. Browsers do not support P-521, so certificates for them use P-256. */
 export type CertificateCurve = 'P-521' | 'P-256';
 
-/** Public and private halves in portable form: JWK members d, x, y as base64url for P-521. */
+/** A P-521 key in portable form: the JWK fields d, x and y, in base64url. */
 export type P521Jwk = { readonly x: string; readonly y: string; readonly d?: string };
 
 export type Certificate = {
@@ -47,8 +50,8 @@ export type DigestAlgorithm =
   | 'sha3-512';
 
 /**
- * Who asks for long work. All who have the same `turn` share one place in its queue, so that nobody's work holds up that of
- * others; what `signal` gives up is not begun.
+ * Identifies who requests CPU-heavy work. Requesters with the same `turn` key share one position in a fair queue, so none of them
+ * can starve the others. Work whose `signal` is aborted is not started.
  */
 export type Requester = { readonly turn: string; readonly signal?: Signal };
 
@@ -59,24 +62,25 @@ export interface Crypto {
   sha256(message: Bytes): Bytes;
   /** CRC-32 (IEEE 802.3). It detects damage, not tampering. */
   crc32(message: Bytes): number;
-  /** SHA-1 is there for documents that name things by it, and proves nothing. */
+  /** Hashes `message`. SHA-1 is only for formats that use it as an identifier, and provides no security. */
   digest(algorithm: HashAlgorithm, message: Bytes): Bytes;
   aeadKey(key: Bytes): AeadKey;
   macKey(key: Bytes): MacKey;
   /** HMAC-SHA-256 of texts in UTF-8, as lower-case hex. Three times as fast as `macKey` for the short texts of a request. */
   textMac(salt: Bytes): (text: string) => string;
-  /** The same for a text of megabytes. */
+  /** Like `textMac`, but in steps, for a text of megabytes. */
   longTextMac(salt: Bytes, text: string): Steps<string>;
   /** HKDF-SHA-256 (RFC 5869). */
   hkdf(secret: Bytes, salt: Bytes, info: Bytes, length: number): Bytes;
   /**
-   * bcrypt with `cost`; runs off the main thread. Refusal 429 when too much of the asker waits, 503 when too much of all
-   * does.
+   * Hashes a password with bcrypt at `cost`, off the main thread. Throws Refusal 429 if the requester has too much queued, and
+   * 503 if the whole queue is full.
    */
-  passwordHash(password: string, cost: number, asker: Requester): Promise<string>;
+  passwordHash(password: string, cost: number, requester: Requester): Promise<string>;
   /**
-   * `remoteAddress` is whose password it is said to be: no address may fill the queue for all others. Refusal 429
-   * when too many of its checks wait, 503 when too many of all do. What `signal` gives up is not begun.
+   * Checks a password against a bcrypt hash. The queue is shared fairly by `remoteAddress`, so that no client can fill it. Throws
+   * Refusal 429 if that address has too many checks queued, and 503 if the whole queue is full. A check whose `signal` is aborted
+   * is not started.
    */
   passwordMatches(password: string, hash: string, remoteAddress: string, signal?: Signal): Promise<boolean>;
 
@@ -90,16 +94,16 @@ export interface Crypto {
   x25519Generate(): { readonly publicKey: Bytes; readonly privateKey: Bytes };
   x25519Shared(privateKey: Bytes, publicKey: Bytes): Bytes;
 
-  /** A self-signed CA certificate, on P-521 unless asked otherwise. Times are milliseconds since 1970. */
+  /** Creates a self-signed CA certificate, on P-521 by default. Times are milliseconds since 1970. */
   createAuthority(options: {
     commonName: string;
     notBefore: number;
     notAfter: number;
     curve?: CertificateCurve;
   }): Promise<Certificate>;
-  /** A leaf signed by `authority`, on the same curve; usable as TLS client and server. */
+  /** Creates a leaf certificate signed by `ca`, on the same curve, for use by TLS clients and servers. */
   createLeaf(
-    authority: Certificate,
+    ca: Certificate,
     options: {
       commonName: string;
       dnsNames: readonly string[];

@@ -1,4 +1,4 @@
-/** URLs of databases as operators type them. */
+/** Checks for database URLs that operators enter. */
 
 export const AMBIGUOUS_URL =
   'the URL is ambiguous: percent-encode "@", "/", "?" and "#" in the user name, password and database name, as %40, %2F, %3F and %23';
@@ -7,8 +7,8 @@ export const AMBIGUOUS_URL =
 const WITH_AT = /^(?:user|password|dbname|database|host|passfile|options|application_name|ssl\w+)=/;
 
 /**
- * Whether a password may reach beyond the authority. A parser would take part of it for the host, which is then looked up
- * and logged. No database URL has a fragment: it would hide the parameters behind it, such as `sslmode`.
+ * Whether a password may extend beyond the URL's authority component. A parser would take part of it for the host, which is then
+ * resolved and logged. A fragment is ambiguous too: it would hide the parameters after it, such as `sslmode`.
  */
 export function isAmbiguousUrl(url: string): boolean {
   const found = /^[a-z][a-z0-9+.-]*:\/\/[^/?]*([^?]*)\??(.*)$/is.exec(url);

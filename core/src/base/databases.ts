@@ -5,15 +5,15 @@ export type DatabaseKind = 'postgresql' | 'mysql' | 'redis';
 
 export type DatabaseTarget = {
   readonly kind: DatabaseKind;
-  /** As the operator wrote it, with `{{username}}` and `{{password}}`. May hold a secret. */
+  /** The connection URL as the operator wrote it, with `{{username}}` and `{{password}}`. It may hold a secret. */
   readonly url: string;
   readonly username: string;
   readonly password: string;
-  /** These two count even where the URL names another user. */
+  /** Use `username` and `password` even if the URL names another user. */
   readonly overridesUrl: boolean;
-  /** PEM texts and a name; each is empty when it was not given. */
+  /** TLS settings, with certificates and key in PEM. A string is empty if it was not given. */
   readonly tls: {
-    /** Also where the URL does not ask for it. */
+    /** Use TLS even if the URL does not ask for it. */
     readonly isRequired: boolean;
     readonly ca: string;
     readonly certificate: string;
@@ -21,9 +21,9 @@ export type DatabaseTarget = {
     readonly serverName: string;
     readonly skipsVerify: boolean;
   };
-  /** The URL may name no file and no Unix socket of this server: either could log in as the server. */
+  /** The URL must not name a file or Unix socket on this server: either could authenticate as the server. */
   readonly isConfined?: true;
-  /** How long a session may be used again; 0 gives each work a login of its own. */
+  /** How long a session may be reused; 0 opens a new one for each call. */
   readonly lifetimeMs: number;
 };
 
@@ -37,8 +37,8 @@ export type Query = (text: string, values?: readonly string[]) => Promise<Rows>;
 
 export interface Databases {
   /**
-   * Runs `work` in a session. Works of one `lane` run one after the other, since concurrent grants on one table fail in
-   * PostgreSQL. The session ends when the work fails, and when the signal is aborted.
+   * Runs `work` in a session. Calls with the same `lane` are serialized, because concurrent grants on one table fail in
+   * PostgreSQL. The session is closed if `work` fails or the signal is aborted.
    */
   session<T>(
     lane: string,
@@ -49,13 +49,13 @@ export interface Databases {
 }
 
 export type FailureKind =
-  /** No session came about. */
+  /** No connection could be established. */
   | 'unreached'
-  /** No session came about, because the database refuses the password. */
+  /** The database rejected the password. */
   | 'denied'
-  /** The database answered a statement with an error. */
+  /** A statement returned an error. */
   | 'refused'
-  /** The session ended before the answer: the statement may have had its effect. */
+  /** The connection closed before the response, so the statement may have taken effect. */
   | 'lost';
 
 export class DatabaseFailure extends Error {
@@ -67,6 +67,7 @@ export class DatabaseFailure extends Error {
   }
 }
 
+/** Whether `failure` is a DatabaseFailure of one of these kinds. */
 export function failedAs(failure: unknown, ...kinds: readonly FailureKind[]): failure is DatabaseFailure {
   return failure instanceof DatabaseFailure && kinds.includes(failure.kind);
 }

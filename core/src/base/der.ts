@@ -1,4 +1,4 @@
-/** The few forms of DER (X.690) that are written and read here by hand. */
+/** A minimal reader and writer for DER (X.690). */
 import { type Bytes, concat } from './bytes.ts';
 
 export const INTEGER = 0x02;
@@ -9,14 +9,14 @@ export const SET = 0x31;
 /** `[0]`, constructed. */
 export const CONTEXT_0 = 0xa0;
 
-/** An element of type `tag` around `parts`. */
+/** Encodes an element of type `tag` whose content is `parts`. */
 export function element(tag: number, ...parts: readonly Bytes[]): Bytes {
   let length = 0;
   for (const part of parts) length += part.length;
   return concat(elementHead(tag, length), ...parts);
 }
 
-/** The bytes before a content of that length. */
+/** Encodes the tag and length of an element. */
 export function elementHead(tag: number, length: number): Bytes {
   if (length < 0x80) return Uint8Array.of(tag, length);
   const digits: number[] = [];
@@ -31,7 +31,7 @@ export type ParsedElement = {
   readonly after: Bytes;
 };
 
-/** The element of type `tag` that `der` begins with, or undefined. */
+/** Parses the element at the start of `der`. Returns undefined if it is malformed or has another tag. */
 export function readElement(der: Bytes, tag: number): ParsedElement | undefined {
   const first = der[1];
   if (der[0] !== tag || first === undefined) return undefined;
@@ -46,7 +46,7 @@ export function readElement(der: Bytes, tag: number): ParsedElement | undefined 
 
 export type Element = Pick<ParsedElement, 'content' | 'whole'> & { readonly tag: number };
 
-/** Every element of `content`, one after the other; undefined when something else stands there. */
+/** Parses `content` as consecutive elements. Returns undefined if it is malformed. */
 export function elementsIn(content: Bytes): readonly Element[] | undefined {
   const found: Element[] = [];
   for (let rest = content; rest.length > 0; ) {

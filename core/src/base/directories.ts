@@ -7,7 +7,7 @@ import type { Signal } from './env.ts';
 export type TlsVersion = 'tls10' | 'tls11' | 'tls12' | 'tls13';
 
 export type DirectoryTarget = {
-  /** `ldap://` or `ldaps://`, each with a host. The first that answers is used. */
+  /** `ldap://` or `ldaps://`, each with a host. The first that responds is used. */
   readonly urls: readonly string[];
   readonly startTls: boolean;
   /** PEM texts are empty when they were not given. */
@@ -19,7 +19,7 @@ export type DirectoryTarget = {
     readonly minVersion: TlsVersion;
     readonly maxVersion: TlsVersion;
   };
-  /** For each URL, with its TLS handshake. */
+  /** The connect timeout for each URL, including its TLS handshake. */
   readonly connectMs: number;
   readonly requestMs: number;
 };
@@ -27,7 +27,7 @@ export type DirectoryTarget = {
 export type Search = {
   readonly base: string;
   readonly scope: 'base' | 'one' | 'sub';
-  /** RFC 4515. */
+  /** A search filter (RFC 4515). */
   readonly filter: string;
   readonly attributes: readonly string[];
   readonly aliases: 'never' | 'search' | 'find' | 'always';
@@ -49,7 +49,10 @@ export type Change = { readonly dn: string } & (
 
 /** One connection, which is never opened again. Each call rejects with DirectoryFailure. */
 export type DirectorySession = {
-  /** An empty name or password is denied unsent: servers take either for an anonymous bind (RFC 4513 section 5.1). */
+  /**
+   * Binds as `name`. An empty name or password is denied without being sent, because servers treat either as an anonymous bind
+   * (RFC 4513 section 5.1).
+   */
   readonly bind: (name: string, password: string) => Promise<void>;
   readonly bindAnonymously: () => Promise<void>;
   /** The bound account as `dn:DN` or `u:NAME`, where the directory supports WHO_AM_I. */
@@ -60,18 +63,18 @@ export type DirectorySession = {
 };
 
 export interface Directories {
-  /** The connection ends with the work, and when the signal is aborted. */
+  /** Runs `work` on a connection. The session ends when `work` does, or when the signal is aborted. */
   session<T>(
     target: DirectoryTarget,
     signal: Signal,
     work: (session: DirectorySession) => Promise<T>,
-    keeper?: ConnectionOwner,
+    connectionOwner?: ConnectionOwner,
   ): Promise<T>;
   /** Why a client certificate and its key are unusable; undefined when they are a pair. */
   keyPairProblem(certificate: string, key: string): Promise<string | undefined>;
 }
 
-/** RFC 4532. */
+/** The OID of the "Who am I?" operation (RFC 4532). */
 export const WHO_AM_I = '1.3.6.1.4.1.4203.1.11.3';
 
 /** Result codes of RFC 4511 appendix A. */
@@ -93,7 +96,7 @@ export const RESULT = {
 export class DirectoryFailure extends Error {
   override readonly name = 'DirectoryFailure';
   readonly kind: FailureKind;
-  /** The result code, where the directory has answered. */
+  /** The LDAP result code, if the directory responded. */
   readonly code: number | undefined;
   constructor(kind: FailureKind, message: string, code?: number) {
     super(message);

@@ -1,4 +1,7 @@
-/** What core takes from the world. Only composition roots (server/src/main.ts, sim) make a real one. */
+/**
+ * The environment that core receives as an argument: time, randomness, cryptography, logs and metrics. Only composition roots
+ * (server/src/main.ts, sim) create a real one.
+ */
 
 import type { BackgroundBudget } from './budget.ts';
 import type { Bytes } from './bytes.ts';
@@ -8,15 +11,18 @@ import type { Libraries } from './libraries.ts';
 import type { Owner } from './shares.ts';
 
 export interface Clock {
-  /** Wall clock, milliseconds since 1970, may jump. Only for what people read and for TTLs. */
+  /** Wall clock time in ms since 1970. It may jump, so use it only for display and for TTLs. */
   now(): number;
-  /** Never goes back, milliseconds with fraction; only differences mean something. */
+  /** Monotonic time in fractional ms. Only differences are meaningful. */
   monotonic(): number;
-  /** Of a steady clock that has gone back. Another object after each such step. */
+  /** The backward steps of a steady clock, if it has made any. Each new step returns a new object. */
   stepBack?(): StepBack | undefined;
 }
 
-/** The abandoned clocks, by `until`. Each showed the monotonic time plus `offsetMs`, and had reached `until`. */
+/**
+ * The timelines that a clock left when it was set back, sorted by `until`. Each showed the monotonic time plus `offsetMs`, and
+ * had reached `until`.
+ */
 export type StepBack = readonly { readonly offsetMs: number; readonly until: number }[];
 
 export interface Entropy {
@@ -52,9 +58,9 @@ export interface Metrics {
   /** Names are dotted with the "vault." prefix, as in Vault's telemetry docs. */
   increment(name: string, by?: number, labels?: Labels): void;
   gauge(name: string, value: number, labels?: Labels): void;
-  /** A duration in milliseconds or a size: kept as a summary. `count` reports so many equal samples at the cost of one. */
+  /** Records a duration in milliseconds or a size in a summary. `count` records that many equal samples at the cost of one. */
   sample(name: string, value: number, labels?: Labels, count?: number): void;
-  /** Removes the gauges that match `names` and have these labels: their last values must not pass for current. */
+  /** Removes the gauges that match `names` and have these labels, so that stale values are not reported as current. */
   withdraw(names: RegExp, labels?: Labels): void;
 }
 
@@ -71,13 +77,16 @@ export type Env = {
   readonly budget: BackgroundBudget;
   /** The background jobs of this node. `Jobs` keeps it current. */
   readonly jobs: Set<Readonly<JobStatus>>;
-  /** Runs `sumOfPiece` of archive/scan-check.ts on another thread. Absent where there is no core for one. */
+  /** Runs `sumOfPiece` of archive/scan-check.ts on another thread. Absent if the host has no spare CPU core. */
   readonly sumOnThread?: (piece: Bytes) => Promise<Int32Array>;
-  /** The same `crypto` and `libraries`, whose work on threads counts as that of `owner`. Absent where there are no threads. */
+  /** Returns `crypto` and `libraries` with their threaded work charged to `owner`. Absent where there are no threads. */
   readonly threadsOf?: (owner: Owner) => Pick<Env, 'crypto' | 'libraries'>;
   /** `max_entry_size` of the storage, where it is set. */
   readonly entryBytesMax?: number;
-  /** Only in the isolated copy of a drill or restore test: what is older, in ms since 1970, exists in the original too. */
+  /**
+   * When the isolated copy of a drill or restore test was made, in ms since 1970. Anything older also exists in the original.
+   * Absent on a real cluster.
+   */
   readonly copiedAt?: number;
   /** Only in tests: sees each entry that is written through the barrier. */
   readonly checkWrite?: (key: string, value: Bytes) => void;

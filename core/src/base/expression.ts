@@ -17,25 +17,25 @@ import { exactNumberText } from './json.ts';
 import { pointerPath, valueAt } from './json-pointer.ts';
 import { badRequest } from './refusal.ts';
 
-/** Is told of the work of a match, and throws to stop it. */
+/** Receives the cost of a match in steps, and throws to abort it. */
 export type StepMeter = (steps: number) => void;
 
 /** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
 export type CompileRegex = (source: string, spend?: StepMeter) => (text: string) => boolean;
 
-/** A Set in the document is one text with several spellings. */
+/** A compiled expression. A Set in the document represents one string with several accepted spellings. */
 export type Predicate = ((document: unknown) => boolean) & {
-  /** It holds only where `selector` has one of these values. Undefined when it may hold for others too. */
+  /** Returns the only values of `selector` for which the predicate can be true, or undefined if it does not restrict them. */
   readonly valuesOf?: (selector: string) => readonly string[] | undefined;
 };
 
 export type Grammar = {
-  /** The option, for messages. */
+  /** The name of the option, for error messages. */
   readonly option: string;
   readonly regex: CompileRegex | undefined;
-  /** The only selectors; absent allows all. */
+  /** The allowed selectors; absent allows all. */
   readonly selectors?: readonly string[];
-  /** Of parentheses and `not`. */
+  /** The maximum nesting of parentheses and `not`. */
   readonly depthMax?: number;
   readonly charactersMax?: number;
   readonly comparisonsMax?: number;
@@ -47,14 +47,14 @@ const EXPRESSION_CHARACTERS_MAX = 4096;
 
 const TOKEN = /\s*(==|!=|[()]|"(?:[^"\\]|\\.)*"|`[^`]*`|[\w./-]+)/y;
 
-/** Refusal 400 that says what is wrong. */
+/** Compiles an expression. Throws Refusal 400 with the syntax error. */
 export function parseExpression(source: string, grammar: Grammar): Predicate {
-  const wrong = (why: string) => badRequest(`invalid ${grammar.option}: ${why}`);
+  const invalid = (why: string) => badRequest(`invalid ${grammar.option}: ${why}`);
   const { charactersMax = EXPRESSION_CHARACTERS_MAX, comparisonsMax, depthMax, spend } = grammar;
-  if (source.length > charactersMax) throw wrong(`an expression has at most ${charactersMax} characters`);
-  const tokens = tokensOf(source.trim(), wrong).reverse();
-  const takes = (word: string): boolean => tokens.at(-1) === word && tokens.pop() !== undefined;
-  const expected = (what: string) => wrong(`expected ${what}, found ${tokens.at(-1) ?? 'the end'}`);
+  if (source.length > charactersMax) throw invalid(`an expression has at most ${charactersMax} characters`);
+  const tokens = tokensOf(source.trim(), invalid).reverse();
+  const accept = (word: string): boolean => tokens.at(-1) === word && tokens.pop() !== undefined;
+  const expected = (what: string) => invalid(`expected ${what}, found ${tokens.at(-1) ?? 'the end'}`);
   let depth = 0;
   let comparisons = 0;
 
@@ -68,16 +68,16 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
     try {
       return token.startsWith('"') ? JSON.parse(token) : token;
     } catch {
-      throw wrong(`${token} has an unknown escape; text in backticks needs none`);
+      throw invalid(`${token} has an unknown escape; text in backticks needs none`);
     }
   }
 
   function selector(token: string): readonly string[] {
     const path = /^[a-zA-Z]/.test(token) ? token.split(/[./]/) : pointerPath(textOf(token));
-    if (path === undefined) throw wrong(`${token} is not a selector`);
+    if (path === undefined) throw invalid(`${token} is not a selector`);
     const { selectors } = grammar;
     if (selectors !== undefined && !selectors.includes(path.join('/')))
-      throw wrong(`unknown selector ${token}; use one of ${selectors.join(', ')}`);
+      throw invalid(`unknown selector ${token}; use one of ${selectors.join(', ')}`);
     return path;
   }
 
@@ -91,46 +91,46 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
         (name) => (name === path.join('/') ? [text] : undefined),
       );
     if (operator === 'contains') return (document) => contains(read(document), text, spend);
-    if (grammar.regex === undefined) throw wrong('regular expressions are not available');
+    if (grammar.regex === undefined) throw invalid('regular expressions are not available');
     try {
       const matches = grammar.regex(text, spend);
       return (document) => spellingsOf(read(document)).some(matches);
     } catch (error) {
-      throw wrong(messageOf(error));
+      throw invalid(messageOf(error));
     }
   }
 
   function match(): Predicate {
     if (comparisons++ === comparisonsMax)
-      throw wrong(`an expression has at most ${comparisonsMax} comparisons`);
+      throw invalid(`an expression has at most ${comparisonsMax} comparisons`);
     const left = operand();
-    if (takes('==')) return test('equals', left, operand());
-    if (takes('!=')) return negated(test('equals', left, operand()));
-    const asksEmpty = takes('is');
-    const sign = takes('not') ? negated : (predicate: Predicate) => predicate;
-    if (asksEmpty) {
-      if (!takes('empty')) throw expected('"empty"');
+    if (accept('==')) return test('equals', left, operand());
+    if (accept('!=')) return negated(test('equals', left, operand()));
+    const isEmptyTest = accept('is');
+    const sign = accept('not') ? negated : (predicate: Predicate) => predicate;
+    if (isEmptyTest) {
+      if (!accept('empty')) throw expected('"empty"');
       const path = selector(left);
       return sign((document) => isEmpty(valueAt(document, path)));
     }
-    if (takes('in')) return sign(test('contains', operand(), left));
-    if (takes('contains')) return sign(test('contains', left, operand()));
-    if (takes('matches')) return sign(test('matches', left, operand()));
+    if (accept('in')) return sign(test('contains', operand(), left));
+    if (accept('contains')) return sign(test('contains', left, operand()));
+    if (accept('matches')) return sign(test('matches', left, operand()));
     throw expected('==, !=, is, in, contains or matches');
   }
 
   function nested(parse: () => Predicate): Predicate {
-    if (depth++ === depthMax) throw wrong(`parentheses and "not" nest at most ${depthMax} deep`);
+    if (depth++ === depthMax) throw invalid(`parentheses and "not" nest at most ${depthMax} deep`);
     const inner = parse();
     depth -= 1;
     return inner;
   }
 
   function not(): Predicate {
-    if (takes('not')) return negated(nested(not));
-    if (!takes('(')) return match();
+    if (accept('not')) return negated(nested(not));
+    if (!accept('(')) return match();
     const inner = nested(or);
-    if (!takes(')')) throw expected('")"');
+    if (!accept(')')) throw expected('")"');
     return inner;
   }
 
@@ -138,7 +138,7 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
     const first = not();
     if (tokens.at(-1) !== 'and') return first;
     const all = [first];
-    while (takes('and')) all.push(not());
+    while (accept('and')) all.push(not());
     return narrowed(
       (document) => all.every((predicate) => predicate(document)),
       (name) => all.map(({ valuesOf }) => valuesOf?.(name)).find((values) => values !== undefined),
@@ -149,7 +149,7 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
     const first = and();
     if (tokens.at(-1) !== 'or') return first;
     const any = [first];
-    while (takes('or')) any.push(and());
+    while (accept('or')) any.push(and());
     return narrowed(
       (document) => any.some((predicate) => predicate(document)),
       (name) => {
@@ -164,12 +164,12 @@ export function parseExpression(source: string, grammar: Grammar): Predicate {
   return whole;
 }
 
-function tokensOf(source: string, wrong: (why: string) => Error): string[] {
+function tokensOf(source: string, invalid: (why: string) => Error): string[] {
   const tokens: string[] = [];
   for (let at = 0; at < source.length; at = TOKEN.lastIndex) {
     TOKEN.lastIndex = at;
     const token = TOKEN.exec(source)?.[1];
-    if (token === undefined) throw wrong(`cannot read the expression after character ${at}`);
+    if (token === undefined) throw invalid(`cannot read the expression after character ${at}`);
     tokens.push(token);
   }
   return tokens;
@@ -183,14 +183,14 @@ function negated(predicate: Predicate): Predicate {
   return (document) => !predicate(document);
 }
 
-/** None for an object, a list and a missing value. */
+/** The strings that a value equals: none for an object, a list or a missing value. */
 function spellingsOf(value: unknown): readonly string[] {
   if (value instanceof Set) return [...value];
   const text = typeof value === 'object' || value === undefined ? exactNumberText(value) : String(value);
   return text === undefined ? [] : [text];
 }
 
-/** An item of a list, a key of an object, or a part of a text. */
+/** Whether `text` is an item of a list, a key of an object, or a substring. */
 function contains(value: unknown, text: string, spend: StepMeter | undefined): boolean {
   if (typeof value === 'string') spend?.(value.length);
   if (Array.isArray(value)) return value.some((item) => spellingsOf(item).includes(text));

@@ -40,7 +40,7 @@ export class FailureLog {
     this.#log.write(level, message, { [this.#field]: reason });
   }
 
-  /** Logs `message` if the operator was told of the failure. */
+  /** Records a success. Logs `message` if the failure was logged above debug level. */
   succeeded(message?: string): void {
     if (message !== undefined && this.#logged && this.#logged.level !== 'debug')
       this.#log.write('info', message);

@@ -1,17 +1,17 @@
 /**
- * Queues in which tenants take turns, and within a tenant its namespaces and mounts. What one brings in great numbers delays
- * each of the others by one item.
+ * Fair queues: round-robin among tenants, and within a tenant among its namespaces and mounts. An owner with many items delays
+ * each of the others by only one item.
  */
 import type { Signal } from './env.ts';
 import { type Owner, Shares } from './shares.ts';
 
 type Entry<T> = { readonly item: T; readonly leave: () => void };
 
-/** In the order of turns. An item waits under its own entry, and no line is empty. */
-type Line<T> = Map<string | Entry<T>, Line<T> | Entry<T>>;
+/** One level of the queue, in round-robin order. An item is keyed by its own entry, and no level is empty. */
+type Level<T> = Map<string | Entry<T>, Level<T> | Entry<T>>;
 
 export class RoundRobinQueue<T> {
-  readonly #line: Line<T> = new Map();
+  readonly #root: Level<T> = new Map();
   readonly #shares = new Shares();
 
   get length(): number {
@@ -27,43 +27,46 @@ export class RoundRobinQueue<T> {
     return this.#shares.available(owner, capacity) > 0;
   }
 
-  /** An abort of `signal` takes the item out and calls `gone`, unless its turn came before. */
-  add(owner: Owner, item: T, signal?: Signal, gone?: () => void): void {
+  /** Adds an item. If `signal` is aborted before it is dequeued, it is removed and `onAbort` is called. */
+  add(owner: Owner, item: T, signal?: Signal, onAbort?: () => void): void {
     const release = this.#shares.add(owner);
     const abort = () => {
       entry.leave();
-      gone?.();
+      onAbort?.();
     };
     const entry: Entry<T> = {
       item,
       leave: () => {
         signal?.removeEventListener('abort', abort);
-        remove(this.#line, owner, entry);
+        remove(this.#root, owner, entry);
         release();
       },
     };
     signal?.addEventListener('abort', abort, { once: true });
-    owner.reduce(lineIn, this.#line).set(entry, entry);
+    owner.reduce(childLevel, this.#root).set(entry, entry);
   }
 
-  /** The next item of whoever waited longest for a turn. */
+  /** Removes and returns the next item of the owner that has waited longest. */
   next(): T | undefined {
-    for (let line = this.#line; ; ) {
-      const [first] = line;
+    for (let level = this.#root; ; ) {
+      const [first] = level;
       if (first === undefined) return undefined;
       const [name, waiting] = first;
       if (!(waiting instanceof Map)) {
         waiting.leave();
         return waiting.item;
       }
-      line.delete(name);
-      line.set(name, waiting);
-      line = waiting;
+      level.delete(name);
+      level.set(name, waiting);
+      level = waiting;
     }
   }
 }
 
-/** Runs so many tasks at a time, and the others in turns. It refuses none: use it for requests, whose number is bounded. */
+/**
+ * Runs up to `runningMax` tasks at a time, and queues the others fairly. It rejects none, so use it only for requests, whose
+ * number is bounded.
+ */
 export class FairQueue {
   readonly #waiting = new RoundRobinQueue<() => void>();
   #free: number;
@@ -72,14 +75,14 @@ export class FairQueue {
     this.#free = runningMax;
   }
 
-  /** `task` may call `stepAside` to let the next one begin before it ends. */
+  /** Runs `task` when a slot is free. The task may call `stepAside` to release its slot early. */
   async run<T>(owner: Owner, task: (stepAside: () => void) => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free -= 1;
     else await new Promise<void>((begin) => this.#waiting.add(owner, begin));
-    let hasPlace = true;
+    let hasSlot = true;
     const stepAside = () => {
-      if (!hasPlace) return;
-      hasPlace = false;
+      if (!hasSlot) return;
+      hasSlot = false;
       const begin = this.#waiting.next();
       if (begin === undefined) this.#free += 1;
       else begin();
@@ -92,19 +95,19 @@ export class FairQueue {
   }
 }
 
-function lineIn<T>(above: Line<T>, name: string): Line<T> {
+function childLevel<T>(above: Level<T>, name: string): Level<T> {
   const known = above.get(name);
-  const line: Line<T> = known instanceof Map ? known : new Map();
-  above.set(name, line);
-  return line;
+  const level: Level<T> = known instanceof Map ? known : new Map();
+  above.set(name, level);
+  return level;
 }
 
-function remove<T>(line: Line<T>, [name, ...rest]: Owner, entry: Entry<T>): void {
+function remove<T>(level: Level<T>, [name, ...rest]: Owner, entry: Entry<T>): void {
   if (name === undefined) {
-    line.delete(entry);
+    level.delete(entry);
     return;
   }
-  const below = lineIn(line, name);
+  const below = childLevel(level, name);
   remove(below, rest, entry);
-  if (below.size === 0) line.delete(name);
+  if (below.size === 0) level.delete(name);
 }

@@ -5,7 +5,7 @@ const TEXT_BYTES = 24;
 const OBJECT_BYTES = 56;
 const WIDE = /[\u0100-\uffff]/;
 
-/** A copy of JSON data. A string that was cut from a longer one keeps all of that in memory, and its copy does not. */
+/** Deep-copies JSON data. A substring keeps its whole parent string in memory, and a copy does not. */
 export function detached<T>(data: T): T {
   return JSON.parse(JSON.stringify(data));
 }
@@ -18,7 +18,7 @@ export function textsBytes(texts: readonly string[]): number {
   return texts.reduce((sum, text) => sum + REFERENCE_BYTES + textBytes(text), OBJECT_BYTES);
 }
 
-/** Of JSON data, maps and sets that share nothing. */
+/** The estimated size of JSON data, maps and sets that share no references. */
 export function dataBytes(data: unknown): number {
   if (typeof data === 'string') return textBytes(data);
   if (typeof data !== 'object' || data === null) return 0;

@@ -2,7 +2,7 @@
 
 const IDENTIFIER = /^\w(?:[\w.-]*\w)?$/;
 
-/** Letters, digits and "_", and inside also "." and "-". */
+/** Whether `name` consists of letters, digits and "_", with "." and "-" allowed except at either end. */
 export function isIdentifier(name: string): boolean {
   return IDENTIFIER.test(name);
 }

@@ -8,7 +8,7 @@ import { createScope, type Scope, ScopeEnded } from './scope.ts';
 import { Wakeup } from './wakeup.ts';
 
 export type Job<Result = unknown> = {
-  /** It becomes a metric label, so it holds no IDs or paths. */
+  /** The job's name. It becomes a metric label, so it holds no IDs or paths. */
   readonly name: string;
   /** The log line for a failure. A function may choose it, or handle the failure and return nothing. */
   readonly failure: FailureLine | ((error: unknown) => FailureLine | undefined);
@@ -22,7 +22,7 @@ type FailureLine = readonly [level: LogLevel, message: string];
 /** The backoff after failures, or a pause for each kind of error. */
 type Retried = { readonly retryMs: readonly [first: number, max: number] | ((error: unknown) => number) };
 
-/** Times are ms since 1970. */
+/** The status of a job, as operators see it. Times are ms since 1970. */
 export type JobStatus = {
   readonly name: string;
   running: number;
@@ -62,7 +62,7 @@ export class Jobs {
     await scope?.end();
   }
 
-  /** Like the other ways to run a job, it does nothing once the scope has ended. */
+  /** Runs `job` once. Like the other ways to run a job, it does nothing after the scope has ended. */
   once(job: Job): void {
     this.#spawn(job, async (state, signal) => void (await this.#attempt(job, state, signal)));
   }
@@ -164,7 +164,7 @@ export class Jobs {
 export type TrackerEnv = Pick<Env, 'clock'> & Partial<Pick<Env, 'jobs'>>;
 export type Tracker = <Result>(work: () => Promise<Result>) => Promise<Result>;
 
-/** `Jobs.track` for one job whose owner has only a signal. The job is listed from its first run until `signal` is aborted. */
+/** Like `Jobs.track`, for one job whose owner has only a signal. The job is listed from its first run until `signal` is aborted. */
 export function trackerOf({ clock, jobs }: TrackerEnv, name: string, signal: Signal): Tracker {
   const status: JobStatus = { name, running: 0, failures: 0 };
   return (work) => {

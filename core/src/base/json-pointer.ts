@@ -1,6 +1,6 @@
-/** Places in a JSON document. */
+/** Paths into a JSON document. */
 
-/** The names in a JSON pointer (RFC 6901); undefined for a text that is none, or that means the whole document. */
+/** Splits a JSON pointer (RFC 6901) into its keys. Returns undefined if it is invalid or refers to the whole document. */
 export function pointerPath(pointer: string): readonly string[] | undefined {
   if (!pointer.startsWith('/')) return undefined;
   return pointer

@@ -1,17 +1,14 @@
-/**
- * Documents as JSON, as JSON.stringify writes them, in steps: a list of 100,000 names, or a text of megabytes, is written
- * part by part.
- */
+/** Serializes JSON like JSON.stringify, but in steps: a list of 100,000 names, or a string of megabytes, is written part by part. */
 import { type Bytes, concatInSteps, utf8 } from './bytes.ts';
 import { type Steps, slicesOf } from './pace.ts';
 
-/** Letters of a part, about: less than a millisecond of work. */
-const PART_LETTERS: number = 128 * 1024;
-const PART_MEMBERS = 512;
-/** What a value adds to its letters: brackets, commas, and the work with it. */
-const VALUE_LETTERS = 8;
+/** The approximate length of a part: less than a millisecond of work. */
+const PART_LENGTH: number = 128 * 1024;
+const PART_FIELDS = 512;
+/** The fixed cost of a value, in characters: brackets, commas, and the work of visiting it. */
+const VALUE_OVERHEAD = 8;
 
-/** The text of `document`. */
+/** Serializes `document` to a string. */
 export function* jsonText(document: unknown): Steps<string> {
   if (isSmallJson(document)) return JSON.stringify(document);
   const parts: string[] = [];
@@ -22,7 +19,7 @@ export function* jsonText(document: unknown): Steps<string> {
   return parts.join('');
 }
 
-/** The same as an answer's body, with the line end that Go's encoder writes. */
+/** Serializes `document` to a response body, with the trailing newline that Go's encoder writes. */
 export function* jsonBytes(document: unknown): Steps<Bytes> {
   if (isSmallJson(document)) return utf8(`${JSON.stringify(document)}\n`);
   const parts: Bytes[] = [];
@@ -34,36 +31,36 @@ export function* jsonBytes(document: unknown): Steps<Bytes> {
   return yield* concatInSteps(parts);
 }
 
-/** What JSON escapes in a text, and all beyond ASCII. */
+/** Matches what JSON escapes in a string, and everything beyond ASCII. */
 const NOT_PLAIN = /[^ !#-[\]-~]/;
 
-/** JSON.stringify of a text, which is slow to start. */
+/** Quotes a string like JSON.stringify, but faster for plain ASCII. */
 export function quoted(text: string): string {
   return NOT_PLAIN.test(text) ? JSON.stringify(text) : `"${text}"`;
 }
 
-/** Whether a value has at most so many letters, about. By default: whether it is written in one part. */
-export function isSmallJson(value: unknown, lettersMax: number = PART_LETTERS): boolean {
-  return lettersLeft(value, lettersMax) >= 0;
+/** Whether `value` serializes to at most about `lengthMax` characters. The default is the length of one part. */
+export function isSmallJson(value: unknown, lengthMax: number = PART_LENGTH): boolean {
+  return lengthLeft(value, lengthMax) >= 0;
 }
 
-/** `left` less the letters of `value`, about; counts no further when nothing is left. */
-function lettersLeft(value: unknown, left: number): number {
-  if (typeof value === 'string') return left - value.length - VALUE_LETTERS;
-  let rest = left - VALUE_LETTERS;
+/** Subtracts the approximate serialized length of `value` from `left`. Stops counting once the result is negative. */
+function lengthLeft(value: unknown, left: number): number {
+  if (typeof value === 'string') return left - value.length - VALUE_OVERHEAD;
+  let rest = left - VALUE_OVERHEAD;
   if (typeof value !== 'object' || value === null) return rest;
   if (Array.isArray(value)) {
-    for (let i = 0; i < value.length && rest >= 0; i++) rest = lettersLeft(value[i], rest);
+    for (let i = 0; i < value.length && rest >= 0; i++) rest = lengthLeft(value[i], rest);
     return rest;
   }
   for (const name in value) {
     if (rest < 0) return rest;
-    rest = lettersLeft((value as Readonly<Record<string, unknown>>)[name], rest - name.length);
+    rest = lengthLeft((value as Readonly<Record<string, unknown>>)[name], rest - name.length);
   }
   return rest;
 }
 
-/** The text of a value that is not light, part by part. */
+/** Serializes a large value part by part. */
 function* partsOf(value: unknown): Generator<string, void, undefined> {
   if (typeof value === 'string') yield* partsOfText(value);
   else if (Array.isArray(value)) yield* partsOfList(value);
@@ -74,9 +71,9 @@ function* partsOfList(items: readonly unknown[]): Generator<string, void, undefi
   let separator = '[';
   for (let from = 0; from < items.length; ) {
     let to = from;
-    let left = PART_LETTERS;
+    let left = PART_LENGTH;
     while (to < items.length) {
-      left = lettersLeft(items[to], left);
+      left = lengthLeft(items[to], left);
       if (left < 0) break;
       to += 1;
     }
@@ -92,29 +89,29 @@ function* partsOfList(items: readonly unknown[]): Generator<string, void, undefi
   yield ']';
 }
 
-function* partsOfObject(members: Readonly<Record<string, unknown>>): Generator<string, void, undefined> {
+function* partsOfObject(object: Readonly<Record<string, unknown>>): Generator<string, void, undefined> {
   let part = '{';
   let separator = '';
-  // With their values, names of an object with thousands of members would take three times as long.
+  // `Object.entries` would take three times as long as `Object.keys` on an object with thousands of fields.
   let seen = 0;
-  for (const name of Object.keys(members)) {
-    const value = members[name];
-    const light = isSmallJson(value);
-    const text = light ? JSON.stringify(value) : '';
-    // What is no JSON is left out.
+  for (const name of Object.keys(object)) {
+    const value = object[name];
+    const isSmall = isSmallJson(value);
+    const text = isSmall ? JSON.stringify(value) : '';
+    // Values without a JSON form are omitted.
     if (text === undefined) continue;
     part += `${separator}${JSON.stringify(name)}:${text}`;
     separator = ',';
-    if (light && part.length < PART_LETTERS && ++seen % PART_MEMBERS !== 0) continue;
+    if (isSmall && part.length < PART_LENGTH && ++seen % PART_FIELDS !== 0) continue;
     yield part;
     part = '';
-    if (!light) yield* partsOf(value);
+    if (!isSmall) yield* partsOf(value);
   }
   yield `${part}}`;
 }
 
 function* partsOfText(text: string): Generator<string, void, undefined> {
   yield '"';
-  for (const part of slicesOf(text, PART_LETTERS)) yield JSON.stringify(part).slice(1, -1);
+  for (const part of slicesOf(text, PART_LENGTH)) yield JSON.stringify(part).slice(1, -1);
   yield '"';
 }

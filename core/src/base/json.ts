@@ -1,15 +1,15 @@
 /**
  * JSON bodies (RFC 8259) of requests, read under limits.
  *
- * One pass over the text counts depth, members and string lengths while it builds, so a hostile body is refused
- * before it costs memory (CVE-2025-6203). Objects have no prototype: `__proto__` is a key like any other.
+ * One pass over the text counts depth, fields and string lengths while it builds, so a hostile body is refused before it costs
+ * memory (CVE-2025-6203). Objects have no prototype: `__proto__` is a key like any other.
  *
- * As in Go's decoder, the last of several equal keys counts and what follows the document is not read. The sender
- * surely meant something else, so both are told as warnings.
+ * As in Go's decoder, the last of duplicate keys wins, and text after the document is ignored. Both are probably mistakes, so
+ * they cause warnings.
  *
- * Numbers: JavaScript's doubles, and with `exactNumbers` a number that a double would print in another way
- * (above 2^53, `1.0`, `1e400`) is kept as it was written, as JSON.rawJSON, which JSON.stringify writes back
- * letter by letter. Vault keeps stored numbers in the same way (json.Number).
+ * Numbers: JavaScript's doubles, and with `exactNumbers` a number that a double would print in another way (above 2^53, `1.0`,
+ * `1e400`) is kept as it was written, as JSON.rawJSON, which JSON.stringify writes back verbatim. Vault keeps stored numbers in
+ * the same way (json.Number).
  */
 import { placeWithInvisible } from '@holdfast/api/invisible';
 import { NOTHING_PASSED, NotText, passedAfter, textOf, textsOf } from '@holdfast/api/text';
@@ -29,13 +29,13 @@ import { badRequest, Refusal } from './refusal.ts';
 
 export type JsonLimits = {
   readonly depthMax: number;
-  /** Most members and elements of the whole document. */
-  readonly membersMax: number;
-  /** The same of one object or list. */
-  readonly membersOfOneMax: number;
+  /** The maximum number of fields and elements in the whole document. */
+  readonly fieldsMax: number;
+  /** The maximum number of fields or elements in one object or list. */
+  readonly containerFieldsMax: number;
   /** Longest string, in UTF-16 units after unescaping. */
   readonly stringMax: number;
-  /** `large-integers` keeps only those that a double cannot tell from their neighbours. */
+  /** Keeps the text of numbers that a double would change. `large-integers` keeps only integers beyond a double's precision. */
   readonly exactNumbers: boolean | 'large-integers';
   /** The top-level `ENTITY_ID_FIELDS` may list `ENTITY_IDS_MAX` strings, which count towards no other limit. */
   readonly takesEntityIds?: boolean;
@@ -43,40 +43,40 @@ export type JsonLimits = {
 
 export const ENTITY_ID_FIELDS: ReadonlySet<string> = new Set(['member_entity_ids', 'entity_ids']);
 
-/** For bodies whose members the endpoint declares. */
+/** The limits for bodies whose fields the endpoint declares. */
 export const JSON_BODY_LIMITS: JsonLimits = {
   depthMax: JSON_DEPTH_MAX,
-  membersMax: JSON_KEYS_MAX,
-  membersOfOneMax: JSON_KEYS_MAX,
+  fieldsMax: JSON_KEYS_MAX,
+  containerFieldsMax: JSON_KEYS_MAX,
   stringMax: JSON_STRING_BYTES_MAX,
   exactNumbers: false,
 };
 
-/** For bodies that hold what is the client's own: secret data, and what it has encrypted, in large batches. */
+/** The limits for bodies with arbitrary client data: secret data, and large batches to encrypt or decrypt. */
 export const JSON_FREE_FORM_LIMITS: JsonLimits = {
   ...JSON_BODY_LIMITS,
-  membersMax: JSON_FREE_FORM_FIELDS_MAX,
-  membersOfOneMax: JSON_FREE_FORM_CONTAINER_FIELDS_MAX,
+  fieldsMax: JSON_FREE_FORM_FIELDS_MAX,
+  containerFieldsMax: JSON_FREE_FORM_CONTAINER_FIELDS_MAX,
   stringMax: JSON_FREE_FORM_STRING_MAX,
   exactNumbers: true,
 };
 
-/** For bodies that are kept as they are, and read at once later. */
+/** The limits for bodies that are stored verbatim, and later parsed in one step. */
 export const JSON_DOCUMENT_LIMITS: JsonLimits = {
   ...JSON_FREE_FORM_LIMITS,
-  membersMax: DOCUMENT_FIELDS_MAX,
-  membersOfOneMax: DOCUMENT_FIELDS_MAX,
+  fieldsMax: DOCUMENT_FIELDS_MAX,
+  containerFieldsMax: DOCUMENT_FIELDS_MAX,
 };
 
 /**
- * The value of a JSON text. Throws Refusal 400 (413 when over a limit). What was read otherwise than its sender may
- * think goes to `warnings`. Neither says what the text held.
+ * Parses a JSON body. Throws Refusal 400, or 413 over a limit. Input that may not mean what its sender intended adds to
+ * `warnings`. Neither errors nor warnings quote the content.
  */
 export function parseJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string[] = []): unknown {
   return runSync(readJsonBody(bytes, limits, warnings));
 }
 
-/** The same for bodies of any size. */
+/** Like `parseJsonBody`, but in steps, for bodies of any size. */
 export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string[] = []): Steps<unknown> {
   try {
     const reader = new Reader(textsOf(bytes), limits);
@@ -88,7 +88,7 @@ export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string
   }
 }
 
-/** The first letters of a body: some ten thousand. Throws as `bodyText`. */
+/** Decodes the start of a body: some ten thousand characters. Throws like `bodyText`. */
 export function bodyPrefix(bytes: Bytes): string {
   try {
     const [begin = ''] = textsOf(bytes);
@@ -98,7 +98,7 @@ export function bodyPrefix(bytes: Bytes): string {
   }
 }
 
-/** The text of a body. Throws Refusal 400 that names the first byte that is none. */
+/** Decodes a body as text. Throws Refusal 400 that names the first invalid byte. */
 export function bodyText(bytes: Bytes): string {
   try {
     return textOf(bytes);
@@ -118,15 +118,15 @@ export function parseJsonExact(source: string): unknown {
   return runSync(readJsonExact(source));
 }
 
-/** The same in steps. */
+/** Like `parseJsonExact`, but in steps. */
 export function readJsonExact(source: string): Steps<unknown> {
   return new Reader([source], UNBOUNDED).document();
 }
 
 const UNBOUNDED: JsonLimits = {
   depthMax: 1024,
-  membersMax: Number.POSITIVE_INFINITY,
-  membersOfOneMax: Number.POSITIVE_INFINITY,
+  fieldsMax: Number.POSITIVE_INFINITY,
+  containerFieldsMax: Number.POSITIVE_INFINITY,
   stringMax: Number.POSITIVE_INFINITY,
   exactNumbers: true,
 };
@@ -143,12 +143,12 @@ export function exactNumberText(value: unknown): string | undefined {
   return isRawJSON(value) ? value.rawJSON : undefined;
 }
 
-/** A number for JSON.stringify that no double may hold. */
+/** Wraps an integer that a double cannot hold, so that JSON.stringify writes it exactly. */
 export function exactNumber(value: bigint): object {
   return rawJSON(String(value));
 }
 
-/** Undefined for a text that is no JSON. */
+/** Like JSON.parse, but returns undefined for invalid JSON. */
 export function tryParseJson(given: string): unknown {
   try {
     return JSON.parse(given);
@@ -163,63 +163,63 @@ function tooLong(): Refusal {
 
 /** Above this the platform's own search and parser are faster than ours. */
 const LONG_STRING_MIN = 1024;
-/** An escape of six letters stands for one. */
-const ESCAPED_LETTERS_MAX = 6;
-/** Letters that stand ready before a value is read: no name or number is cut in two. */
-const READY_LETTERS: number = 16 * 1024;
+/** The length of the longest escape sequence, `\uXXXX`. */
+const ESCAPE_LENGTH_MAX = 6;
+/** The characters that are buffered before a value is read, so that no key or number is split. */
+const LOOKAHEAD_LENGTH: number = 16 * 1024;
 
-const STEP_MEMBERS = 512;
+const STEP_FIELDS = 512;
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
- * Reads a document whose text may come in parts. It yields where a part ends: what is done between two parts takes a
- * millisecond or two, whatever the document holds.
+ * Parses a document whose text may arrive in parts. It yields at the end of each part, so a step takes a millisecond or two for
+ * any document.
  */
 class Reader {
   readonly #parts: Iterator<string, undefined, undefined>;
   readonly #limits: JsonLimits;
-  /** What is not read yet of the parts so far, from `#at` on. */
+  /** The buffered text. It is unread from `#at` on. */
   #source = '';
   #at = 0;
-  /** Whether the last part has come. */
-  #whole = false;
-  /** Whether another part, or many members, have come since the last turn of others. */
-  #due = false;
-  /** What lies before `#source`. */
+  /** Whether the last part has arrived. */
+  #isComplete = false;
+  /** Whether it is time to yield: another part, or many fields, were read since the last time. */
+  #shouldYield = false;
+  /** The lines and columns before `#source`. */
   #before = NOTHING_PASSED;
-  #members = 0;
+  #fields = 0;
   #entityIds = 0;
-  /** Where a key stands that its object has already. */
-  #repeated: string | undefined;
+  /** The position of the first duplicate key. */
+  #duplicateKeyAt: string | undefined;
 
   constructor(parts: Iterable<string, undefined, undefined>, limits: JsonLimits) {
     this.#parts = parts[Symbol.iterator]();
     this.#limits = limits;
-    this.#more();
-    this.#due = false;
+    this.#readPart();
+    this.#shouldYield = false;
   }
 
   *document(): Steps<unknown> {
-    if (this.#peek() === undefined) yield* this.#later();
-    const value = this.#scalar() ?? (yield* this.#long(0));
-    if (this.#peek() === undefined) yield* this.#later();
+    if (this.#peek() === undefined) yield* this.#peekNextParts();
+    const value = this.#scalar() ?? (yield* this.#largeValue(0));
+    if (this.#peek() === undefined) yield* this.#peekNextParts();
     return value === NULL ? null : value;
   }
 
-  /** What somebody should know who wrote the document. */
+  /** Warnings for the sender of the document. */
   warnings(): readonly string[] {
     const warnings: string[] = [];
-    if (this.#repeated !== undefined) {
-      warnings.push(`The JSON input has a duplicate key (${this.#repeated}): the last value is used.`);
+    if (this.#duplicateKeyAt !== undefined) {
+      warnings.push(`The JSON input has a duplicate key (${this.#duplicateKeyAt}): the last value is used.`);
     }
     if (this.#at < this.#source.length) {
-      warnings.push(`The JSON input ends at ${this.#place(this.#at)}: the rest was ignored.`);
+      warnings.push(`The JSON input ends at ${this.#position(this.#at)}: the rest was ignored.`);
     }
     return warnings;
   }
 
-  #place(at: number): string {
+  #position(at: number): string {
     const { lines, letters } = passedAfter(this.#before, this.#source.slice(0, at));
     return `line ${lines + 1}, column ${letters + 1}`;
   }
@@ -228,29 +228,29 @@ class Reader {
     const where =
       this.#at >= this.#source.length
         ? 'unexpected end'
-        : `malformed at ${placeWithInvisible(this.#place(this.#at), this.#source, this.#at)}`;
+        : `malformed at ${placeWithInvisible(this.#position(this.#at), this.#source, this.#at)}`;
     return badRequest(`failed to parse JSON input: ${where}`);
   }
 
-  /** Takes the next part; false when there is none. */
-  #more(): boolean {
-    const next = this.#whole ? undefined : this.#parts.next();
+  /** Appends the next part to the buffer. Returns false if there is none. */
+  #readPart(): boolean {
+    const next = this.#isComplete ? undefined : this.#parts.next();
     if (next === undefined || next.done) {
-      this.#whole = true;
+      this.#isComplete = true;
       return false;
     }
     this.#before = passedAfter(this.#before, this.#source.slice(0, this.#at));
     this.#source = this.#source.slice(this.#at) + next.value;
     this.#at = 0;
-    this.#due = true;
+    this.#shouldYield = true;
     return true;
   }
 
-  #makeReady(): void {
-    while (this.#source.length - this.#at < READY_LETTERS && this.#more());
+  #fillLookahead(): void {
+    while (this.#source.length - this.#at < LOOKAHEAD_LENGTH && this.#readPart());
   }
 
-  /** The next letter that is no blank; undefined at the end of this part. */
+  /** Skips white space and returns the next character, or undefined at the end of this part. */
   #peek(): string | undefined {
     for (;;) {
       const code = this.#source.charCodeAt(this.#at);
@@ -259,27 +259,27 @@ class Reader {
     }
   }
 
-  /** The same from later parts; '' at the end of all. */
-  *#later(): Steps<string> {
-    while (this.#more()) {
+  /** Continues `#peek` in the following parts. Returns '' at the end of the input. */
+  *#peekNextParts(): Steps<string> {
+    while (this.#readPart()) {
       yield;
-      const letter = this.#peek();
-      if (letter !== undefined) return letter;
+      const char = this.#peek();
+      if (char !== undefined) return char;
     }
     return '';
   }
 
   #count(inside: number): void {
-    this.#members += 1;
-    if (this.#members % STEP_MEMBERS === 0) this.#due = true;
-    if (this.#members > this.#limits.membersMax || inside > this.#limits.membersOfOneMax) {
+    this.#fields += 1;
+    if (this.#fields % STEP_FIELDS === 0) this.#shouldYield = true;
+    if (this.#fields > this.#limits.fieldsMax || inside > this.#limits.containerFieldsMax) {
       throw new Refusal(413, 'JSON body has too many fields');
     }
   }
 
-  /** A value that is read at once; undefined when it is none of these. */
+  /** Parses a scalar in one step. Returns undefined for an object, a list or a long string. */
   #scalar(): unknown {
-    if (!this.#whole) this.#makeReady();
+    if (!this.#isComplete) this.#fillLookahead();
     switch (this.#source[this.#at]) {
       case '{':
       case '[':
@@ -297,8 +297,8 @@ class Reader {
     }
   }
 
-  /** The others: objects, lists and long strings. */
-  *#long(depth: number, key = ''): Steps<unknown> {
+  /** Parses an object, a list or a long string, in steps. */
+  *#largeValue(depth: number, key = ''): Steps<unknown> {
     const opening = this.#source[this.#at];
     if (opening === '"') return yield* this.#longString();
     if (depth >= this.#limits.depthMax) throw new Refusal(413, 'JSON body is nested too deep');
@@ -312,51 +312,51 @@ class Reader {
 
   *#object(depth: number): Steps<unknown> {
     const object: Record<string, unknown> = Object.create(null);
-    let letter = this.#peek() ?? (yield* this.#later());
-    for (let count = 1; letter !== '}' || count > 1; count++) {
-      if (letter !== '"') throw this.#malformed();
-      if (!this.#whole) this.#makeReady();
+    let char = this.#peek() ?? (yield* this.#peekNextParts());
+    for (let count = 1; char !== '}' || count > 1; count++) {
+      if (char !== '"') throw this.#malformed();
+      if (!this.#isComplete) this.#fillLookahead();
       const start = this.#at;
       const key = this.#shortString() ?? (yield* this.#longString());
-      if (this.#repeated === undefined && key in object) this.#repeated = this.#place(start);
+      if (this.#duplicateKeyAt === undefined && key in object) this.#duplicateKeyAt = this.#position(start);
       this.#count(count);
-      if ((this.#peek() ?? (yield* this.#later())) !== ':') throw this.#malformed();
+      if ((this.#peek() ?? (yield* this.#peekNextParts())) !== ':') throw this.#malformed();
       this.#at += 1;
-      if (this.#peek() === undefined) yield* this.#later();
-      const value = this.#scalar() ?? (yield* this.#long(depth, key));
+      if (this.#peek() === undefined) yield* this.#peekNextParts();
+      const value = this.#scalar() ?? (yield* this.#largeValue(depth, key));
       object[key] = value === NULL ? null : value;
-      letter = this.#peek() ?? (yield* this.#later());
-      if (letter !== ',') break;
+      char = this.#peek() ?? (yield* this.#peekNextParts());
+      if (char !== ',') break;
       this.#at += 1;
-      letter = this.#peek() ?? (yield* this.#later());
-      if (this.#due) yield* this.#turn();
+      char = this.#peek() ?? (yield* this.#peekNextParts());
+      if (this.#shouldYield) yield* this.#yieldStep();
     }
-    if (letter !== '}') throw this.#malformed();
+    if (char !== '}') throw this.#malformed();
     this.#at += 1;
     return object;
   }
 
   *#list(depth: number, hasEntityIds = false): Steps<unknown> {
     const items: unknown[] = [];
-    let letter = this.#peek() ?? (yield* this.#later());
-    while (letter !== ']' || items.length > 0) {
+    let char = this.#peek() ?? (yield* this.#peekNextParts());
+    while (char !== ']' || items.length > 0) {
       const isId = hasEntityIds && this.#source[this.#at] === '"' && ++this.#entityIds <= ENTITY_IDS_MAX;
       if (!isId) this.#count(items.length + 1);
-      const value = this.#scalar() ?? (yield* this.#long(depth));
+      const value = this.#scalar() ?? (yield* this.#largeValue(depth));
       items.push(value === NULL ? null : value);
-      letter = this.#peek() ?? (yield* this.#later());
-      if (letter !== ',') break;
+      char = this.#peek() ?? (yield* this.#peekNextParts());
+      if (char !== ',') break;
       this.#at += 1;
-      if (this.#peek() === undefined) yield* this.#later();
-      if (this.#due) yield* this.#turn();
+      if (this.#peek() === undefined) yield* this.#peekNextParts();
+      if (this.#shouldYield) yield* this.#yieldStep();
     }
-    if (letter !== ']') throw this.#malformed();
+    if (char !== ']') throw this.#malformed();
     this.#at += 1;
     return items;
   }
 
-  *#turn(): Steps<void> {
-    this.#due = false;
+  *#yieldStep(): Steps<void> {
+    this.#shouldYield = false;
     yield;
   }
 
@@ -370,8 +370,8 @@ class Reader {
     NUMBER.lastIndex = this.#at;
     const found = NUMBER.exec(this.#source)?.[0];
     if (found === undefined) throw this.#malformed();
-    // What is stored already came in before there was such a limit, and is read whole.
-    if (found.length >= READY_LETTERS && this.#limits !== UNBOUNDED)
+    // Stored documents may predate this limit, so they are exempt.
+    if (found.length >= LOOKAHEAD_LENGTH && this.#limits !== UNBOUNDED)
       throw new Refusal(413, 'JSON body has a number that is too long');
     this.#at += found.length;
     const number = Number(found);
@@ -383,11 +383,11 @@ class Reader {
     return number;
   }
 
-  /** Undefined for a long one. Half surrogate pairs become U+FFFD, as UTF-8 could not carry them. */
+  /** Parses a string, or returns undefined if it is long. Lone surrogates become U+FFFD, because UTF-8 cannot encode them. */
   #shortString(): string | undefined {
     const start = this.#at + 1;
     const quote = this.#source.indexOf('"', start);
-    if (quote - start > LONG_STRING_MIN || (quote < 0 && !this.#whole)) return undefined;
+    if (quote - start > LONG_STRING_MIN || (quote < 0 && !this.#isComplete)) return undefined;
     let at = start;
     let plain = true;
     for (;;) {
@@ -399,7 +399,7 @@ class Reader {
       }
       // NaN (the end) compares false too. Control characters need an escape.
       if (!(this.#source.charCodeAt(at) >= 0x20)) {
-        if (at >= this.#source.length && !this.#whole) return undefined;
+        if (at >= this.#source.length && !this.#isComplete) return undefined;
         this.#at = at;
         throw this.#malformed();
       }
@@ -411,11 +411,14 @@ class Reader {
     return value;
   }
 
-  /** Part by part, by the platform's own search and parser: letter by letter, a body of 28 MB took 100 ms. */
+  /**
+   * Parses a long string part by part with the platform's own search and parser. Character by character, a body of 28 MB took 100
+   * ms.
+   */
   *#longString(): Steps<string> {
     const parts: string[] = [];
     let length = 0;
-    /** Half of a surrogate pair, whose other half may come with the next part. */
+    /** A high surrogate whose low half may be in the next part. */
     let half = '';
     this.#at += 1;
     for (;;) {
@@ -429,7 +432,7 @@ class Reader {
       if (length > this.#limits.stringMax) throw tooLong();
       this.#at = end;
       if (quote !== undefined) break;
-      if (!this.#more()) {
+      if (!this.#readPart()) {
         this.#at = this.#source.length;
         throw this.#malformed();
       }
@@ -439,24 +442,24 @@ class Reader {
     return parts.length === 1 ? (parts[0] ?? '') : parts.join('');
   }
 
-  /** Where the string ends, when it does so in this part. */
+  /** The index of the closing quote, if it is in this part. */
   #closingQuote(): number | undefined {
     let quote = this.#source.indexOf('"', this.#at);
     while (quote >= 0 && this.#isEscaped(quote)) quote = this.#source.indexOf('"', quote + 1);
     return quote < 0 ? undefined : quote;
   }
 
-  /** Where an escape begins that goes on in the next part; else the end of this one. */
+  /** The index of an escape sequence that continues in the next part, or else the end of this part. */
   #escapeAtEnd(): number {
     const { length } = this.#source;
     const backslash = this.#source.lastIndexOf('\\');
-    if (backslash < Math.max(this.#at, length - ESCAPED_LETTERS_MAX + 1)) return length;
+    if (backslash < Math.max(this.#at, length - ESCAPE_LENGTH_MAX + 1)) return length;
     if (this.#isEscaped(backslash)) return length;
     const isWhole = this.#source[backslash + 1] !== 'u' && backslash + 1 < length;
     return isWhole ? length : backslash;
   }
 
-  /** Whether an odd number of backslashes stands before `at`, within the string. */
+  /** Whether an odd number of backslashes precedes `at`, within the string. */
   #isEscaped(at: number): boolean {
     let before = at - 1;
     while (before >= this.#at && this.#source[before] === '\\') before -= 1;
@@ -473,14 +476,14 @@ class Reader {
   }
 }
 
-/** Stands for null where undefined says that there is no value yet. */
+/** Represents JSON null where undefined means that no value was parsed yet. */
 const NULL = Symbol('null');
 
 function isHighSurrogate(code: number): boolean {
   return (code & 0xfc00) === 0xd800;
 }
 
-/** The order of fields counts. */
+/** Whether two values serialize to the same JSON. The order of fields matters. */
 export function sameJson(a: unknown, b: unknown): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }

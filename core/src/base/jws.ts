@@ -1,4 +1,4 @@
-/** Parts of JSON Web Signatures (RFC 7515): the algorithms of public keys, each with its kind of key, and encoded objects. */
+/** Building blocks of JSON Web Signatures (RFC 7515): the public-key algorithms with their key types, and the encoding of objects. */
 
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, fromBase64, toBase64Url, utf8 } from './bytes.ts';
@@ -25,6 +25,7 @@ function algorithmTable(): ReadonlyMap<string, JwsAlgorithm> {
 
 export const JWS_ALGORITHMS = algorithmTable();
 
+/** Decodes a base64url JSON object, such as a header or claims. Returns undefined if it is malformed. */
 export function jsonObject(
   encoded: string,
   limits: JsonLimits = JSON_BODY_LIMITS,
@@ -40,7 +41,7 @@ export function jsonObject(
   }
 }
 
-/** In compact form. */
+/** Signs `claims`, and returns the JWS in compact serialization. */
 export async function signedJws(
   header: object,
   claims: object,

@@ -1,16 +1,16 @@
 /**
- * Asymmetric keys as core sees them: `env.crypto.keys`. Keys travel as DER, PKCS#8 for private and SubjectPublicKeyInfo
- * for public ones, so that they can be stored as they are. What takes long runs beside the main thread; when too much of
- * it waits already, the call ends at once: with Refusal 429 when it is of the same asker or key, otherwise with 503. So call
- * it outside of transactions where that is possible. What takes about 0.1 ms is done at once, so a loop needs a `Pace`.
+ * Asymmetric keys as core sees them: `env.crypto.keys`. Keys travel as DER, PKCS#8 for private and SubjectPublicKeyInfo for
+ * public ones, so that they can be stored as they are. Slow operations run on a worker thread. If too many are queued, the call
+ * fails immediately: with Refusal 429 if they are of the same requester or key, otherwise with 503. So call them outside
+ * transactions where possible. Operations of about 0.1 ms run on the main thread, so a loop needs a `Pace`.
  *
- * A key is parsed once for each array or document that holds it, and stays parsed for as long as that object lives. So pass
- * the same object each time, and never change it. One from `ReadTx.parsed` ends when its entry changes, and at a seal.
+ * A key is parsed once for each array or document that holds it, and stays parsed for as long as that object lives. So pass the
+ * same object each time, and never change it. One from `ReadTx.parsed` ends when its entry changes, and at a seal.
  */
 import type { Bytes } from './bytes.ts';
 import type { DigestAlgorithm, Requester } from './crypto.ts';
 
-/** Keys that can be made. */
+/** The key types that can be generated. */
 export type KeyType = 'rsa-2048' | 'rsa-3072' | 'rsa-4096' | 'rsa-8192' | Exclude<KeyKind, 'rsa'>;
 
 export type KeyKind =
@@ -22,7 +22,7 @@ export type KeyKind =
   | 'ed25519'
   | 'x25519';
 
-/** A key that was read. */
+/** A parsed key. */
 export type Key = {
   readonly kind: KeyKind;
   /** Length of the modulus or of the curve's field. */
@@ -42,13 +42,13 @@ export type PublicKeySource = Bytes | { readonly publicKey?: string };
 export type Sign = (scheme: SignatureScheme, message: Bytes) => Promise<Bytes>;
 
 export type CertificateKeyInfo = {
-  /** Undefined for a key of a kind that nobody here uses. */
+  /** Undefined for an unsupported key type. */
   readonly publicKey: Key | undefined;
-  /** It may sign other certificates. */
+  /** Whether it may sign other certificates. */
   readonly isAuthority: boolean;
 };
 
-/** Members of RFC 7517 and RFC 8037. Others, such as `kid` and `use`, are nobody's business here. */
+/** The key fields of a JWK (RFC 7517, RFC 8037). Others, such as `kid` and `use`, are ignored. */
 export type Jwk = {
   readonly kty?: string;
   readonly crv?: string;
@@ -64,14 +64,14 @@ export type Jwk = {
   readonly qi?: string;
 };
 
-/** How PEM text names what it holds: PKCS#8, SubjectPublicKeyInfo, and the older forms of RSA (PKCS#1) and EC (SEC 1). */
+/** The PEM encodings of a key: PKCS#8, SubjectPublicKeyInfo, and the older forms of RSA (PKCS#1) and EC (SEC 1). */
 export type PemForm = 'pkcs8' | 'spki' | 'pkcs1' | 'sec1';
 
 export type HashAlgorithm = DigestAlgorithm | 'sha1';
 
 /**
- * How a signature is made of a message. With `prehashed` the message is already the hash. `none` signs the message as it
- * is, without a word about its hash (RSASSA-PKCS1-v1_5 only).
+ * How a message is signed. With `prehashed` the message is already the hash. `none` signs the message as it is, without a hash
+ * identifier (RSASSA-PKCS1-v1_5 only).
  */
 export type SignatureScheme =
   | { readonly kind: 'rsa-pkcs1v15'; readonly hash: HashAlgorithm | 'none'; readonly prehashed?: boolean }
@@ -97,27 +97,27 @@ export type SignatureScheme =
 export type RsaPadding = { readonly hash: HashAlgorithm; readonly label?: Bytes } | 'pkcs1v15';
 
 export interface Keys {
-  /** A new private key, PKCS#8 DER. */
-  generate(type: KeyType, asker: Requester): Promise<Bytes>;
-  /** The same with its public half, once in a request. P-256 and Ed25519 wait for no thread. */
-  generatePair(type: KeyType, asker: Requester): Promise<KeyPair>;
+  /** Generates a private key, as PKCS#8 DER. */
+  generate(type: KeyType, requester: Requester): Promise<Bytes>;
+  /** Generates a key pair. Call it at most once in a request: P-256 and Ed25519 do not use a worker thread. */
+  generatePair(type: KeyType, requester: Requester): Promise<KeyPair>;
 
   /**
-   * Reads DER, or PEM text of any form, also a certificate's; line ends and spaces do not matter. Undefined when it is no
-   * key, is encrypted, or is of a kind that nobody here uses.
+   * Parses a key from DER or any PEM form, including a certificate; white space is ignored. Returns undefined if it is invalid,
+   * encrypted, or of an unsupported type.
    */
   read(source: Bytes | string): Key | undefined;
   readJwk(jwk: Jwk): Key | undefined;
-  /** What an X.509 certificate (DER) says of its subject; undefined when it is none. */
+  /** Reads the public key and CA flag of an X.509 certificate (DER). Returns undefined if it is invalid. */
   readCertificate(der: Bytes): CertificateKeyInfo | undefined;
-  /** PEM text of a DER key, with a line end at its end. Throws Error for a form that the key does not have. */
+  /** Encodes a DER key as PEM, with a trailing newline. Throws Error if `form` does not apply to the key. */
   toPem(der: Bytes, form: PemForm): string;
-  /** A public DER key gives public members only. */
+  /** Converts a DER key to a JWK. A public key gives only the public fields. */
   toJwk(der: Bytes): Jwk;
 
-  /** Refusal 400 when message or salt are too long for the key, or the message is no hash but should be one. */
+  /** Signs `message`. Throws Refusal 400 if message or salt are too long for the key, or a prehashed message is not a hash. */
   sign(privateKey: PrivateKeySource, scheme: SignatureScheme, message: Bytes): Promise<Bytes>;
-  /** False also for a key of another kind and for a malformed signature. */
+  /** Verifies a signature. Also returns false for a key of another type and for a malformed signature. */
   verify(
     publicKey: PublicKeySource,
     scheme: SignatureScheme,
@@ -125,11 +125,11 @@ export interface Keys {
     signature: Bytes,
   ): Promise<boolean>;
 
-  /** RSA. Refusal 400 when the message is too long for the key. */
+  /** Encrypts with RSA. Throws Refusal 400 if the message is too long for the key. */
   encrypt(publicKey: PublicKeySource, padding: RsaPadding, message: Bytes): Promise<Bytes>;
   /**
-   * Undefined when it was not encrypted to this key, or otherwise. With `pkcs1v15` bad padding gives made-up bytes
-   * instead, the same each time: success proves nothing.
+   * Decrypts with RSA. Returns undefined for a wrong key or padding. With `pkcs1v15`, bad padding returns deterministic
+   * pseudorandom bytes instead, so success proves nothing.
    */
   decrypt(privateKey: PrivateKeySource, padding: RsaPadding, ciphertext: Bytes): Promise<Bytes | undefined>;
 }

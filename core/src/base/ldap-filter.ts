@@ -1,6 +1,6 @@
 /**
- * Search filters from their text (RFC 4515) to BER (RFC 4511 section 4.5.1). Also read: surplus parentheses, none around the
- * whole or after "!", and white space between filters.
+ * Encodes LDAP search filters from text (RFC 4515) to BER (RFC 4511 section 4.5.1). It also accepts redundant parentheses,
+ * missing ones around the whole filter or after "!", and white space between filters.
  */
 import { type Bytes, concat, fromHex, utf8 } from './bytes.ts';
 import { element, OCTET_STRING, SEQUENCE } from './der.ts';
@@ -28,11 +28,11 @@ const COMPARISONS: ReadonlyMap<string, number> = new Map([
 /** An attribute as a name or an OID with options, ":dn", a matching rule, the operator before "=", and the value. */
 const ITEM = /^([\w.;-]*)(:dn(?=:))?(?::([\w.-]+)(?=:))?([:<>~]?)=(.*)$/is;
 
-/** Throws FilterError. With `mayBeUnclosed`, lists may be left open at the end, which worked in version 0.2.0. */
+/** Encodes a filter. Throws FilterError. With `mayBeUnclosed`, lists may be left open at the end, which worked in version 0.2.0. */
 export function encodeFilter(filter: string, mayBeUnclosed = false): Bytes {
   const cursor = { text: filter.trim(), mayBeUnclosed, at: 0 };
   const encoded = expression(cursor, 0);
-  if (next(cursor) !== undefined) throw mistake(cursor, 'unexpected text');
+  if (next(cursor) !== undefined) throw syntaxError(cursor, 'unexpected text');
   return encoded;
 }
 
@@ -46,7 +46,7 @@ function expression(cursor: Cursor, depth: number): Bytes {
   if (first === '(') {
     const inner = expression(cursor, depth + 1);
     if (next(cursor) === ')') cursor.at += 1;
-    else if (!cursor.mayBeUnclosed || next(cursor) !== undefined) throw mistake(cursor, 'missing ")"');
+    else if (!cursor.mayBeUnclosed || next(cursor) !== undefined) throw syntaxError(cursor, 'missing ")"');
     return inner;
   }
   const parts: Bytes[] = [];
@@ -59,9 +59,9 @@ function item(cursor: Cursor): Bytes {
   const end = text.indexOf(')', at);
   const [whole = '', attribute, dn, rule, operator = '', value = ''] =
     ITEM.exec(text.slice(at, end < 0 ? undefined : end)) ?? [];
-  if (!attribute && !rule) throw mistake(cursor, 'expected attribute=value');
+  if (!attribute && !rule) throw syntaxError(cursor, 'expected attribute=value');
   if (/\(|\\(?![\da-f]{2})/i.test(value))
-    throw mistake(cursor, 'write "(" as \\28 and "\\" as \\5c in the value');
+    throw syntaxError(cursor, 'write "(" as \\28 and "\\" as \\5c in the value');
   cursor.at += whole.length;
   const name = utf8(attribute ?? '');
   const tag = COMPARISONS.get(operator);
@@ -95,12 +95,12 @@ function unescaped(value: string): Bytes {
   );
 }
 
-/** Skips white space. */
+/** Skips white space, and returns the next character. */
 function next(cursor: Cursor): string | undefined {
   while (cursor.text[cursor.at]?.trim() === '') cursor.at += 1;
   return cursor.text[cursor.at];
 }
 
-function mistake({ at }: Cursor, what: string): FilterError {
+function syntaxError({ at }: Cursor, what: string): FilterError {
   return new FilterError(`${what} at character ${at + 1}`);
 }

@@ -1,33 +1,33 @@
 /**
- * Pure functions of libraries that take long to load or to run. A server has a thread for them (decision 0053), so each may
- * reject with Refusal 503 when too many calls wait, and with Fault when the thread broke.
+ * Pure functions from libraries that are slow to load or to run. A server runs them on a thread (decision 0053), so each may
+ * reject with Refusal 503 if too many calls are queued, and with Fault if the thread has crashed.
  */
 import type { Bytes } from './bytes.ts';
 import type { Profile } from './certificate-profile.ts';
 
 type Extensions = readonly (readonly [id: string, { readonly critical: boolean; readonly value: Bytes }])[];
 
-/** The name of a certificate in OCSP: SHA-1 of its issuer's name and key, and its serial number as an INTEGER in DER. */
+/** The OCSP identifier of a certificate: SHA-1 of its issuer's name and key, and its serial number as a DER INTEGER. */
 export type CertificateId = { readonly nameHash: Bytes; readonly keyHash: Bytes; readonly serial: Bytes };
 
 export type OcspStatus = {
   readonly status: 'good' | 'revoked' | 'unknown';
-  /** When the responder knew it, ms since 1970. */
+  /** When the status was known to be correct, ms since 1970. */
   readonly thisUpdate: number;
-  /** ms since 1970; undefined when there is always newer knowledge. */
+  /** When newer information will be available, ms since 1970. Undefined means at any time. */
   readonly nextUpdate: number | undefined;
 };
 
-/** Its signature is not yet checked. */
+/** A decoded OCSP response. Its signature is not yet checked. */
 export type OcspResponse = {
   readonly message: Bytes;
   readonly algorithm: Bytes;
   readonly signature: Bytes;
-  /** Each is encoded anew, and comes with the bytes that its issuer signed. */
+  /** The embedded certificates. Each is re-encoded, and comes with the bytes that its issuer signed. */
   readonly certificates: readonly { readonly der: Bytes; readonly message: Bytes }[];
-  /** Undefined for an answer about other certificates. */
-  readonly verdict: OcspStatus | undefined;
-  /** Some entry says "revoked" of this serial number, however it names the issuer. */
+  /** The status of the requested certificate. Undefined if the response covers only others. */
+  readonly certStatus: OcspStatus | undefined;
+  /** Whether any entry reports this serial number as revoked, whichever issuer it names. */
   readonly revokesSerial: boolean;
 };
 
@@ -44,27 +44,33 @@ export type PathRules = {
   /** ms since 1970. Without it, validity periods are not checked. */
   readonly time?: number;
   readonly allowsWeakAlgorithms?: boolean;
-  /** Its common name, such as `john.doe`, is no host name that the permitted DNS names would have to cover. */
-  readonly isOfClient?: boolean;
+  /** The leaf is a client certificate. Its common name, such as `john.doe`, is not checked against DNS name constraints. */
+  readonly isClientCertificate?: boolean;
   readonly skipped: readonly PathCheck[];
 };
 
-/** `depth` is the place of the certificate in the path. */
+/** Why a path is invalid. `depth` is the index of the certificate in the path. */
 export type PathFailure = { readonly check: PathCheck; readonly depth: number; readonly reason: string };
 
 export type Libraries = {
-  /** Undefined when exactly this path is valid (RFC 5280, section 6). It is DER, from the leaf to the trust anchor. */
+  /**
+   * Validates exactly this path (RFC 5280, section 6), given in DER from the leaf to the trust anchor. Returns undefined if it is
+   * valid.
+   */
   validatePath(path: readonly Bytes[], rules: PathRules): Promise<PathFailure | undefined>;
   encodeProfile(profile: Profile): Promise<Extensions>;
-  /** The signed part of a CSR. Subject and key are DER. */
+  /** Encodes the signed part of a CSR. Subject and key are DER. */
   encodeRequestInfo(subject: Bytes, publicKey: Bytes, extensions: Extensions): Promise<Bytes>;
   encodeOcspRequest(id: CertificateId): Promise<Bytes>;
-  /** A text says why `der` is no answer. */
+  /** Decodes an OCSP response, or returns an error message. */
   decodeOcspResponse(der: Bytes, id: CertificateId): Promise<OcspResponse | string>;
-  /** Undefined for anything but gzip of at most `bytesMax` bytes. */
+  /** Decompresses gzip. Returns undefined for invalid input, or output above `bytesMax` bytes. */
   gunzip(packed: Bytes, bytesMax: number): Promise<Bytes | undefined>;
   /** The rows of a QR code, with 1 for a dark module. */
   qrModules(text: string): Promise<readonly Bytes[]>;
-  /** ms since 1970, or what is wrong with the pattern of five fields or the zone. Without a zone it is UTC. */
+  /**
+   * Returns the next time after `after` that matches a five-field cron pattern, in ms since 1970, or an error message. The
+   * default zone is UTC.
+   */
   nextCronDate(pattern: string, timezone: string | undefined, after: number): Promise<number | string>;
 };

@@ -1,10 +1,10 @@
-/** Every bound of the system with its unit. Numbers without a source are our own choice. */
+/** The limits of the system, with their units. Numbers without a source are our own choice. */
 
 /** Largest request body in bytes (Vault's default max_request_size, 32 MiB). */
 export const REQUEST_BODY_BYTES_MAX: number = 32 * 1024 * 1024;
 /** Deepest nesting of a JSON body (Vault 1.20 limits JSON depth; CVE-2025-6203). */
 export const JSON_DEPTH_MAX = 64;
-/** Most members and elements of a JSON body whose members the endpoint declares. */
+/** Most fields and elements of a JSON body whose fields the endpoint declares. */
 export const JSON_KEYS_MAX = 10_000;
 /** Longest string in such a body, bytes. */
 export const JSON_STRING_BYTES_MAX: number = 1024 * 1024;
@@ -12,11 +12,11 @@ export const JSON_STRING_BYTES_MAX: number = 1024 * 1024;
 export const PATH_BYTES_MAX = 4096;
 /** Largest single stored entry, bytes (Vault's integrated storage default, 1 MiB). */
 export const ENTRY_BYTES_MAX: number = 1024 * 1024;
-/** Most that `max_entry_size` raises it to: the entry shares its log record with the other writes of its request. */
+/** The upper bound of `max_entry_size`: an entry shares its WAL entry with the other writes of its request. */
 export const ENTRY_BYTES_CONFIGURED_MAX: number = 8 * 1024 * 1024;
-/** Most operations in one log record. */
+/** Most operations in one WAL entry. */
 export const RECORD_OPS_MAX = 4096;
-/** Largest log record, bytes. */
+/** Largest WAL entry, bytes. */
 export const RECORD_BYTES_MAX: number = 16 * 1024 * 1024;
 /** Most transactions in one durable commit. */
 export const GROUP_COMMIT_TRANSACTIONS_MAX = 256;
@@ -28,7 +28,7 @@ export const FRAME_BYTES_MAX: number = 32 * 1024 * 1024;
 export const REQUEST_FRAME_BYTES_MAX: number = 8 * 1024 * 1024;
 /** Interval of heartbeats on a replication link, ms. */
 export const HEARTBEAT_MS = 1000;
-/** How long replication may leave it unstored that nothing has happened, ms. On Raft each write syncs several files of every node. */
+/** How long idle replication may go without persisting its state, ms. On Raft each write syncs several files of every node. */
 export const IDLE_SAVE_MS = 1_800_000;
 /** A link that was silent for this long is dead, ms. */
 export const LINK_SILENCE_MS_MAX = 10_000;
@@ -39,17 +39,17 @@ export const HCL_CHARACTERS_MAX: number = 4 * 1024 * 1024;
 /** Deepest nesting of an HCL source. */
 export const HCL_DEPTH_MAX = 64;
 /**
- * Most members and elements of a JSON body that is the client's own, such as a batch to encrypt, and of one object or list
- * in it. Vault takes 10,000 in one; a member costs some 100 bytes of memory and 0.2 µs.
+ * Most fields and elements in a free-form JSON body, such as a batch to encrypt, and in one object or list of it. Vault allows
+ * 10,000 in one; a field costs some 100 bytes of memory and 0.2 µs.
  */
 export const JSON_FREE_FORM_FIELDS_MAX = 250_000;
 export const JSON_FREE_FORM_CONTAINER_FIELDS_MAX = 25_000;
 /**
- * Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms.
- * The ciphertext of 3 MiB fits.
+ * Longest string in a free-form body, UTF-16 units. Its base64 is decoded in one step of some 10 ms. The ciphertext of 3 MiB
+ * fits.
  */
 export const JSON_FREE_FORM_STRING_MAX: number = 4 * 1024 * 1024 + 1024;
-/** Most members and elements of a stored document: V8 lists the names of an object at once, in some 5 ms. */
+/** Most fields and elements of a stored document: V8 enumerates the keys of an object in one step, of some 5 ms. */
 export const DOCUMENT_FIELDS_MAX = 15_000;
 /** Longest TTL or period, ms: the largest whole seconds of Go's time.Duration (about 292 years). */
 export const DURATION_MS_MAX = 9_223_372_036_000;
@@ -57,23 +57,23 @@ export const DURATION_MS_MAX = 9_223_372_036_000;
 export const TOKEN_TEXT_BYTES_MAX: number = 8 * 1024;
 /** Deepest chain of parents of a token: every lookup walks it. */
 export const TOKEN_DEPTH_MAX = 128;
-/** Most rows one step of token or lease cleaning removes. Below RECORD_OPS_MAX by the rows of one token. */
+/** Most rows that one step of token or lease cleanup removes. It is below RECORD_OPS_MAX by the rows of one token. */
 export const REVOCATION_ROWS_MAX = 2000;
 /** Most rows a request itself removes when it revokes; the expiry job does the rest. */
 export const REVOCATION_INLINE_ROWS_MAX = 64;
-/** How long the right shares of an unfinished ceremony are kept after the last one came, ms. */
+/** How long an unfinished key ceremony keeps its valid shares after the last one was submitted, ms. */
 export const COLLECTED_SHARES_MS_MAX: number = 24 * 60 * 60 * 1000;
-/** Wrong shares that one address may hand in per window before it is refused with 429. */
+/** Invalid shares that one address may submit per window before it is refused with 429. */
 export const WRONG_SHARES_PER_ADDRESS_MAX = 30;
-/** Wrong shares from all addresses per window. */
+/** Invalid shares per window from all addresses together. */
 export const WRONG_SHARES_MAX = 300;
-/** Attempts of a ceremony that one address may start per window, and as many that it may cancel unnamed. */
+/** Key ceremonies that one address may start per window. It may cancel as many without their nonce. */
 export const ATTEMPTS_PER_ADDRESS_MAX = 10;
-/** The same from all addresses. */
+/** The limit on such starts and cancellations for all addresses together. */
 export const ATTEMPTS_MAX = 60;
 /** Window of the limits above, ms. */
 export const CEREMONY_WINDOW_MS: number = 60 * 1000;
-/** Addresses that one of these limits remembers; beyond it only the limit for all holds. */
+/** Addresses that each of these limits tracks. Beyond that, only the limit for all addresses applies. */
 export const CEREMONY_ADDRESSES_MAX = 1024;
 /** How often the revocation of a secret is tried before its lease is irrevocable (Vault: 6). */
 export const LEASE_REVOKE_ATTEMPTS_MAX = 6;
@@ -83,13 +83,13 @@ export const USAGE_ROWS_MAX = 1_000_000;
 export const EPOCHS_MAX = 50_000;
 /** Most cluster addresses that one side announces. */
 export const SECONDARY_ADDRESSES_MAX = 16;
-/** Most records and bytes in one shipped batch; a single larger record travels alone. Each side handles a frame in one step. */
+/** Most WAL entries and bytes in one shipped batch; a single larger entry is sent alone. Each side handles a frame in one step. */
 export const SHIP_RECORDS_MAX = 4096;
 export const SHIP_BYTES_MAX: number = 256 * 1024;
 /** What a DR secondary may have stored and not yet applied: writes of keys, and bytes. A promotion waits for all of it. */
 export const INBOX_OPS_MAX = 400_000;
 export const INBOX_BYTES_MAX: number = 256 * 1024 * 1024;
-/** Most trie nodes in one question of a sync, and most pairs in one leaf. */
+/** Most trie nodes in one request of a Merkle sync, and most pairs in one leaf. */
 export const TRIE_NODES_MAX = 256;
 export const TRIE_LEAF_MAX = 65_536;
 /** Digits of a key hash. */
@@ -97,27 +97,27 @@ export const TRIE_PATH_MAX = 64;
 /** Longest text in a frame of a replication link, and longest storage key in one, bytes. */
 export const FRAME_TEXT_BYTES_MAX = 1024;
 export const FRAME_KEY_BYTES_MAX = 65_535;
-/** Most entries in one answer of a sync. It also ends at `SHIP_BYTES_MAX`. */
+/** Most entries in one response of a Merkle sync. It is also limited by `SHIP_BYTES_MAX`. */
 export const FETCH_KEYS_MAX = 4096;
 /** Subtries of at most this many entries are fetched whole when the secondary has nothing there. */
 export const FETCH_RANGE_ENTRIES_MAX = 4096;
-/** Most questions of one sync that wait for their answers at the same time. */
+/** Most outstanding requests of one Merkle sync. */
 export const SYNC_REQUESTS_MAX = 4;
 /** Rounds of comparison after which a sync that does not converge stops (R16). */
 export const SYNC_ROUNDS_MAX = 8;
-/** Bytes and records of log that a primary keeps for live secondaries before it lets one fall behind (R19). */
+/** Bytes and entries of WAL that a primary retains for live secondaries before it lets one fall behind (R19). */
 export const LOG_RETAINED_BYTES_MAX: number = 1024 * 1024 * 1024;
 export const LOG_RETAINED_RECORDS_MAX = 1_000_000;
-/** Records that are kept even when every secondary has them, so that short gaps never need a comparison. */
+/** WAL entries that are retained even when every secondary has them, so that short gaps never need a Merkle sync. */
 export const LOG_RETAINED_RECORDS_MIN = 10_000;
-/** A secondary that was not seen for this long no longer holds back the log, ms. */
+/** A secondary that was not seen for this long no longer prevents WAL truncation, ms. */
 export const SECONDARY_ABSENT_MS_MAX: number = 24 * 60 * 60 * 1000;
 /** Waits between attempts to reach the primary, ms: doubled from the first to the last. */
 export const RECONNECT_MS_MIN = 100;
 export const RECONNECT_MS_MAX = 1000;
-/** Wait before a primary that said no is asked again, ms. */
+/** Wait before reconnecting to a primary that refused the connection, ms. */
 export const RECONNECT_REFUSED_MS = 5000;
-/** Between two attempts to tell an old primary of its successor, ms; several may be under way at a time. */
+/** Interval between attempts to notify a former primary of its successor, ms; several may be in flight. */
 export const ANNOUNCE_MS = 500;
 export const ANNOUNCEMENTS_MAX = 10;
 /**
@@ -126,15 +126,15 @@ export const ANNOUNCEMENTS_MAX = 10;
  */
 export const STARTUP_CHECK_MS_MAX = 2000;
 /**
- * A primary that did nothing for this long (a process that was stopped, a machine that was suspended or moved) asks its
- * secondaries as after a start, ms. Three heartbeats.
+ * A primary that was paused for this long (a stopped process, a suspended or migrated machine) checks with its secondaries as
+ * after a start, ms. Three heartbeats.
  */
 export const PROCESS_PAUSE_MS: number = 3 * HEARTBEAT_MS;
-/** Time for connecting and for the first answer, ms. */
+/** Timeout for connecting and for the first response, ms. */
 export const CONNECT_MS_MAX = 5000;
-/** Most bytes of values in one page of an export of stranded writes; a single larger record travels alone. */
+/** Most bytes of values in one page of an export of stranded writes; a single larger WAL entry is sent alone. */
 export const STRANDED_EXPORT_BYTES_MAX: number = 4 * 1024 * 1024;
-/** Longest wait of a demotion for secondaries to take the last records, ms. */
+/** Longest wait of a demotion for secondaries to receive the last WAL entries, ms. */
 export const DEMOTE_DRAIN_MS_MAX = 5000;
 /** Longest wait of a switchover for long requests, and the least that a planned stop leaves to calls that began during it, ms. */
 export const REQUESTS_DRAIN_MS_MAX = 5000;
@@ -142,18 +142,18 @@ export const REQUESTS_DRAIN_MS_MAX = 5000;
 export const CALLS_DRAIN_MS_MAX = 30_000;
 /** Links that one primary serves at the same time. */
 export const LINKS_MAX = 256;
-/** The same with one certificate: a link, the one it replaces, and those of an attempt to activate. */
+/** Most links with the same certificate: a link, the one it replaces, and those of an activation attempt. */
 export const LINKS_PER_CERTIFICATE_MAX = 4;
-/** Connections of strangers on the cluster port; one more ends the oldest. */
+/** Most unauthenticated connections on the cluster port; one more closes the oldest. */
 export const HANDSHAKES_MAX = 512;
 /** Memory for the policies that were written or compiled last, with their texts. */
 export const POLICY_TEXT_CACHE_BYTES_MAX: number = 6 * 1024 * 1024;
 /** Writes that the ledger remembers to find conflicts; a transaction older than all of them runs again. */
 export const RECENT_WRITES_MAX = 32_768;
-/** Newest log records kept in memory for followers that are close behind, bytes. */
+/** Newest WAL entries kept in memory for followers that are close behind, bytes. */
 export const LOG_TAIL_BYTES_MAX: number = 8 * 1024 * 1024;
-/** The same on a disk of one's own, where no node ever puts lost records back from memory. */
-export const LOG_TAIL_SINGLE_NODE_BYTES_MAX: number = 1024 * 1024;
+/** The size of that WAL tail on a node's own disk, where lost entries are never rewritten from memory. */
+export const LOG_TAIL_OWN_DISK_BYTES_MAX: number = 1024 * 1024;
 /** Rows deleted in one commit when old data is cleared away. */
 export const SWEEP_ROWS_MAX = 1024;
 /** Entries that one `fetch` of the ledger reads at the same time. */
@@ -162,7 +162,7 @@ export const FETCH_PARALLEL_MAX = 64;
 export const HTTP_HEAD_BYTES_MAX: number = 64 * 1024;
 /** Most headers of an HTTP request. Vault Proxy adds two to its subscription at each attempt to reconnect. */
 export const HTTP_HEADERS_MAX = 2000;
-/** Largest body that is a form, bytes: what it means is found in one go. */
+/** Largest form-encoded body, bytes: it is parsed in one step. */
 export const HTTP_FORM_BYTES_MAX: number = 1024 * 1024;
 /** Most parameters of a query string. */
 export const HTTP_QUERY_PARAMETERS_MAX = 256;
@@ -171,13 +171,13 @@ export const HTTP_CONNECTIONS_MAX = 4096;
 /** Requests that tenants share on the main thread, and on all request workers together. */
 export const MAIN_REQUESTS_MAX = 3584;
 export const WORKER_REQUESTS_MAX = 2048;
-/** Those of the main thread that may wait for an external system or for long work. One path gets over 1,000. */
+/** Main-thread requests that may be waiting for an external system or for slow work. One path gets over 1,000. */
 export const CALLS_MAX = 3072;
 /** Most requests that are handled at the same time; more get 503. */
 export const HTTP_REQUESTS_IN_FLIGHT_MAX: number = MAIN_REQUESTS_MAX + WORKER_REQUESTS_MAX;
 /** Most bytes of request bodies held at the same time; more get 503. */
 export const HTTP_BODIES_BYTES_MAX: number = 256 * 1024 * 1024;
-/** How long requests in flight may go on after the order to stop, ms. */
+/** How long requests in flight may continue after a shutdown begins, ms. */
 export const SHUTDOWN_MS_MAX = 10_000;
 /** Largest file of the web interface, bytes. */
 export const UI_FILE_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -185,27 +185,27 @@ export const UI_FILE_BYTES_MAX: number = 8 * 1024 * 1024;
 export const UI_FILES_MAX = 2000;
 /** Most entity IDs in one request. The members of a group share one WAL entry, with 39 bytes each. */
 export const ENTITY_IDS_MAX = 200_000;
-/** Most groups an entity may be in through groups in groups. */
+/** Most groups that an entity may belong to, including through nested groups. */
 export const GROUPS_OF_ENTITY_MAX = 1000;
 /** Lengths a password policy may ask for, characters (Vault's bounds). */
 export const PASSWORD_LENGTH_MIN = 4;
 export const PASSWORD_LENGTH_MAX = 100;
-/** Most rules of a password policy, and most letters of one rule. */
+/** Most rules of a password policy, and most characters of one rule. */
 export const PASSWORD_RULES_MAX = 100;
 export const PASSWORD_CHARSET_MAX = 2000;
-/** Most paths in one question for capabilities. */
+/** Most paths in one capabilities request. */
 export const CAPABILITY_PATHS_MAX = 1000;
-/** The same where one transaction revokes many. */
+/** Most rows that a token's revocation removes inline when one transaction revokes many tokens. */
 export const REVOCATION_BULK_ROWS_MAX = 8;
 /** Most leases that revoke-prefix ends in one transaction; each touches at most about 20 rows. */
 export const REVOCATION_LEASES_INLINE_MAX = 100;
 /** Most revocations of prefixes that may be under way at a time: every token lookup reads their list. */
 export const REVOKED_PREFIXES_MAX = 128;
-/** Memory of an audit device for what its lines say of tokens: some 3,000 of them. */
+/** Memory of an audit device for the cached token fields of its entries: some 3,000 tokens. */
 export const AUDIT_TOKENS_BYTES_MAX: number = 6 * 1024 * 1024;
-/** Memory for the plaintext entries that a barrier keeps: 12,000 secrets of 300 bytes with their histories. */
+/** Memory for the barrier's cache of plaintext entries: 12,000 secrets of 300 bytes with their histories. */
 export const BARRIER_CACHE_BYTES_MAX: number = 24 * 1024 * 1024;
-/** Memory for the listings that it keeps: 100,000 short names. */
+/** Memory for the barrier's cache of listings: 100,000 short names. */
 export const LISTING_CACHE_BYTES_MAX: number = 6 * 1024 * 1024;
 /** Memory for what is derived from entries: compiled policies, groups, and the rights of callers. */
 export const DERIVED_CACHE_BYTES_MAX: number = 80 * 1024 * 1024;
@@ -217,7 +217,7 @@ export const PASSWORD_BYTES_MAX = 72;
 export const USER_NAME_BYTES_MAX = 512;
 /** Longest role id and secret id of AppRole, bytes (Vault's limit). */
 export const CREDENTIAL_BYTES_MAX = 4096;
-/** Names whose failed logins are counted. */
+/** Most user names whose failed logins are counted. */
 export const LOCKOUT_NAMES_MAX = 20_000;
 /** Most audit devices. */
 export const AUDIT_DEVICES_MAX = 16;
@@ -225,26 +225,29 @@ export const AUDIT_DEVICES_MAX = 16;
 export const AUDITED_HEADERS_MAX = 64;
 /** Pause before an audit device that could not be opened is tried again, ms. */
 export const AUDIT_REOPEN_MS = 1000;
-/** How often the log says that an audit device still fails, ms. */
+/** How often a failing audit device is logged again, ms. */
 export const AUDIT_REMINDER_MS = 60_000;
 /** Lines that may wait for one audit device; more are refused. */
 export const AUDIT_LINES_WAITING_MAX = 10_000;
-/** How long a node holds the lease of its cluster after it won or renewed it, ms: a dead one is replaced in under 2 s. */
+/** How long a node holds the leader lease after acquiring or renewing it, ms: a dead node is replaced in under 2 s. */
 export const LEASE_MS = 1500;
-/** The same on Raft storage, times `performance_multiplier`: it outlasts a pause of 2 s, and a dead node is replaced within 3 s. */
+/**
+ * The leader lease on Raft storage, ms, multiplied by `performance_multiplier`: it outlasts a pause of 2 s, and a dead node is
+ * replaced within 3 s.
+ */
 export const RAFT_LEASE_MS = 2500;
-/** How often its holder renews it, ms: two renewals may fail. */
+/** How often the active node renews the leader lease, ms: two renewals may fail. */
 export const LEASE_RENEW_MS = 400;
-/** Pause of a standby between two tries to take the lease, ms, drawn anew each time. */
+/** Bounds of a standby node's random pause between attempts to acquire the leader lease, ms. */
 export const LEASE_TRY_MS_MIN = 100;
 export const LEASE_TRY_MS_MAX = 250;
-/** How often a node says that it lives, and looks what the active one has changed about the cluster, ms. */
+/** How often a node sends its heartbeat and checks for changes that the active node made to the cluster, ms. */
 export const NODE_ECHO_MS = 1000;
-/** How often a node looks whether its database is there, ms. */
+/** How often a node checks that its database is reachable, ms. */
 export const STORAGE_CHECK_MS = 500;
-/** For how long a node that was told to step down leaves the lease to others, ms. */
+/** How long a node waits after a step-down before it competes for the leader lease again, ms. */
 export const STEP_DOWN_MS = 2000;
 /** Longest wait of a request for an active node, ms: a takeover takes 2 s. */
 export const ACTIVE_NODE_WAIT_MS_MAX = 5000;
-/** What a node remembers of its last writes below own/, bytes. */
+/** Memory for a node's latest writes below own/, bytes. */
 export const OWN_MEMORY_BYTES_MAX: number = 1024 * 1024;

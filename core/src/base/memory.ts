@@ -3,7 +3,7 @@
  * slot, and the value ends with the owner.
  */
 
-/** A constant: its identity is the key. */
+/** Declares a piece of state. Define it as a constant: its identity is the key. */
 export type Slot<T> = { readonly create: () => T };
 
 export class Memory {
@@ -12,7 +12,7 @@ export class Memory {
   /** The value of `slot`, created on first use. */
   of<T>(slot: Slot<T>): T {
     if (!this.#values.has(slot)) this.#values.set(slot, slot.create());
-    // This very slot created it.
+    // The cast is safe, because this slot created the value.
     return this.#values.get(slot) as T;
   }
 

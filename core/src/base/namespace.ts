@@ -1,4 +1,4 @@
-/** A namespace, as mounts, tokens and requests name it. Undefined stands for the root namespace everywhere. */
+/** A namespace, as mounts, tokens and requests name it. Undefined means the root namespace everywhere. */
 import { fromHex, text, toHex, utf8 } from './bytes.ts';
 
 export type Namespace = {
@@ -7,7 +7,7 @@ export type Namespace = {
   readonly path: string;
 };
 
-/** Of a new ID. A namespace from OpenBao keeps its six, because its tokens and lease IDs end in them. */
+/** The length of a new ID. A namespace from OpenBao keeps its six characters, because its tokens and lease IDs end in them. */
 export const NAMESPACE_ID_LENGTH = 5;
 const ID_LENGTH_MAX = 6;
 
@@ -30,7 +30,7 @@ export function namespaceId(namespace: Namespace | undefined): string {
   return namespace?.id ?? 'root';
 }
 
-/** As Vault's metrics name it. */
+/** The value of the namespace label in Vault's metrics. */
 export function namespaceLabel(namespace: Namespace | undefined): string {
   return namespace?.path.slice(0, -1) ?? 'root';
 }
@@ -44,7 +44,7 @@ export function isWithin(inner: Namespace | undefined, outer: Namespace | undefi
   return namespacePath(inner).startsWith(namespacePath(outer));
 }
 
-/** A path from the root, as it is named inside `namespace`. */
+/** Converts a path from the root into one relative to `namespace`. */
 export function relativeTo(namespace: Namespace | undefined, path: string): string {
   return path.slice(namespacePath(namespace).length);
 }
@@ -61,12 +61,15 @@ export function namespaceSuffixOf(value: string): string | undefined {
   return isNamespaceId(id) ? id : undefined;
 }
 
-/** What the UUIDs of all built-in mounts of the type begin with. */
+/** The common prefix of the UUIDs of all built-in mounts of this type. */
 export function builtinUuidPrefix(type: BuiltinType): string {
   return `00000000-0000-0000-000${BUILTIN_TYPES.indexOf(type) + 1}-`;
 }
 
-/** Derived from the ID, so that a storage key names its namespace. No letter is a zero byte, so no two IDs share one. */
+/**
+ * The UUID of a built-in mount. It is derived from the namespace ID, so that a storage key identifies its namespace. An ID has no
+ * zero byte, so the padding causes no collision.
+ */
 export function builtinUuid(type: BuiltinType, id: string): string {
   return builtinUuidPrefix(type) + toHex(utf8(id)).padStart(2 * ID_LENGTH_MAX, '0');
 }

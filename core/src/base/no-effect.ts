@@ -3,7 +3,7 @@
 const NAMES_MAX = 10;
 const NAME_CHARACTERS_MAX = 64;
 
-/** None without `names`. It never shows a value, which may be a secret. */
+/** Returns the warning, or none if `names` is empty. It never shows a value, which may be a secret. */
 export function noEffect(field: string, names: readonly string[], why: string): readonly string[] {
   if (names.length === 0) return [];
   const shown = names.slice(0, NAMES_MAX).map((name) => JSON.stringify(name.slice(0, NAME_CHARACTERS_MAX)));

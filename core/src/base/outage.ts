@@ -1,53 +1,54 @@
-/** Failures of other services that may pass. They say nothing about the request, so none becomes a 4xx or is cached. */
+/** Transient failures of external services. They say nothing about the request, so none becomes a 4xx or is cached. */
 import { backoffMs, isPassingStatus, jittered } from '@holdfast/api/retry';
 import type { Env, Signal } from './env.ts';
 import { Fault } from './refusal.ts';
 
 export type RetryContext = { readonly env: Pick<Env, 'entropy' | 'timers'>; readonly signal: Signal };
 
-/** The service throttles, fails or is silent. */
+/** An external service is throttling, failing or not responding. */
 export class Outage extends Fault {}
 
-/** No connection served the call. For an address that was just entered, that is more likely a typo. */
+/** The service could not be reached. For an address that was just entered, that is more likely a typo. */
 export class Unreachable extends Outage {}
 
-/** Vault's clients retry it. Load balancers would take 502 or 503 for a failure of this node. */
+/** The HTTP status for an outage. Vault's clients retry it, and load balancers would take 502 or 503 for a failure of this node. */
 export const OUTAGE_STATUS = 500;
 
 const PAUSE_MS_FIRST = 250;
 
-/** For an unexpected HTTP status. */
+/** Creates the error for an unexpected HTTP status: an Outage if the status is transient. */
 export function statusFault(status: number, message: string): Fault {
   return isPassingStatus(status) ? new Outage(message) : new Fault(message);
 }
 
-/** The status of a request that `failure` has ended. */
+/** The HTTP status for a request that ended with `failure`: `OUTAGE_STATUS` for an Outage, otherwise `final`. */
 export function statusForFailure(failure: unknown, final = 400): number {
   return failure instanceof Outage ? OUTAGE_STATUS : final;
 }
 
-/** The same for a write that checks the address that it was given. */
+/** Like `statusForFailure`, for a write that checks an address it was given: an unreachable address is the client's error. */
 export function statusForFailedCheck(failure: unknown): number {
   return failure instanceof Unreachable ? 400 : statusForFailure(failure);
 }
 
-/** Doubles with each retry, which counts from 0. */
+/** The jittered backoff before a retry. It doubles with `retry`, which counts from 0. */
 export function retryDelayMs({ env }: RetryContext, retry: number, firstMs = PAUSE_MS_FIRST): number {
   return jittered(backoffMs(retry, firstMs), (env.entropy.bytes(1)[0] ?? 0) / 256);
 }
 
+/** Runs `attempt`, and retries it with backoff up to `retriesMax` times while its failure is transient. */
 export async function withRetries<T>(
-  waiter: RetryContext,
+  context: RetryContext,
   retriesMax: number,
-  mayPass: (failure: unknown) => boolean,
+  isTransient: (failure: unknown) => boolean,
   attempt: () => Promise<T>,
 ): Promise<T> {
   for (let retry = 0; ; retry++) {
     try {
       return await attempt();
     } catch (failure) {
-      if (retry >= retriesMax || !mayPass(failure)) throw failure;
+      if (retry >= retriesMax || !isTransient(failure)) throw failure;
     }
-    await waiter.env.timers.sleep(retryDelayMs(waiter, retry), waiter.signal);
+    await context.env.timers.sleep(retryDelayMs(context, retry), context.signal);
   }
 }

@@ -1,4 +1,4 @@
-/** What stands beyond this cluster: issuers of tokens, reviewers of tokens, and the like. */
+/** Interfaces to external services: HTTP servers such as token issuers, cloud APIs, databases, directories and plugins. */
 import type { Aws } from './aws.ts';
 import type { Bytes } from './bytes.ts';
 import type { ConnectionOwner } from './connection-owner.ts';
@@ -13,28 +13,31 @@ export type OutboundRequest = {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** A body that is no text, in place of `body`. */
+  /** A binary body, in place of `body`. */
   readonly bytes?: Bytes;
-  /** PEM of the authorities that the server's certificate may come from; the system's when absent. */
+  /** The CAs that may have issued the server's certificate, in PEM. The default is the system's trust store. */
   readonly caPem?: string;
-  /** Takes any certificate, and follows no redirect: for a question without secrets whose answer is only a hint. */
+  /** Accepts any certificate and follows no redirect. Only for a request without secrets whose response is just a hint. */
   readonly unverified?: true;
-  /** A redirect is the answer: only the server of `url` may give one. */
+  /** A redirect is returned, not followed: only the server of `url` may respond. */
   readonly followsNoRedirect?: true;
   /** The body holds a stored secret, so it follows no redirect to another server. */
   readonly hasSecretBody?: boolean;
-  /** It does no harm if it arrives twice, so it may use a kept connection. */
+  /** The request is safe to repeat, so it may use a cached connection. */
   readonly isRepeatable?: true;
-  /** Longest answer that is taken, bytes; HTTP_REPLY_BYTES_MAX when absent. */
+  /** The maximum size of the response, bytes. The default is HTTP_REPLY_BYTES_MAX. */
   readonly replyBytesMax?: number;
 };
 
 export type StreamRequest = Pick<OutboundRequest, 'method' | 'url' | 'headers' | 'body'> & {
-  /** PEM, except for the name that the server's certificate must have. */
+  /** TLS settings in PEM. `serverName` is the name that the server's certificate must have. */
   readonly tls: { readonly [name in 'ca' | 'cert' | 'key' | 'serverName']: string | undefined } & {
     readonly skipVerify: boolean;
   };
-  /** Requests with the same signal take turns on one connection, until it is aborted. They must have the same origin and `tls`. */
+  /**
+   * Requests with the same signal run one after another on one connection, until it is aborted. They must have the same origin
+   * and `tls`.
+   */
   readonly connection?: Signal | undefined;
 };
 
@@ -42,16 +45,16 @@ export type StreamReply = Omit<HttpReply, 'body'> & { readonly body: AsyncIterab
 
 export type HttpReply = {
   readonly status: number;
-  /** In lower case. */
+  /** Header names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Bytes;
 };
 
-/** What Kubernetes lays into the pod that this server runs in: nothing outside of one. */
+/** The service account files that Kubernetes mounts into this server's pod. Undefined outside a pod. */
 export type PodFiles = {
-  /** The authorities of the API server. */
+  /** The CAs of the API server. */
   readonly caPem: string | undefined;
-  /** Of the server's own service account. Secret, and replaced every hour or so. */
+  /** The token of the server's own service account. Secret, and rotated about every hour. */
   readonly token: string | undefined;
 };
 
@@ -59,14 +62,14 @@ export type PodFiles = {
 export type ClaimedHost = {
   readonly host: string;
   readonly resolver: string;
-  /** Addresses and CIDR ranges to connect to, redirects included. None permits all but loopback. */
+  /** Addresses and CIDR ranges that may be connected to, redirects included. Without any, all but loopback are permitted. */
   readonly permitted?: readonly string[];
   readonly excluded?: readonly string[];
   /** Loopback counts as permitted while no range is named. */
   readonly allowsLoopback?: boolean;
 };
 
-/** The looks that ACME challenges need. Each throws Error with a reason that the client may see. */
+/** The network lookups that validate ACME challenges. Each throws Error with a reason that the client may see. */
 export interface AcmeValidation {
   /** The body of a 200 from port 80, after redirects. */
   page(claimed: ClaimedHost, path: string, signal: Signal): Promise<string>;
@@ -83,40 +86,41 @@ export type GoogleToken = { readonly token: string; readonly expiresAt: number }
 export interface AmbientGoogle {
   /** Secret. Undefined unless `path` is a small file that the server can read. */
   keyFile(path: string): Promise<Bytes | undefined>;
-  /** From Application Default Credentials. Throws Fault with a reason that may be shown. */
+  /** Gets an access token. From Application Default Credentials. Throws Fault with a reason that may be shown. */
   token(scopes: readonly string[]): Promise<GoogleToken>;
 }
 
 export interface Outside {
-  /** Absent for the mounts of tenants, and in a world without Google. */
+  /** Absent for the mounts of tenants, and in an environment without Google. */
   readonly google?: AmbientGoogle | undefined;
-  /** Absent in a world without AWS. */
+  /** Absent in an environment without AWS. */
   readonly aws?: Aws;
-  /** Absent in a world without a network. */
+  /** Absent in an environment without a network. */
   readonly validation?: AcmeValidation;
-  /** Absent where this vault may touch no database, as in a copy for a drill. */
+  /** Absent where the server must not reach any database, as in the copy for a drill. */
   readonly databases?: Databases;
-  /** Absent in a world without LDAP. */
+  /** Absent in an environment without LDAP. */
   readonly directories?: Directories;
   /** Absent without `plugin_directory`, and in an isolated copy. */
   readonly plugins?: Plugins | undefined;
   podFiles(): Promise<PodFiles>;
   /**
-   * Asks a server. Redirects are followed. Throws Error with a reason that may be shown, without headers and
-   * bodies, when there is no answer, when it is too long, or when the signal is aborted. A Fault other than an Outage is final.
+   * Sends an HTTP request, and follows redirects. Throws Error if there is no response, it is too long, or the signal is aborted;
+   * the reason is safe to show, and has no headers or bodies. A Fault other than an Outage is final.
    */
-  http(question: OutboundRequest, signal: Signal, keeper?: ConnectionOwner): Promise<HttpReply>;
+  http(request: OutboundRequest, signal: Signal, connectionOwner?: ConnectionOwner): Promise<HttpReply>;
   /**
-   * One request whose answer may have any size. It follows no redirect. The connection lasts until the body is read, or the signal
-   * is aborted. Throws Fault with a reason that may be shown, as does the body. Absent in a world without a network.
+   * Sends a request and streams its response, which may have any size. It follows no redirect. The connection lasts until the
+   * body is read, or the signal is aborted. The call and the body throw Fault with a reason that is safe to show. Absent in an
+   * environment without a network.
    */
-  stream?(question: StreamRequest, signal: Signal): Promise<StreamReply>;
+  stream?(request: StreamRequest, signal: Signal): Promise<StreamReply>;
 }
 
-/** No key set, discovery document or token review comes near it. */
+/** The default limit of a response: far above any key set, discovery document or token review. */
 export const HTTP_REPLY_BYTES_MAX = 1024 * 1024;
 
-/** `url` for errors and logs, without its `user:password@`. A malformed one loses all up to its last "@". */
+/** Masks the `user:password@` of a URL, for errors and logs. In a malformed URL, everything up to the last "@" is masked. */
 export function redactedUrl(url: string): string {
   const begin = /^\s*[a-z]+:\/\//i.exec(url)?.[0] ?? '';
   const rest = url.slice(begin.length);

@@ -7,7 +7,7 @@ import type { Clock, Timers } from './env.ts';
 /** The maximum length of a time slice, ms. The last slice of one task runs into the first slice of the next. */
 const SLICE_MS_MAX = 2;
 
-const KEEPING_UP_MS_MAX = 15;
+const ADAPTIVE_SLICE_MS_MAX = 15;
 
 /** Hashing, encrypting or parsing this many bytes counts as one step. */
 export const LARGE_BYTES: number = 128 * 1024;
@@ -48,7 +48,7 @@ export function adaptivePace({ clock, timers }: { readonly clock: Clock; readonl
     if (left < end) return;
     await timers.sleep(0);
     const back = clock.monotonic();
-    end = back + Math.min(KEEPING_UP_MS_MAX, Math.max(SLICE_MS_MAX, (back - left) / 2));
+    end = back + Math.min(ADAPTIVE_SLICE_MS_MAX, Math.max(SLICE_MS_MAX, (back - left) / 2));
   };
 }
 

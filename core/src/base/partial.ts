@@ -1,8 +1,8 @@
-/** A `T` whose other members call `missing`. Those that it has cost no more than in any object. */
+/** Builds a `T` from some of its members; reading any other calls `missing`. The given members are as fast as in a plain object. */
 export function partial<T extends object>(members: Partial<T>, missing: (name: string) => never): T {
   const others = new Proxy(
     {},
-    // A promise asks its value for `then`.
+    // Resolving a promise reads `then` from its value.
     { get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : missing(name)) },
   );
   return Object.setPrototypeOf(members, others);

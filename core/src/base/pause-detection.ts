@@ -1,10 +1,10 @@
-/** Time in which this process was paused or starved says nothing about a disk or a peer. */
+/** Detects that this process was paused or starved of CPU. Such time must not count as the timeout of a disk or a peer. */
 import type { Env, Signal } from './env.ts';
 
-/** A timer that fires so much later was missed by this process, ms. */
+/** A timer that fires this late indicates a pause of the process, ms. */
 export const PAUSE_MS = 500;
 
-/** Sleeps, and resolves with whether this process woke in time. */
+/** Sleeps for `ms`, and returns whether this process woke on time. */
 export async function wakesOnTime(
   env: Pick<Env, 'clock' | 'timers'>,
   ms: number,

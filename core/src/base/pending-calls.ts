@@ -1,8 +1,9 @@
 /**
- * Promises that wait to be settled by their number, of which each request creates some.
+ * A table of pending promises, which are settled by call ID. Each request creates several.
  *
- * Each table that a Map outgrows keeps its members and points to the next table. Once one of them is in V8's old generation, all
- * later members follow it there, with the requests that they lead to. So a member is only a holder, and is emptied.
+ * When a Map grows, its old hash table keeps its entries and points to the new one. Once such a table is in V8's old generation,
+ * all later entries are promoted too, with the requests that they reference. So each entry is only a holder, which is emptied
+ * when the call is taken.
  */
 
 type Settlers = { resolve(result: unknown): void; reject(failure: unknown): void };
@@ -11,13 +12,13 @@ export class PendingCalls {
   readonly #holders = new Map<number, { settlers: Settlers | undefined }>();
   #lastId = 0;
 
-  /** Gives the number of the call, from 1 on. */
+  /** Registers a call and returns its ID, starting at 1. */
   add(settlers: Settlers): number {
     this.#holders.set(++this.#lastId, { settlers });
     return this.#lastId;
   }
 
-  /** Undefined if the call was taken or rejected before. */
+  /** Removes a call and returns its callbacks. Returns undefined if it was already taken or rejected. */
   take(id: number): Settlers | undefined {
     const holder = this.#holders.get(id);
     if (holder === undefined) return undefined;

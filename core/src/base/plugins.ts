@@ -17,7 +17,7 @@ export type PluginHeaders = Readonly<Record<string, readonly string[]>>;
 export type PluginBinary = { readonly command: string; readonly sha256: string };
 
 export type PluginLaunch = PluginBinary & {
-  /** For the log. */
+  /** The plugin's name, for the log. */
   readonly name: string;
   readonly args: readonly string[];
   /** `NAME=value`. Secret. */
@@ -37,18 +37,24 @@ export const WRONG_PROTOCOL = {
 } as const;
 
 export interface Plugins {
-  /** Why the binary cannot run on this node. It runs nothing, and hashes a file again only after a change. */
+  /**
+   * Returns why the binary cannot run on this node, if it cannot. It executes nothing, and hashes a file again only after a
+   * change.
+   */
   check(binary: PluginBinary): Promise<BinaryProblem | undefined>;
   /** Names of the proxy variables that the server has, and the plugin would not get. */
   withheldProxies(launch: PluginLaunch): readonly string[];
-  /** The process is killed when `until` is aborted. The start has its own deadline, and fails for a database plugin. */
+  /**
+   * Starts a secrets engine or auth method plugin. The process is killed when `until` is aborted. The start has its own deadline,
+   * and fails for a database plugin.
+   */
   startBackend(launch: PluginLaunch, until: Signal): Promise<BackendProcess>;
-  /** The same for a database plugin. */
+  /** Like `startBackend`, for a database plugin. */
   startDatabase(launch: PluginLaunch, until: Signal): Promise<DatabaseProcess>;
 }
 
 export interface PluginProcess {
-  /** If not, the process serves one mount or connection. */
+  /** Whether one process can serve several mounts or connections. */
   readonly multiplexes: boolean;
   /** Resolves with a reason that may be shown, once the process is gone. It never rejects. */
   readonly exited: Promise<string>;
@@ -71,8 +77,8 @@ export interface DatabaseProcess extends PluginProcess {
 export class PluginFailure extends Error {
   override readonly name = 'PluginFailure';
   /**
-   * `unreached`: the plugin did not start, or the call was not sent. `refused`: it answered with an error, whose text is the
-   * message. `unknown`: it exited or answered with nonsense, and may have done the work.
+   * `unreached`: the plugin did not start, or the call was not sent. `refused`: it returned an error, whose text is the message.
+   * `unknown`: it exited or sent a malformed response, and may have done the work.
    */
   readonly kind: 'unreached' | 'refused' | 'unknown';
   constructor(kind: PluginFailure['kind'], message: string) {
@@ -110,7 +116,7 @@ export interface PluginBackend {
   handle(request: PluginRequest, signal: Signal): Promise<PluginReply>;
   exists(request: PluginRequest, signal: Signal): Promise<PluginExistence>;
   invalidate(key: string, signal: Signal): Promise<void>;
-  /** The callbacks end with it, also if it fails. */
+  /** Shuts the backend down. Its callbacks stop working, even if this call fails. */
   cleanup(signal: Signal): Promise<void>;
 }
 
@@ -139,14 +145,14 @@ export type PluginError = {
 /** As in the protocol, an absent field is empty, zero or false. */
 export type Sparse<T> = { readonly [name in keyof T]?: T[name] | undefined };
 
-/** It may have both, or neither. */
+/** The result of a request. It may have a response, an error, both or neither. */
 export type PluginReply = Sparse<{ response: PluginResponse; error: PluginError }>;
 export type PluginExistence = Sparse<{ checkFound: boolean; exists: boolean; error: PluginError }>;
 
 export type PluginRequest = {
   /** The SDK's name: `create`, `read`, `list`, `help`, `renew`, `revoke`, `rollback`, `alias-lookahead` and so on. */
   readonly operation: string;
-  /** Below the mount. */
+  /** The path relative to the mount. */
   readonly path: string;
 } & Sparse<{
   id: string;
@@ -249,7 +255,7 @@ export const REPLICATION_STATE = {
   drDisabled: 0x2000,
 } as const;
 
-/** Keys are the plugin's own, unchecked. The edge declines OpenBao's transactions. */
+/** The storage callbacks of a plugin. Keys are the plugin's own, unchecked. The edge declines OpenBao's transactions. */
 export interface PluginStorage {
   get(key: string): Promise<Bytes | undefined>;
   put(key: string, value: Bytes, sealWrap: boolean): Promise<void>;
@@ -267,13 +273,14 @@ export type PluginMountInfo = {
 };
 
 /**
- * What one mount's plugin may ask for. The plugin gets the message of whatever a callback throws. The edge bounds how many run
- * at once, and itself answers for the version, mlock, caching, observations and Vault Enterprise's rotation jobs.
+ * The callbacks of one mount's plugin. The plugin receives the message of any error that they throw. The edge limits their
+ * concurrency, and itself handles the callbacks for the version, mlock, caching, observations and Vault Enterprise's rotation
+ * jobs.
  */
 export interface PluginHost {
   readonly storage: PluginStorage;
   mount(): Promise<PluginMountInfo>;
-  /** The SDK asks in every request. */
+  /** The SDK calls this in every request. */
   replicationState(): Promise<number>;
   cluster(): Promise<{ readonly id: string; readonly name: string }>;
   entity(id: string): Promise<PluginEntity | undefined>;

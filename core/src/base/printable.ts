@@ -1,7 +1,7 @@
 /**
- * Letters that a name may have, given in a body or in a path: whatever is stored can be asked for again. What Go
- * calls printable (Vault's rule for paths), and the spaces and joiners that names of people, Persian words and emoji
- * hold. Control characters, marks that turn the writing round and invisible ones are refused.
+ * Matches a character that a name must not have. The rule is the same for bodies and paths, so that every stored name can be
+ * requested again. It allows what Go calls printable (Vault's rule for paths), and the spaces and joiners in personal names,
+ * Persian words and emoji. Control characters, bidirectional marks and other invisible characters are refused.
  */
 const UNPRINTABLE = /[^\p{L}\p{M}\p{N}\p{P}\p{S}\p{Zs}\u200C\u200D]/u;
 

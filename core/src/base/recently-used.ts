@@ -1,8 +1,8 @@
 /**
- * A map with a bound, which forgets the longest unused entry first.
+ * An LRU cache with a weight limit.
  *
- * The order of use is a list of its own. A Map keeps an order too, but each move to its end leaves a hole that later
- * lookups of that key walk over: with 4,000 entries that took 40 µs of each request.
+ * It keeps the order of use in its own linked list. A Map has an order too, but each move to its end leaves a tombstone that
+ * later lookups of that key walk over: with 4,000 entries that took 40 µs of each request.
  */
 
 type Link<V> = {
@@ -26,7 +26,7 @@ export class RecentlyUsed<V> {
     this.#weightMax = weightMax;
   }
 
-  /** Counts as a use. */
+  /** Returns the value, and marks it as recently used. */
   get(key: string): V | undefined {
     const link = this.#links.get(key);
     if (link !== undefined && link !== this.#newest) {
@@ -36,7 +36,7 @@ export class RecentlyUsed<V> {
     return link?.value;
   }
 
-  /** An entry above the bound is not kept, and pushes out no other. */
+  /** Adds or replaces an entry. One that is heavier than the limit is not kept, and evicts nothing. */
   set(key: string, value: V, weight = 1): void {
     if (weight > this.#weightMax) {
       this.delete(key);
@@ -59,7 +59,7 @@ export class RecentlyUsed<V> {
     this.#weight -= link.weight;
   }
 
-  /** The value that was unused for longest. */
+  /** The least recently used value. */
   oldest(): V | undefined {
     return this.#oldest?.value;
   }

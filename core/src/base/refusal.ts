@@ -3,14 +3,14 @@
  *   AssertionError  our bug: the request ends with 500 and the log tells why.
  *   Refusal         the client's or operator's mistake, or a state that forbids the call: becomes
  *                   `{"errors": [...]}` with `status`. Its texts are public: never put a secret in them.
- *   Fault           the world failed (disk, network): 500 to the client, details only to the log.
+ *   Fault           the environment failed (disk, network): 500 to the client, details only to the log.
  */
 
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly status: number;
   readonly errors: readonly string[];
-  /** Body members beside `errors` (for example `data` of a 404 that carries metadata, as KV v2 does). */
+  /** Further fields of the response body beside `errors`, such as the `data` of a KV v2 404 that has metadata. */
   readonly body: Readonly<Record<string, unknown>> | undefined;
   constructor(status: number, errors: string | readonly string[], body?: Readonly<Record<string, unknown>>) {
     const list = typeof errors === 'string' ? [errors] : errors;
@@ -21,7 +21,7 @@ export class Refusal extends Error {
   }
 }
 
-/** For a challenge, such as `WWW-Authenticate`. */
+/** A Refusal with response headers, such as a `WWW-Authenticate` challenge. */
 export class RefusalWithHeaders extends Refusal {
   readonly headers: Readonly<Record<string, string>>;
   constructor(status: number, error: string, headers: RefusalWithHeaders['headers'], body?: Refusal['body']) {
@@ -47,7 +47,10 @@ export function notActive(): never {
   throw new NotActive();
 }
 
-/** On a request worker: only the main thread can do this, and nothing was stored. No Refusal, so no handler takes it for an answer. */
+/**
+ * Thrown on a request worker when only the main thread can do the work. Nothing was stored. It is not a Refusal, so no handler
+ * turns it into a response.
+ */
 export class NeedsWriter extends Error {
   override readonly name = 'NeedsWriter';
 }
@@ -61,19 +64,19 @@ export class Fault extends Error {
   constructor(message: string, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause });
   }
-  /** Logs say what happened in the world; the kind of the error tells an operator nothing. */
+  /** Omits the class name, which tells an operator nothing. */
   override toString(): string {
     return this.message;
   }
 }
 
-/** Texts in the frame of Vault's list of errors. Clients match it, so every byte counts. */
+/** Formats messages as Vault's multi-error list. Clients match it, so every byte matters. */
 export function errorList(texts: readonly string[]): string {
   const count = texts.length === 1 ? '1 error' : `${texts.length} errors`;
   return `${count} occurred:\n${texts.map((text) => `\t* ${text}\n`).join('')}\n`;
 }
 
-/** The text of a single error, without the frame of `errorList`. */
+/** Extracts the message from an `errorList` with a single error. */
 export function withoutErrorList(message: string): string {
   return message.replace(/^1 error occurred:\s*\* /, '').trim();
 }
@@ -84,7 +87,10 @@ export function sealedRefusal(): Refusal {
   return new NotServing(503, SEALED);
 }
 
-/** Background work also meets this for a moment while an initial sync or a restore replaces the data. */
+/**
+ * Whether `error` is the "sealed" refusal. Background work also gets it briefly while an initial sync or a restore replaces the
+ * data.
+ */
 export function isSealedRefusal(error: unknown): boolean {
   return error instanceof Refusal && error.message === SEALED;
 }
@@ -94,17 +100,20 @@ export function badRequest(message: string): Refusal {
   return new Refusal(400, message);
 }
 
-/** Vault's 403 where no token came along, and where a handler itself denies. */
+/** Vault's 403 for a request without a token, and for a denial by the handler itself. */
 export function permissionDenied(): Refusal {
   return new Refusal(403, 'permission denied');
 }
 
-/** A live token whose policies do not allow the request, in the list form of Vault's error type. */
+/** The 403 for a valid token whose policies do not allow the request, in Vault's multi-error format. */
 export function deniedByPolicy(cause?: string): Refusal {
   return new Refusal(403, errorList([cause ? `permission denied: ${cause}` : 'permission denied']));
 }
 
-/** A token that is unknown, revoked, expired, used up or bound to other addresses; agents log in again when they read "invalid token". */
+/**
+ * The 403 for a token that is unknown, revoked, expired, used up or bound to other addresses. Agents log in again when they read
+ * "invalid token".
+ */
 export function invalidToken(): Refusal {
   return new Refusal(403, errorList(['permission denied', 'invalid token']));
 }

@@ -1,4 +1,4 @@
-/** Keeps something in memory in step with stored data. One load runs at a time, and changes during it share the next. */
+/** Keeps in-memory state in sync with stored data. One load runs at a time, and changes during it are coalesced into the next. */
 
 import { Mutex } from './mutex.ts';
 import { NeedsWriter } from './refusal.ts';
@@ -39,7 +39,10 @@ export class Reloader {
     loaded.catch((error: unknown) => error instanceof NeedsWriter || this.#failed(error));
   }
 
-  /** Undefined when every change so far is loaded. Otherwise it resolves when they are. A failed load is tried again. */
+  /**
+   * Returns undefined if every change so far is loaded, and otherwise a promise that resolves when they are. A failed load is
+   * retried.
+   */
   current(): Promise<void> | undefined {
     if (this.#state.kind === 'failed') this.invalidate();
     return 'loaded' in this.#state ? this.#state.loaded : undefined;

@@ -1,16 +1,16 @@
 /**
- * A scope owns the tasks that run while something holds: a role, a link, a session. Ending it aborts their signal and
- * waits for all of them, so nothing outlives what it served.
+ * Structured concurrency. A scope owns the tasks that belong to one lifetime, such as a role, a link or a session. Ending it
+ * aborts their signal and waits for all of them, so no task outlives its owner.
  */
 import type { Signal, Timers } from './env.ts';
 import { Fault } from './refusal.ts';
 
-/** Why a task stopped when its scope ended. Never reported as a failure. */
+/** The abort reason of a scope that has ended. It is never reported as a failure. */
 export class ScopeEnded extends Error {
   override readonly name = 'ScopeEnded';
 }
 
-/** One for all scopes: every frame of a link has a scope, and a stack trace costs more than the frame. */
+/** Shared by all scopes: every frame of a link has a scope, and a stack trace costs more than the frame. */
 const ENDED = new ScopeEnded('scope ended');
 
 export interface Scope {
@@ -79,7 +79,7 @@ export function orAborted<T>(promise: Promise<T>, signal: Signal): Promise<T> {
   });
 }
 
-/** What `work` gives, or a Fault with `message` after `ms`. Its signal is aborted when nobody waits for it any more. */
+/** Returns the result of `work`, or throws a Fault with `message` after `ms`. The signal of `work` is aborted in either case. */
 export async function withDeadline<T>(
   timers: Timers,
   ms: number,

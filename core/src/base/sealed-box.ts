@@ -23,6 +23,7 @@ export type BoxUse =
   | 'key handover'
   | 'succession';
 
+/** Encrypts `plaintext` to `publicKey`, for one use. */
 export function sealTo(crypto: Crypto, publicKey: Bytes, use: BoxUse, plaintext: Bytes): Bytes {
   const ephemeral = crypto.x25519Generate();
   const header = concat(Uint8Array.of(VERSION), ephemeral.publicKey);
@@ -33,12 +34,12 @@ export function sealTo(crypto: Crypto, publicKey: Bytes, use: BoxUse, plaintext:
   return concat(header, sealed);
 }
 
-/** Whether `bytes` have the outer shape of a box, whoever it was made for. */
+/** Whether `bytes` have the length and version of a box, for any recipient. */
 export function isBox(bytes: Bytes): boolean {
   return bytes.length >= 1 + KEY_BYTES + TAG_BYTES && bytes[0] === VERSION;
 }
 
-/** The plaintext, or undefined when the box was not made for this key and use or was changed. */
+/** Decrypts a box. Returns undefined if it was sealed for another key or use, or was modified. */
 export function openBox(
   crypto: Crypto,
   pair: { readonly publicKey: Bytes; readonly privateKey: Bytes },

@@ -1,4 +1,4 @@
-/** A bounded map for all tenants. When it is full, the owner that holds most loses its least recently used entry. */
+/** An LRU cache that all tenants share. When it is full, it evicts the least recently used entry of the owner that holds the most. */
 import { assert } from './assert.ts';
 import { RecentlyUsed } from './recently-used.ts';
 import { type Owner, type Release, Shares } from './shares.ts';
@@ -14,7 +14,10 @@ type Entry<V> = {
   usedAt: number;
 };
 
-/** An entry that was not used while the cache was filled so many times goes first, so idle tenants do not keep their part. */
+/**
+ * An entry that stayed unused while the cache was filled this many times is evicted first, so idle tenants do not keep their
+ * share.
+ */
 const IDLE_FILLS_MAX = 16;
 
 export class SharedCache<V> {
@@ -29,7 +32,7 @@ export class SharedCache<V> {
     this.#weightMax = weightMax;
   }
 
-  /** Counts as a use. */
+  /** Returns the value, and marks it as recently used. */
   get(key: string): V | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
@@ -38,7 +41,7 @@ export class SharedCache<V> {
     return entry.value;
   }
 
-  /** No owner may be the beginning of another. An entry above the bound is not kept. */
+  /** Adds or replaces an entry. No owner may be a prefix of another. An entry that is heavier than the limit is not kept. */
   set(owner: Owner, key: string, value: V, weight = 1): void {
     this.delete(key);
     if (weight > this.#weightMax) return;
@@ -78,8 +81,8 @@ export class SharedCache<V> {
     this.#deleteOldest(this.#entries, hasExpired);
   }
 
-  #deleteOldest(entries: RecentlyUsed<Entry<V>>, goes: (value: V) => boolean): void {
-    for (let entry = entries.oldest(); entry && goes(entry.value); entry = entries.oldest())
+  #deleteOldest(entries: RecentlyUsed<Entry<V>>, shouldDelete: (value: V) => boolean): void {
+    for (let entry = entries.oldest(); entry && shouldDelete(entry.value); entry = entries.oldest())
       this.delete(entry.key);
   }
 

@@ -1,13 +1,17 @@
 /**
- * How tenants divide what a node has only so much of (docs/decisions/0094-shares.md).
+ * Divides a node's limited resources among tenants (docs/decisions/0094-shares.md).
  *
- * A tenant may hold a fraction of what the other tenants leave, and the same rule divides its share among its child namespaces
- * and mounts. So more of these do not enlarge a share, and whoever reaches a limit has left room beside it.
+ * A tenant may hold a fraction of what the other tenants leave free, and the same rule divides its share among its child
+ * namespaces and mounts. So creating more of these does not enlarge a share, and an owner that reaches its limit still leaves
+ * capacity for others.
  */
 import type { Namespace } from './namespace.ts';
 import { Refusal } from './refusal.ts';
 
-/** From the outermost level: namespaces, a mount, then what the resource tells apart in a mount. The first is the tenant. */
+/**
+ * Who holds a resource, as a path from the outermost level: namespaces, a mount, then any subdivision of the mount. The first
+ * level is the tenant.
+ */
 export type Owner = readonly string[];
 
 /** The `resource` label of the metric. */
@@ -21,10 +25,10 @@ export type Resource =
   | 'subscriptions'
   | 'prefix_revocations';
 
-/** Gives back what was taken. Call it once. */
+/** Releases what was taken. Call it once. */
 export type Release = () => void;
 
-/** The kernel counts these refusals. */
+/** The refusal of an owner that has exhausted its share. The kernel counts these. */
 export class OverShare extends Refusal {
   readonly resource: Resource;
   constructor(resource: Resource, status: number, text: string) {
@@ -34,17 +38,17 @@ export class OverShare extends Refusal {
 }
 
 const HALF = 1 / 2;
-/** Below a tenant. A half at each level would leave little to a mount in a nested namespace. */
+/** The fraction at each level below the tenant. A half at each level would leave little for a mount in a nested namespace. */
 export const NESTED_FRACTION = 0.9;
 /** Deeper namespaces count as their ancestor at this level. */
 const LEVELS_MAX = 4;
 
-/** Each mount of the root namespace is a tenant of its own. */
+/** The owner for `below` in a namespace. Each mount of the root namespace is a tenant of its own. */
 export function ownerOf(namespace: Namespace | undefined, ...below: readonly string[]): Owner {
   return namespace === undefined ? below : [...ownerOfPath(namespace.path), ...below];
 }
 
-/** For a path from the root namespace, such as a lease ID: its first folders. */
+/** The owner for a path from the root namespace, such as a lease ID: its first segments. */
 export function ownerOfPath(path: string): Owner {
   return path
     .split('/', LEVELS_MAX + 1)
@@ -52,16 +56,16 @@ export function ownerOfPath(path: string): Owner {
     .map((name) => `${name}/`);
 }
 
-/** How much more an owner may take of `free`, when its levels hold `held`. */
+/** How much of `free` an owner may still take, given what each of its levels holds. */
 export function availableShare(free: number, held: readonly number[], tenantFraction = HALF): number {
   return held.reduce(
-    (room, own, level) =>
-      Math.max(0, Math.ceil((room + own) * (level === 0 ? tenantFraction : NESTED_FRACTION)) - own),
+    (available, own, level) =>
+      Math.max(0, Math.ceil((available + own) * (level === 0 ? tenantFraction : NESTED_FRACTION)) - own),
     free,
   );
 }
 
-/** It exists while it holds something. */
+/** A node of the ownership tree. It exists while it holds something. */
 type Holder = { held: number; below: Map<string, Holder> | undefined };
 
 export class Shares {
@@ -74,7 +78,7 @@ export class Shares {
     this.#tenantFraction = tenantFraction;
   }
 
-  /** By all, without an owner. */
+  /** The amount that `owner` holds, or the total without an owner. */
   held(owner?: Owner): number {
     return (owner && this.#levels(owner).at(-1)) ?? this.#all.held;
   }
@@ -83,10 +87,15 @@ export class Shares {
     return availableShare(capacity - this.#all.held, this.#levels(owner), this.#tenantFraction);
   }
 
-  /** Undefined beyond the share. An owner's only item may be larger than its room, or it could never be served. */
+  /**
+   * Takes `amount`, or returns undefined if it exceeds the share. An owner's only item may exceed it, or it could never be
+   * served.
+   */
   take(owner: Owner, amount = 1): Release | undefined {
-    const room = this.available(owner);
-    return amount <= room || (room > 0 && this.held(owner) === 0) ? this.add(owner, amount) : undefined;
+    const available = this.available(owner);
+    return amount <= available || (available > 0 && this.held(owner) === 0)
+      ? this.add(owner, amount)
+      : undefined;
   }
 
   /** Takes `amount` even beyond the share. */
@@ -95,7 +104,7 @@ export class Shares {
     return () => this.change(owner, -amount);
   }
 
-  /** The tenant that holds most, the largest part of that, and so on. */
+  /** Returns the largest owner: the tenant that holds the most, its largest child, and so on. */
   largest(): Owner {
     const owner: string[] = [];
     for (let { below } = this.#all; below !== undefined && below.size > 0; ) {
@@ -127,7 +136,7 @@ export class Shares {
     });
   }
 
-  /** For a caller that remembers the amounts itself. A negative one gives back. */
+  /** Adjusts the amount of `owner`, for a caller that tracks amounts itself. A negative one releases. */
   change(owner: Owner, amount: number): void {
     let above = this.#all;
     above.held += amount;

@@ -1,4 +1,7 @@
-/** At most one call for each key. On a mount that hangs, every further call would take a thread of the pool, which the storage needs too. */
+/**
+ * Runs at most one call for each key. On a file system that hangs, every further call would take a thread of the pool, which the
+ * storage needs too.
+ */
 export class SingleFlight<T> {
   readonly #last = new Map<string, { readonly done: Promise<T>; readonly result: Promise<T> }>();
 

@@ -1,8 +1,14 @@
-/** A use that a copy counts is not counted in the original, where the same credential would work once more. */
+/**
+ * Guards single-use credentials in an isolated copy. A use there is not counted in the original, where the credential would work
+ * once more.
+ */
 import type { Env } from './env.ts';
 import { Refusal } from './refusal.ts';
 
-/** Refusal 403 in a copy, unless the copy created `what` itself. Without a time it may be the original's. */
+/**
+ * Throws Refusal 403 in an isolated copy, unless the copy created `what` itself. Without a creation time it counts as the
+ * original's.
+ */
 export function refuseSingleUseInCopy({ copiedAt }: Env, what: string, creationTime = 0): void {
   if (copiedAt === undefined || creationTime >= copiedAt) return;
   throw new Refusal(

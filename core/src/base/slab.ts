@@ -1,6 +1,6 @@
 /**
- * Arrays for a moment, cut from a common slab: memory of its own costs an array 2 µs, as much as a hash. A piece that is
- * kept keeps its slab, and nobody wipes one. So they are for rows and frames on their way, never for secrets.
+ * A slab allocator for short-lived byte arrays: a separate allocation costs 2 µs, as much as a hash. A retained array keeps its
+ * whole slab alive, and slabs are never wiped. So use it for rows and frames in transit, never for secrets.
  */
 import { type Bytes, utf8, utf8Into } from './bytes.ts';
 
@@ -9,7 +9,7 @@ const SLAB_BYTES = 64 * 1024;
 let slab = new ArrayBuffer(0);
 let left = 0;
 
-/** `length` zeros. */
+/** Allocates `length` zeroed bytes. */
 export function slabBytes(length: number): Bytes {
   if (length > SLAB_BYTES / 8 || length === 0) return new Uint8Array(length);
   if (length > left) {

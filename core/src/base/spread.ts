@@ -1,20 +1,20 @@
 /**
- * Spreads a burst of work over the time that it has, unless somebody waits for it.
+ * Spreads a burst of work over the time until its deadline, unless a caller is waiting for it.
  *
- * A Raft commit passes through the main threads of two nodes several times. Beside a burst it waits for a turn each time, and
- * for a core on a small host. Unlike a `Throttle`, this takes nothing from the node's budget: the work has a deadline.
+ * A Raft commit passes through the main threads of two nodes several times. During a burst it waits for the event loop each time,
+ * and on a small host for a CPU core. Unlike a `Throttle`, this takes nothing from the node's budget: the work has a deadline.
  */
 import { type Pace, paceOf } from './pace.ts';
 import { Wakeup } from './wakeup.ts';
 
 const WORK_MS = 1;
 
-/** For one piece of work at a time. */
+/** Spreads one task at a time. */
 export class Spread {
   #waiters = 0;
   #wakeup: Wakeup | undefined;
 
-  /** Pauses after each millisecond of work, while `hasTime`. */
+  /** Creates a `Pace` that pauses after each millisecond of work, while `hasTime` is true. */
   pace(env: Parameters<typeof paceOf>[0], pauseMs: number, hasTime: () => boolean): Pace {
     const { clock, timers } = env;
     const hurried = paceOf(env);
@@ -29,7 +29,7 @@ export class Spread {
     };
   }
 
-  /** The work makes no pause until `result`, which may depend on it, has settled. */
+  /** Suspends the pauses until `result`, which may depend on the work, has settled. */
   hurry<T>(result: Promise<T>): Promise<T> {
     const settled = () => {
       this.#waiters -= 1;

@@ -5,15 +5,18 @@
  */
 import type { Clock, Log, StepBack } from './env.ts';
 
-/** Well within the 30 s by which certificates are backdated, and within one period of a TOTP code. */
+/**
+ * How far this clock may run ahead of the system time. It is well within the 30 s by which certificates are backdated, and within
+ * one period of a TOTP code.
+ */
 const LEAD_MS_MAX = 10_000;
-/** Meanwhile the expiry job removes what has expired. */
+/** How long this clock waits before it follows a step back. Meanwhile the expiry job removes what has expired. */
 const HOLD_MS = 3000;
 const STEPS_MAX = 64;
 /** The readiness check fails at this skew between two clusters. */
 const SKEW_MS_MAX = 300_000;
 
-/** Keep one per node: what it has seen is in memory. */
+/** Wraps `clock`. Create one per node, because the jumps that it has seen are kept in memory. */
 export function steadyClock(clock: Clock, log: Log): Clock {
   let latest = Number.NEGATIVE_INFINITY;
   let seenAt = clock.monotonic();
@@ -25,7 +28,8 @@ export function steadyClock(clock: Clock, log: Log): Clock {
     monotonic: () => clock.monotonic(),
     stepBack: () => step,
     now() {
-      // In the other order, a pause between the readings would pass for a jump, and leave this clock ahead for good.
+      // Read the wall clock first. Otherwise a pause between the two readings would look like a jump, and leave this clock ahead
+      // permanently.
       const wall = clock.now();
       const monotonic = clock.monotonic();
       const floor = Math.floor(latest + (monotonic - seenAt));
@@ -57,7 +61,10 @@ export function steadyClock(clock: Clock, log: Log): Clock {
   };
 }
 
-/** The present for a lifetime that began at `begun`. One that the clock has gone behind runs on as before that step. */
+/**
+ * The current time for a lifetime that began at `begun`. If the clock was since set back to before that, the lifetime continues
+ * on the earlier timeline.
+ */
 export function nowFor(clock: Clock, begun: number): number {
   const now = clock.now();
   const step =
@@ -65,12 +72,12 @@ export function nowFor(clock: Clock, begun: number): number {
   return step === undefined ? now : Math.max(now, Math.floor(clock.monotonic() + step.offsetMs));
 }
 
-/** Whether the time of a past event lies so far ahead that a clock was wrong, then or now. Nothing may wait for such a time. */
+/** Whether the time of a past event is so far in the future that a clock was wrong, then or now. Nothing may wait for such a time. */
 export function isFarFuture(time: number, now: number): boolean {
   return time > now + SKEW_MS_MAX;
 }
 
-/** Whether something that was last done at `time` is due again. When its age is unknown, it is. */
+/** Whether `periodMs` has passed since `time`. A time in the far future counts as elapsed, because its age is unknown. */
 export function hasElapsed(time: number, periodMs: number, now: number): boolean {
   return now >= time + periodMs || isFarFuture(time, now);
 }

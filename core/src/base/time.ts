@@ -2,11 +2,11 @@
 
 import { DURATION_MS_MAX } from './limits.ts';
 
-/** RFC 3339 in UTC with nanosecond digits cut of trailing zeros, as Go prints time.Time in JSON. */
+/** Formats a time as RFC 3339 in UTC without trailing zeros in the fraction, as Go prints time.Time in JSON. */
 export function rfc3339(ms: number): string {
   const date = new Date(ms);
   const year = date.getUTCFullYear();
-  // The platform's own form takes five times as long, and a request writes four times.
+  // `toISOString` takes five times as long, and a request formats four times.
   if (!(year >= 1000 && year <= 9999)) return date.toISOString().replace(/\.?0*Z$/, 'Z');
   const day = `${year}-${twoDigits(date.getUTCMonth() + 1)}-${twoDigits(date.getUTCDate())}`;
   const minute = `${twoDigits(date.getUTCHours())}:${twoDigits(date.getUTCMinutes())}`;
@@ -22,15 +22,15 @@ function fraction(ms: number): string {
   return `.${twoDigits(Math.floor(ms / 10))}${ms % 10 || ''}`;
 }
 
-/** Whole seconds of a duration, cut towards zero as Go does. */
+/** Converts a duration to whole seconds, truncated towards zero as in Go. */
 export function seconds(ms: number): number {
   return Math.trunc(ms / 1000);
 }
 
-/** Go's zero time, which stands for "never". */
+/** Go's zero time, which means "never". */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
 
-/** Longest text of a duration. Any number of parts would be one, and a million of them take their time. */
+/** The maximum length of a duration string. It could have any number of parts, and parsing a million would be slow. */
 const DURATION_CHARACTERS_MAX = 256;
 
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -45,8 +45,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 
 /**
- * Milliseconds of a duration as Vault accepts it: whole seconds as number or text, or Go's form
- * (`1h30m`, `-5s`, `1.5h`) with `d` for days. Undefined when it is none or not finite.
+ * Parses a duration to milliseconds as Vault does: whole seconds as a number or string, or Go's form (`1h30m`, `-5s`, `1.5h`)
+ * with `d` for days. Returns undefined if it is invalid or not finite.
  */
 export function parseDuration(value: unknown): number | undefined {
   if (typeof value === 'number') return bounded(value * 1000);

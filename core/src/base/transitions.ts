@@ -1,7 +1,7 @@
 /** The legal transitions of a state machine, as a table. */
 import { assert } from './assert.ts';
 
-/** Makes the assertion that `table` lists `to` among the successors of `from`. */
+/** Creates a function that asserts that `table` lists `to` among the successors of `from`. */
 export function legalTransitions<Kind extends string>(
   machine: string,
   table: { readonly [from in Kind]: readonly Kind[] },

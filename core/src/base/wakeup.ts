@@ -24,7 +24,10 @@ export class Wakeup {
     for (const check of this.#waiters) check();
   }
 
-  /** The pause of one loop. A wake-up while the loop works skips its next pause. Rejects when `signal` is aborted. */
+  /**
+   * Sleeps between the iterations of one loop. A wake-up during an iteration skips the next sleep. Rejects when `signal` is
+   * aborted.
+   */
   async sleep(ms: number, signal?: Signal): Promise<void> {
     if (!this.#isPending) await this.#wait(() => true, ms, signal);
     this.#isPending = false;

@@ -48,7 +48,7 @@ function answerOf(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspRespons
       der: derOf(certificate),
       message: new Uint8Array(certificate.tbsCertificateRaw ?? []),
     })),
-    verdict: single && verdictOf(single),
+    certStatus: single && verdictOf(single),
     revokesSerial: responses.some(
       ({ certID, certStatus }) => certStatus.revoked && serialOf(certID) === serialOf(asked),
     ),

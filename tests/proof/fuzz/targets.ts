@@ -60,7 +60,7 @@ const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
 
 function json(name: string, limits: JsonLimits): Target {
-  const { membersOfOneMax } = limits;
+  const { containerFieldsMax: membersOfOneMax } = limits;
   return {
     name,
     seeds: [

@@ -23,7 +23,7 @@ export type HclObject = {
 export type HclItem = {
   readonly keys: readonly { readonly text: string; readonly position: HclPosition }[];
   readonly value: HclValue;
-  /** Written with "=" (or ":" in JSON), so not a block. */
+  /** The item was written with "=" (or ":" in JSON), so it is not a block. */
   readonly assigned: boolean;
 };
 

@@ -1,4 +1,4 @@
-/** Reads trees by the shape a document is known to have, whichever of the ways to write it was used. */
+/** Reads blocks and attributes from an HCL tree, whichever of the equivalent syntaxes was used. */
 import type { Steps } from '../pace.ts';
 import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue } from './ast.ts';
 
@@ -17,7 +17,7 @@ export function blocks(object: HclObject, name: string, labelCount: number): rea
   return [...eachBlock(object, name, labelCount)];
 }
 
-/** The same one by one, for documents with thousands. */
+/** Like `blocks`, but lazy, for documents with thousands of blocks. */
 export function* eachBlock(
   object: Pick<HclObject, 'items'>,
   name: string,
@@ -52,7 +52,7 @@ function* blocksIn(
   }
 }
 
-/** Throws HclError at the first member of `object` whose name is not in `known`. */
+/** Throws HclError at the first item of `object` whose name is not in `known`. */
 export function onlyKeys(object: HclObject, known: ReadonlySet<string>, where: string): void {
   for (const item of object.items) {
     const key = item.keys[0];
@@ -62,12 +62,12 @@ export function onlyKeys(object: HclObject, known: ReadonlySet<string>, where: s
   }
 }
 
-/** The members `name` that have no labels, in their order. */
+/** The items called `name` that have no labels, in source order. */
 export function itemsNamed(object: HclObject, name: string): readonly HclItem[] {
   return object.items.filter((item) => item.keys.length === 1 && item.keys[0]?.text === name);
 }
 
-/** The last of them, which counts where there can be one only. */
+/** The last item called `name`, which wins where only one is allowed. */
 export function lastItemNamed(object: HclObject, name: string): HclItem | undefined {
   return itemsNamed(object, name).at(-1);
 }
@@ -90,7 +90,7 @@ export function* repeatedKey(value: HclValue): Steps<HclItem['keys'][number] | u
   return undefined;
 }
 
-/** A value as plain JSON; objects have no prototype. Labels become nested objects. */
+/** Converts a value to plain JSON; objects have no prototype. Labels become nested objects. */
 export function toPlainJson(value: HclValue): unknown {
   switch (value.kind) {
     case 'object': {
@@ -112,7 +112,7 @@ export function toPlainJson(value: HclValue): unknown {
   }
 }
 
-/** `At 3:7: message`, the form in which Vault reports mistakes in HCL. */
+/** Formats an error as Vault does: `At 3:7: message`. */
 export function hclErrorText(error: HclError): string {
   return `At ${error.position.line}:${error.position.column}: ${error.message}`;
 }

@@ -29,7 +29,7 @@ export function unescapeGo(
     found[4] === undefined
       ? Number.parseInt(found[1] ?? found[2] ?? found[3] ?? '', 16)
       : Number.parseInt(found[4], 8);
-  // Beyond Unicode, or half of a surrogate pair: no character.
+  // A code point beyond Unicode, or a lone surrogate, is not a character.
   if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) return undefined;
   return { text: String.fromCodePoint(code), length: found[0].length };
 }

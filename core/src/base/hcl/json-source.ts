@@ -1,4 +1,4 @@
-/** The JSON form of HCL: the same tree, with positions, from JSON (RFC 8259) that may have a comma behind the last item. */
+/** Parses the JSON form of HCL (RFC 8259, with trailing commas allowed) into the same tree, with positions. */
 import { HCL_DEPTH_MAX } from '../limits.ts';
 import type { Steps } from '../pace.ts';
 import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue } from './ast.ts';
@@ -6,10 +6,7 @@ import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 
-/**
- * One item with one key per member. `null` members are left out, as Vault ignores them; `null` in a list is refused
- * with HclError.
- */
+/** Returns one single-key item for each field. `null` fields are omitted, as Vault ignores them; `null` in a list throws HclError. */
 export function* parseJsonSource(source: string): Steps<HclObject> {
   return yield* new JsonParser(source).root();
 }
@@ -42,19 +39,19 @@ class JsonParser {
 
   #skip(): void {
     for (;;) {
-      const letter = this.#source[this.#at];
-      if (letter !== ' ' && letter !== '\t' && letter !== '\r' && letter !== '\n') return;
+      const char = this.#source[this.#at];
+      if (char !== ' ' && char !== '\t' && char !== '\r' && char !== '\n') return;
       this.#at += 1;
-      if (letter === '\n') {
+      if (char === '\n') {
         this.#line += 1;
         this.#lineStart = this.#at;
       }
     }
   }
 
-  /** Whether `letter` comes next; takes it and the white space behind it. */
-  #take(letter: string): boolean {
-    if (this.#source[this.#at] !== letter) return false;
+  /** Consumes `char` and the white space after it, if it comes next. */
+  #take(char: string): boolean {
+    if (this.#source[this.#at] !== char) return false;
     this.#at += 1;
     this.#skip();
     return true;
@@ -106,15 +103,15 @@ class JsonParser {
     }
   }
 
-  /** undefined stands for null. */
+  /** Parses a value; null becomes undefined. */
   *#value(depth: number): Steps<HclValue | undefined> {
     this.#values += 1;
     if (this.#values % STEP_VALUES === 0) yield;
     const position = this.#position();
-    const letter = this.#source[this.#at];
-    if (letter === '{') return yield* this.#object(depth);
-    if (letter === '[') return yield* this.#list(depth);
-    if (letter === '"') return { kind: 'string', value: this.#string(), position };
+    const char = this.#source[this.#at];
+    if (char === '{') return yield* this.#object(depth);
+    if (char === '[') return yield* this.#list(depth);
+    if (char === '"') return { kind: 'string', value: this.#string(), position };
     const word = this.#match(WORD);
     if (word === 'null') return undefined;
     if (word !== undefined) return { kind: 'bool', value: word === 'true', position };
@@ -138,17 +135,17 @@ class JsonParser {
     if (this.#source[start] !== '"') throw this.#unexpected('a string');
     let at = start + 1;
     for (;;) {
-      const letter = this.#source[at];
-      if (letter === undefined || letter === '\n') throw new HclError('string is not closed', position);
-      if (letter === '"') break;
-      at += letter === '\\' ? 2 : 1;
+      const char = this.#source[at];
+      if (char === undefined || char === '\n') throw new HclError('string is not closed', position);
+      if (char === '"') break;
+      at += char === '\\' ? 2 : 1;
     }
     this.#at = at + 1;
     try {
       const text: unknown = JSON.parse(this.#source.slice(start, at + 1));
       if (typeof text === 'string') return text;
     } catch {
-      // Falls through: the one error below says where.
+      // Fall through to the error below, which has the position.
     }
     throw new HclError('string contains an unknown escape or a control character', position);
   }

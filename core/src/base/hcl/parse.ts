@@ -13,18 +13,20 @@ import { parseJsonSource } from './json-source.ts';
 import { type Token, Tokens } from './tokens.ts';
 
 /**
- * The tree of `source`. A source whose first character (after white space) is `{` is read as JSON and gives one
- * item per member. Throws HclError with the place of the first mistake. A key that stands twice in an object gives
- * two items; `repeatedKey` finds it.
+ * Parses `text`. If its first character after white space is `{`, it is read as JSON, with one item for each field. Throws
+ * HclError with the position of the first error. A duplicate key gives two items; `repeatedKey` finds it.
  */
 export function parseHcl(text: string): HclObject {
   return runSync(hclTree(text));
 }
 
-/** Gets each item of the top level as soon as it is read, and gives what the tree keeps of it. */
+/** Receives each top-level item as soon as it is parsed, and returns what the tree should keep of it. */
 export type TakeItem = (item: HclItem) => Steps<HclItem | undefined>;
 
-/** The same for sources that may be long. The collector would copy a tree of thousands of items in long pauses: `take` spares it. */
+/**
+ * Like `parseHcl`, but in steps, for long sources. `take` can drop items early, because the garbage collector would copy a tree
+ * of thousands in long pauses.
+ */
 export function* hclTree(text: string, take?: TakeItem): Steps<HclObject> {
   // A lone CR ends a line too. Otherwise a comment would swallow the rules after it.
   const source = withoutMark(text).replace(/\r(?!\n)/g, '\n');
@@ -75,7 +77,7 @@ class Parser {
       yield* keep(items, yield* this.#item(depth), take);
       if (this.#token.kind === ',') this.#advance();
     }
-    return fitted(items);
+    return shrinkToFit(items);
   }
 
   *#item(depth: number): Steps<HclItem> {
@@ -87,9 +89,9 @@ class Parser {
         this.#advance();
       } else if (token.kind === '=' && keys.length === 1) {
         this.#advance();
-        return { keys: fitted(keys), value: yield* this.#value(depth), assigned: true };
+        return { keys: shrinkToFit(keys), value: yield* this.#value(depth), assigned: true };
       } else if (token.kind === '{' && keys.length > 0) {
-        return { keys: fitted(keys), value: yield* this.#object(depth), assigned: false };
+        return { keys: shrinkToFit(keys), value: yield* this.#object(depth), assigned: false };
       } else {
         throw this.#unexpected(keys.length === 0 ? 'a key' : keys.length === 1 ? '"=" or "{"' : '"{"');
       }
@@ -144,17 +146,17 @@ class Parser {
     }
     this.#open.pop();
     this.#advance();
-    return { kind: 'list', items: fitted(items), position };
+    return { kind: 'list', items: shrinkToFit(items), position };
   }
 
-  /** Whether a list may go on or end here; takes the comma. */
+  /** Whether the next token separates or ends a list. Consumes a comma. */
   #separated(): boolean {
     if (this.#token.kind !== ',') return this.#token.kind === ']';
     this.#advance();
     return true;
   }
 
-  /** At the end of the source the mistake is the brace that nobody closed, which may stand far above. */
+  /** Builds the error for an unexpected token. At the end of the source it names the unclosed brace, which may be far above. */
   #unexpected(wanted: string): HclError {
     const { kind, position } = this.#token;
     const open = this.#open.at(-1);
@@ -174,8 +176,8 @@ class Parser {
   }
 }
 
-/** A list that grew has room for 16 more items, which would be half of the whole tree. */
-function fitted<T>(items: T[]): T[] {
+/** Copies an array to its exact size. One that grew has spare capacity for 16 more items, which would be half of the whole tree. */
+function shrinkToFit<T>(items: T[]): T[] {
   return items.slice();
 }
 

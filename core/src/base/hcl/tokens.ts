@@ -27,13 +27,13 @@ export class Tokens {
     this.#source = source;
   }
 
-  /** The next token; `end` again and again behind the last. Throws HclError. */
+  /** Returns the next token, and `end` repeatedly after the last. Throws HclError. */
   next(): Token {
     this.#skip();
     const source = this.#source;
     const position = this.#position();
-    const letter = source[this.#at];
-    switch (letter) {
+    const char = source[this.#at];
+    switch (char) {
       case undefined:
         return { kind: 'end', position };
       case '{':
@@ -43,7 +43,7 @@ export class Tokens {
       case '=':
       case ',':
         this.#at += 1;
-        return { kind: letter, position };
+        return { kind: char, position };
       case '"':
         return { kind: 'string', text: this.#quoted(position), position };
       case '<':
@@ -66,20 +66,20 @@ export class Tokens {
     this.#lineStart = this.#at;
   }
 
-  /** White space and comments. */
+  /** Skips white space and comments. */
   #skip(): void {
     const source = this.#source;
     for (;;) {
-      const letter = source[this.#at];
-      if (letter === '\n') {
+      const char = source[this.#at];
+      if (char === '\n') {
         this.#at += 1;
         this.#newline();
-      } else if (letter === ' ' || letter === '\t' || letter === '\r') {
+      } else if (char === ' ' || char === '\t' || char === '\r') {
         this.#at += 1;
-      } else if (letter === '#' || (letter === '/' && source[this.#at + 1] === '/')) {
+      } else if (char === '#' || (char === '/' && source[this.#at + 1] === '/')) {
         const end = source.indexOf('\n', this.#at);
         this.#at = end < 0 ? source.length : end;
-      } else if (letter === '/' && source[this.#at + 1] === '*') {
+      } else if (char === '/' && source[this.#at + 1] === '*') {
         this.#blockComment();
       } else {
         return;
@@ -106,23 +106,23 @@ export class Tokens {
     let plainFrom = this.#at;
     let braces = 0;
     for (;;) {
-      const letter = source[this.#at];
-      if (letter === undefined) throw new HclError('string is not closed', position);
+      const char = source[this.#at];
+      if (char === undefined) throw new HclError('string is not closed', position);
       if (braces > 0) {
-        if (letter === '{') braces += 1;
-        else if (letter === '}') braces -= 1;
+        if (char === '{') braces += 1;
+        else if (char === '}') braces -= 1;
         this.#at += 1;
-        if (letter === '\n') this.#newline();
-      } else if (letter === '"') {
+        if (char === '\n') this.#newline();
+      } else if (char === '"') {
         text += source.slice(plainFrom, this.#at);
         this.#at += 1;
         return text;
-      } else if (letter === '\n') {
+      } else if (char === '\n') {
         throw new HclError('string is not closed before the end of the line', position);
-      } else if (letter === '$' && source[this.#at + 1] === '{') {
+      } else if (char === '$' && source[this.#at + 1] === '{') {
         braces = 1;
         this.#at += 2;
-      } else if (letter === '\\') {
+      } else if (char === '\\') {
         text += source.slice(plainFrom, this.#at);
         const found = unescapeGo(source, this.#at);
         if (found === undefined) throw new HclError('unknown escape in string', this.#position());
@@ -136,8 +136,8 @@ export class Tokens {
   }
 
   /**
-   * `<<EOF` up to a line that holds only the marker. With `<<-` the indentation of the closing marker is taken
-   * from every line, when every line has it.
+   * Reads a heredoc: `<<EOF` up to a line that holds only the marker. With `<<-` the indentation of the closing marker is removed
+   * from every line, if every line has it.
    */
   #heredoc(position: HclPosition): string {
     HEREDOC.lastIndex = this.#at;
@@ -166,8 +166,8 @@ export class Tokens {
   #number(position: HclPosition): Token {
     const text = match(NUMBER, this.#source, this.#at);
     if (text === undefined) {
-      const letter = String.fromCodePoint(this.#source.codePointAt(this.#at) ?? 0);
-      throw new HclError(`unexpected character ${JSON.stringify(letter)}`, position);
+      const char = String.fromCodePoint(this.#source.codePointAt(this.#at) ?? 0);
+      throw new HclError(`unexpected character ${JSON.stringify(char)}`, position);
     }
     if (match(WORD_CHARACTER, this.#source, this.#at + text.length) !== undefined) {
       throw new HclError('malformed number', position);

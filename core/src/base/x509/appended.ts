@@ -1,11 +1,11 @@
 /**
- * Whether a proxy's header shows one client with its CAs, or two clients.
+ * Decides whether a proxy's certificate header holds one client with its CAs, or two clients.
  *
- * A proxy that appends to the header puts the certificate of its client behind whatever that client has sent, and such a
- * certificate may call itself a CA. It is harmless only if its key could issue the first certificate anyway.
+ * A proxy that appends to the header puts the certificate of its client after whatever that client has sent, and such a
+ * certificate may claim to be a CA. It is harmless only if its key could issue the first certificate anyway.
  *
  * A chain of valid signatures does not show that: an attacker can certify a real CA's key with a key of their own. So a signature
- * counts only on a certificate that an attacker cannot have made.
+ * counts only on a certificate that an attacker cannot have created.
  */
 import { equalConstantTime } from '../bytes.ts';
 import type { Env } from '../env.ts';
@@ -15,8 +15,8 @@ import { isStandardKey } from './key-info.ts';
 import { isSignedByAllowingSha1 } from './signature.ts';
 
 /**
- * The first of `appended` that could be another client's. The caller answers for every certificate of `chain` and `named`.
- * At most one signature is verified for each key that has really signed, and one that fails.
+ * Returns the first of `appended` that could belong to another client. The caller vouches for every certificate of `chain` and
+ * `named`. It verifies at most one signature for each key that has really signed, and one that fails.
  */
 export async function findUnrelatedCertificate(
   env: Pick<Env, 'crypto'>,

@@ -1,4 +1,4 @@
-/** X.509 certificates (RFC 5280) with what logins ask of them. Reading one says nothing about whether it is to be trusted. */
+/** Parses X.509 certificates (RFC 5280) into the fields that logins need. Parsing does not establish trust. */
 import type { Bytes } from '../bytes.ts';
 import { type Element, INTEGER, OCTET_STRING, SEQUENCE } from '../der.ts';
 import { type Names, NO_NAMES, namesOf, type Subject, subjectOf } from './names.ts';
@@ -18,7 +18,7 @@ import {
 
 export type Extension = { readonly critical: boolean; readonly value: Bytes };
 
-/** What was signed, and how. */
+/** A signed document: the signed bytes, the algorithm and the signature. */
 export type Signed = {
   readonly message: Bytes;
   /** The AlgorithmIdentifier, DER. */
@@ -36,15 +36,16 @@ export type Certificate = Signed & {
   /** ms since 1970. */
   readonly notBefore: number;
   readonly notAfter: number;
-  /** SubjectPublicKeyInfo DER, and the key's own bits in it. */
+  /** The SubjectPublicKeyInfo in DER, and the key's bit string within it. */
   readonly publicKey: Bytes;
   readonly keyBits: Bytes;
   readonly extensions: ReadonlyMap<string, Extension>;
   readonly alternativeNames: Names;
+  /** Whether it is a CA certificate. */
   readonly isAuthority: boolean;
-  /** How many authorities may stand between this one and the leaf. */
+  /** The maximum number of intermediate CAs between this one and the leaf. */
   readonly pathLengthMax: number | undefined;
-  /** Whether the key may sign certificates, as far as the key usage says. */
+  /** Whether the key usage allows signing certificates. */
   readonly signsCertificates: boolean;
   readonly signsLists: boolean;
   /** Object ids; undefined allows everything. */
@@ -68,7 +69,7 @@ const OCSP = '1.3.6.1.5.5.7.48.1';
 
 const BOOLEAN = 0x01;
 
-/** The certificate in `der`; undefined when it is none. */
+/** Parses a certificate. Returns undefined if it is malformed. */
 export function readCertificate(der: Bytes): Certificate | undefined {
   return wellFormed(() => certificateOf(der));
 }
@@ -77,7 +78,7 @@ function certificateOf(der: Bytes): Certificate {
   const [body, algorithm, signature] = sequenceOf(der);
   if (body?.tag !== SEQUENCE || algorithm === undefined) throw new Malformed('no certificate');
   const all = partsOf(body.content);
-  // The version is left out in the oldest certificates.
+  // Version 1 certificates omit the version.
   const parts = all[0]?.tag === context(0) ? all.slice(1) : all;
   const [serial, , issuer, validity, subject, publicKey] = parts;
   if (serial?.tag !== INTEGER || issuer === undefined || subject === undefined || publicKey === undefined) {
@@ -103,7 +104,7 @@ function certificateOf(der: Bytes): Certificate {
   };
 }
 
-/** Throws Malformed. */
+/** Parses an explicitly tagged list of extensions, by OID. Throws Malformed. */
 export function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, Extension> {
   const found = new Map<string, Extension>();
   if (wrapped === undefined) return found;
@@ -111,7 +112,7 @@ export function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, 
     const parts = sequenceOf(whole);
     const id = objectId(parts[0]);
     const value = parts.at(-1);
-    // RFC 5280, 4.2: one of each.
+    // RFC 5280, 4.2: an extension appears at most once.
     if (value?.tag !== OCTET_STRING || found.has(id)) throw new Malformed('no extension');
     const flag = parts[1];
     found.set(id, { critical: flag?.tag === BOOLEAN && flag.content[0] !== 0, value: value.content });
@@ -119,7 +120,7 @@ export function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, 
   return found;
 }
 
-/** Throws Malformed. */
+/** Decodes the known extensions into the fields of a `Certificate`. Throws Malformed. */
 export function decodeExtensions(extensions: ReadonlyMap<string, Extension>) {
   const value = (id: string) => extensions.get(id)?.value;
   const partsIn = (id: string) => (extensions.has(id) ? sequenceOf(value(id)) : undefined);
@@ -155,7 +156,7 @@ function subtrees(constraints: readonly Element[], which: number): Names {
     : namesOf(partsOf(list.content).flatMap(({ whole }) => sequenceOf(whole).slice(0, 1)));
 }
 
-/** The text in an extension; '' when it holds something else. */
+/** The string value of an extension, or '' if it holds another type. */
 export function extensionText({ value }: Extension): string {
   try {
     const [first] = partsOf(value);

@@ -1,6 +1,6 @@
 /**
- * The valid paths from a certificate to trust anchors. OpenSSL validates each (RFC 5280, section 6). It tries only one issuer
- * for each certificate, so the candidates of a cross-signed hierarchy are listed here.
+ * Finds the valid paths from a certificate to trust anchors. OpenSSL validates each (RFC 5280, section 6). It tries only one
+ * issuer for each certificate, so the candidates of a cross-signed hierarchy are listed here.
  */
 import { equalConstantTime, toBase64 } from '../bytes.ts';
 import { EXTENDED_KEY_USAGES } from '../certificate-profile.ts';
@@ -10,10 +10,10 @@ import type { Cache } from '../recently-used.ts';
 import type { Certificate } from './certificate.ts';
 import { excludedName } from './exclusions.ts';
 
-/** From the leaf to a trust anchor. */
+/** A certificate path, from the leaf to a trust anchor. */
 export type Chain = readonly Certificate[];
 
-/** `others` are not trusted, and may come in any order. */
+/** The certificates that paths are built from. `others` are not trusted, and may come in any order. */
 export type CertificatePool = {
   readonly others: readonly Certificate[];
   readonly trusted: readonly Certificate[];
@@ -21,11 +21,14 @@ export type CertificatePool = {
 
 export type ChainResult = {
   readonly chains: readonly Chain[];
-  /** Why there is none although the CA is known. */
+  /** Why no chain is valid although the CA is known. */
   readonly wrong?: string;
 };
 
-/** When OpenSSL found the path of a client valid, in ms since 1970, by the hashes of its certificates. Weighed in bytes. */
+/**
+ * Caches when OpenSSL validated a client's path, in ms since 1970, keyed by the hashes of its certificates. The weight is in
+ * bytes.
+ */
 export type ValidPaths = Cache<number>;
 
 type Validate = (path: Chain) => Promise<PathFailure | undefined>;
@@ -33,11 +36,11 @@ type Validate = (path: Chain) => Promise<PathFailure | undefined>;
 /** Memory of an entry of ValidPaths beside its key. */
 const ENTRY_BYTES = 600;
 
-/** Clients choose the certificates, and so the work. Real hierarchies are five deep, with a handful of paths. */
+/** Limits on path building, because clients choose the certificates. Real hierarchies are five deep, with a handful of paths. */
 const CHAIN_LENGTH_MAX = 16;
 const LINKS_MAX = 200;
 const PATHS_MAX = 32;
-/** Names times exclusions of one certificate and one CA. */
+/** The limit on a certificate's names multiplied by a CA's excluded subtrees. */
 const COMPARISONS_MAX = 20_000;
 
 const NOT_AUTHORIZED = 'a root or intermediate certificate is not authorized to sign for this name';
@@ -46,6 +49,7 @@ export function isSameCertificate(a: Certificate, b: Certificate): boolean {
   return a === b || (a.serial === b.serial && equalConstantTime(a.der, b.der));
 }
 
+/** Returns the valid paths from `leaf` to the trusted certificates of `pool`. */
 export function chainsFrom(
   { libraries }: Pick<Env, 'libraries'>,
   leaf: Certificate,
@@ -68,16 +72,16 @@ async function validChains(
   const chains: Chain[] = [];
   let wrong: string | undefined;
   for (const path of candidatePaths(leaf, pool)) {
-    const verdict = await validate(path);
-    if (verdict?.check === 'issuer') continue;
-    const mistake = verdict ? explained(verdict, path, rules) : exclusionMistake(path, rules);
-    if (mistake === undefined) chains.push(path);
-    wrong ??= mistake;
+    const failure = await validate(path);
+    if (failure?.check === 'issuer') continue;
+    const problem = failure ? describeFailure(failure, path, rules) : exclusionProblem(path, rules);
+    if (problem === undefined) chains.push(path);
+    wrong ??= problem;
   }
   return chains.length > 0 || wrong === undefined ? { chains } : { chains, wrong };
 }
 
-/** Shortest first. */
+/** The candidate paths, shortest first. */
 function candidatePaths(leaf: Certificate, { others, trusted }: CertificatePool): readonly Chain[] {
   if (trusted.some((one) => isSameCertificate(one, leaf))) return [[leaf]];
   const paths: Chain[] = [];
@@ -115,23 +119,27 @@ function issuersAmong(candidates: readonly Certificate[], below: Chain): readonl
   return found;
 }
 
-function exclusionMistake(path: Chain, { skipped }: PathRules): string | undefined {
+function exclusionProblem(path: Chain, { skipped }: PathRules): string | undefined {
   if (skipped.includes('name-constraints')) return undefined;
   const count = (names: Certificate['alternativeNames']) => Object.values(names).flat().length;
-  for (const [at, authority] of path.entries()) {
-    const exclusions = count(authority.constraints.excluded);
+  for (const [at, ca] of path.entries()) {
+    const exclusions = count(ca.constraints.excluded);
     for (const below of exclusions > 0 ? path.slice(0, at) : []) {
       if (exclusions * count(below.alternativeNames) > COMPARISONS_MAX)
         return 'too many names to compare with the name constraints';
-      const name = excludedName(authority, below);
+      const name = excludedName(ca, below);
       if (name !== undefined) return `${NOT_AUTHORIZED}: ${JSON.stringify(name)} is excluded by a constraint`;
     }
   }
   return undefined;
 }
 
-/** In Go's words where it has some: clients of Vault look for them. */
-function explained({ check, depth, reason }: PathFailure, path: Chain, { time = 0 }: PathRules): string {
+/** Describes a validation failure, in Go's wording where there is one: clients of Vault match it. */
+function describeFailure(
+  { check, depth, reason }: PathFailure,
+  path: Chain,
+  { time = 0 }: PathRules,
+): string {
   const { notBefore, notAfter, subjectNames, alternativeNames } = path[depth] ?? (path[0] as Certificate);
   const shown = (ms: number) => `${new Date(ms).toISOString().slice(0, 19)}Z`;
   switch (check) {
@@ -149,7 +157,7 @@ function explained({ check, depth, reason }: PathFailure, path: Chain, { time = 
   }
 }
 
-/** Whether the extended key usage lets it prove who a client is. */
+/** Whether the extended key usage allows client authentication. */
 export function allowsClients({ extendedKeyUsages: usages }: Certificate): boolean {
   return (
     usages === undefined ||
@@ -159,10 +167,10 @@ export function allowsClients({ extendedKeyUsages: usages }: Certificate): boole
 }
 
 /**
- * The paths of a client's certificate. As in Go, each CA in a path must allow client authentication too.
+ * Returns the valid paths of a client certificate. As in Go, each CA in a path must allow client authentication too.
  *
- * OpenSSL's verdict depends only on the bytes of a path and on the time. So a valid path stays valid until one of its
- * certificates expires. Which anchors are trusted, and what is revoked, is no part of that verdict.
+ * OpenSSL's result depends only on the bytes of a path and on the time. So a valid path stays valid until one of its certificates
+ * expires. Which anchors are trusted, and what is revoked, is no part of that result.
  */
 export async function clientChains(
   { libraries, clock, crypto }: Pick<Env, 'libraries' | 'clock' | 'crypto'>,
@@ -177,9 +185,9 @@ export async function clientChains(
     const since = valid?.get(key);
     if (since !== undefined && since <= time && path.every(({ notAfter }) => time < notAfter))
       return undefined;
-    const verdict = await libraries.validatePath(encoded(path), rules);
-    if (verdict === undefined) valid?.set(key, time, ENTRY_BYTES + key.length);
-    return verdict;
+    const failure = await libraries.validatePath(encoded(path), rules);
+    if (failure === undefined) valid?.set(key, time, ENTRY_BYTES + key.length);
+    return failure;
   });
   const chains = found.chains.filter((chain) => chain.every(allowsClients));
   if (chains.length > 0) return { chains };

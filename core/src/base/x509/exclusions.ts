@@ -1,20 +1,20 @@
 /**
- * Names that pass OpenSSL's literal comparison with an excluded subtree, and still stand for a host in it: a wildcard that
- * covers the host, a name with a trailing dot, a mailbox or URI in a subdomain, and a URI whose host is no domain name (RFC 5280,
- * 4.2.1.10). Go refuses these too.
+ * Finds names that pass OpenSSL's literal comparison with an excluded subtree, but still denote a host in it: a wildcard that
+ * covers the host, a name with a trailing dot, a mailbox or URI in a subdomain, and a URI whose host is not a domain name (RFC
+ * 5280, 4.2.1.10). Go refuses these too.
  */
 import { matchesAny } from '@holdfast/api/glob';
 import type { Certificate } from './certificate.ts';
 
-/** The first such name of `certificate` under the exclusions of `authority`. */
-export function excludedName(authority: Certificate, certificate: Certificate): string | undefined {
-  const { excluded } = authority.constraints;
+/** Returns the first name of `certificate` that the name constraints of `ca` exclude. */
+export function excludedName(ca: Certificate, certificate: Certificate): string | undefined {
+  const { excluded } = ca.constraints;
   const { dnsNames, emailAddresses, uris } = certificate.alternativeNames;
   const { commonName } = certificate.subjectNames;
   // As in OpenSSL, the common name counts as a host name where there is no other.
   const hosts = dnsNames.length > 0 || certificate.isAuthority ? dnsNames : [commonName];
   const among = (names: readonly string[], subtrees: readonly string[], hostOf: (name: string) => string) =>
-    names.find((name) => subtrees.some((subtree) => reaches(hostOf(name), subtree)));
+    names.find((name) => subtrees.some((subtree) => matchesSubtree(hostOf(name), subtree)));
   return (
     among(hosts, excluded.dnsNames, String) ??
     among(emailAddresses, excluded.emailAddresses, (address) => address.replace(/^.*@/s, '')) ??
@@ -35,8 +35,8 @@ function isDomainName(host: string): boolean {
   );
 }
 
-/** `.example.com` means the names below it, `example.com` also itself. */
-function reaches(host: string, subtree: string): boolean {
+/** Whether `host` can match `subtree`. `.example.com` covers its subdomains, and `example.com` also itself. */
+function matchesSubtree(host: string, subtree: string): boolean {
   const [labels, excluded] = [labelsOf(host), labelsOf(subtree)];
   const skipped = labels.length - excluded.length;
   return (

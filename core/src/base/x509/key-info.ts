@@ -22,10 +22,10 @@ const CURVE_BITS: Readonly<Record<string, number>> = {
   '1.3.132.0.35': 521,
 };
 
-/** As in Go. */
+/** The largest RSA exponent, as in Go. */
 const RSA_EXPONENT_MAX = 2n ** 31n - 1n;
 
-/** Undefined for a key that cannot stand in a certificate here. */
+/** Returns the type and size of a public key, or undefined if it is not supported in certificates. */
 export function publicKeyInfoOf(publicKey: Bytes): PublicKeyInfo | undefined {
   return wellFormed((): PublicKeyInfo | undefined => {
     const [algorithm, key] = sequenceOf(publicKey);
@@ -40,7 +40,10 @@ export function publicKeyInfoOf(publicKey: Bytes): PublicKeyInfo | undefined {
   });
 }
 
-/** With a curve or a long RSA exponent of their choice, an attacker can construct a key that fits another key's signature. */
+/**
+ * Whether the key has a known curve or a short RSA exponent. With a curve or a long exponent of their choice, an attacker can
+ * construct a key that fits another key's signature.
+ */
 export function isStandardKey(publicKey: Bytes): boolean {
   const type = publicKeyInfoOf(publicKey)?.type;
   if (type !== 'rsa') return type !== undefined;
@@ -50,7 +53,7 @@ export function isStandardKey(publicKey: Bytes): boolean {
   return exponent !== undefined && exponent <= RSA_EXPONENT_MAX;
 }
 
-/** RFC 5280, 4.2.1.2, the first method. */
+/** Computes the key identifier by the first method of RFC 5280, 4.2.1.2. */
 export function keyIdOf({ crypto }: Pick<Env, 'crypto'>, publicKey: Bytes): Bytes {
   return crypto.digest('sha1', bits(sequenceOf(publicKey)[1]));
 }

@@ -6,7 +6,7 @@ import { type Element, element, SET } from '../der.ts';
 import { context, latin, objectId, partsOf, sequenceOf, stringOf, UTF8_STRING } from './values.ts';
 import { sequence, writeObjectId, writeString } from './write-values.ts';
 
-/** In the order in which Vault writes them. */
+/** The attributes of a distinguished name, in the order in which Vault writes them. */
 const ATTRIBUTES = {
   country: '2.5.4.6',
   province: '2.5.4.8',
@@ -23,7 +23,7 @@ const ATTRIBUTES = {
 type Attribute = keyof typeof ATTRIBUTES;
 
 export type Subject = {
-  /** The last one, where there are several; '' without any. */
+  /** The last common name if there are several, or '' if there is none. */
   readonly commonName: string;
   readonly organizations: readonly string[];
   readonly organizationalUnits: readonly string[];
@@ -31,7 +31,7 @@ export type Subject = {
   readonly userIds: readonly string[];
 };
 
-/** Throws Malformed. */
+/** Parses a distinguished name. Throws Malformed. */
 export function subjectOf(name: Bytes): Subject {
   const attributes = sequenceOf(name)
     .flatMap(({ content }) => partsOf(content))
@@ -66,7 +66,7 @@ const DNS = 0x82;
 const URI = 0x86;
 const IP = 0x87;
 
-/** The names of the kinds that are known. */
+/** Extracts the supported kinds of names from GeneralNames. */
 export function namesOf(elements: readonly { readonly tag: number; readonly content: Bytes }[]): Names {
   const contents = (wanted: number) =>
     elements.filter(({ tag }) => tag === wanted).map(({ content }) => content);
@@ -78,7 +78,7 @@ export function namesOf(elements: readonly { readonly tag: number; readonly cont
   };
 }
 
-/** A distinguished name in DER. Empty values are left out. */
+/** Encodes a distinguished name in DER. Empty values are omitted. */
 export function writeSubject(values: { readonly [attribute in Attribute]?: readonly string[] }): Bytes {
   const sets: Bytes[] = [];
   for (const [attribute, id] of Object.entries(ATTRIBUTES)) {
@@ -95,10 +95,10 @@ export function writeSubject(values: { readonly [attribute in Attribute]?: reado
   return sequence(...sets);
 }
 
-/** A name of a kind that has an object id, such as the principal of a Windows user. */
+/** An otherName, whose type is an OID, such as the principal of a Windows user. */
 export type OtherName = { readonly id: string; readonly value: string };
 
-/** Those with a text for their value. Throws Malformed. */
+/** Extracts the otherNames that have a string value. Throws Malformed. */
 export function otherNamesOf(elements: readonly Element[]): readonly OtherName[] {
   return elements
     .filter(({ tag }) => tag === context(0))
@@ -110,7 +110,7 @@ export function otherNamesOf(elements: readonly Element[]): readonly OtherName[]
     });
 }
 
-/** GeneralNames in DER; undefined without any name. */
+/** Encodes GeneralNames in DER. Returns undefined if there are no names. */
 export function writeNames(names: Names, others: readonly OtherName[]): Bytes | undefined {
   const all = [
     ...others.map(({ id, value }) =>

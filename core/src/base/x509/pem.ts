@@ -1,4 +1,4 @@
-/** PEM text (RFC 7468) around base64 that is there already. */
+/** PEM framing (RFC 7468) for data that is already in base64. */
 import { pem } from '@holdfast/api/pem';
 
 export { pem, pemBlocks } from '@holdfast/api/pem';

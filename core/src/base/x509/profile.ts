@@ -1,13 +1,16 @@
-/** Encoding a profile is a call to the library's thread (decision 0045), so those who issue many certificates cache it. */
+/**
+ * Caches encoded certificate profiles for engines that issue many certificates, because encoding one is a call to the library
+ * thread (decision 0045).
+ */
 import type { Env } from '../env.ts';
 import type { Libraries } from '../libraries.ts';
 import type { Cache } from '../recently-used.ts';
 import type { Extensions } from './write-values.ts';
 
-/** What signing a certificate needs. An `Env` is one without a cache. */
+/** The dependencies for signing a certificate. An `Env` is an Encoder without a cache. */
 export type Encoder = Pick<Env, 'crypto'> & { readonly libraries: Pick<Libraries, 'encodeProfile'> };
 
-/** The weight of an entry in `cache` is the length of its key. */
+/** Wraps an Encoder with `cache`. The weight of an entry is the length of its key. */
 export function cachingEncoder({ crypto, libraries }: Encoder, cache: Cache<Extensions>): Encoder {
   const encodeProfile: Libraries['encodeProfile'] = async (profile) => {
     const key = JSON.stringify(profile);

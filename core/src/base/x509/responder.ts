@@ -1,4 +1,4 @@
-/** The side of the responder in OCSP (RFC 6960): reads requests and signs answers. */
+/** The OCSP responder (RFC 6960): parses requests and signs responses. */
 
 import { type Bytes, EMPTY, equalConstantTime } from '../bytes.ts';
 import { type Element, element, INTEGER, OCTET_STRING, SEQUENCE } from '../der.ts';
@@ -24,13 +24,13 @@ export type StatusRequest = {
   readonly nonce: Extension | undefined;
 };
 
-/** A number is the time of a revocation. */
+/** The status of a certificate. A number is the time of its revocation. */
 export type Status = 'good' | 'unknown' | number;
 
 const SHA1 = '1.3.14.3.2.26';
 const BASIC_RESPONSE = '1.3.6.1.5.5.7.48.1.1';
 const NONCE = '1.3.6.1.5.5.7.48.1.2';
-/** RFC 9654, with tag and length. */
+/** The limit of RFC 9654, including tag and length. */
 const NONCE_BYTES_MAX = 131;
 const ENUMERATED = 0x0a;
 const OUTCOMES = { successful: 0, malformed: 1, unauthorized: 6 } as const;
@@ -38,15 +38,15 @@ const OUTCOMES = { successful: 0, malformed: 1, unauthorized: 6 } as const;
 export function readStatusRequest(der: Bytes): StatusRequest | undefined {
   return wellFormed(() => {
     const parts = sequenceOf(sequenceOf(der)[0]?.whole);
-    const questions = partsOf(parts.find(({ tag }) => tag === SEQUENCE)?.content).map(questionIn);
+    const queries = partsOf(parts.find(({ tag }) => tag === SEQUENCE)?.content).map(parseQuery);
     const nonce = extensionsOf(parts.find(({ tag }) => tag === context(2))).get(NONCE);
-    return questions.length === 0 || (nonce?.value.length ?? 0) > NONCE_BYTES_MAX
+    return queries.length === 0 || (nonce?.value.length ?? 0) > NONCE_BYTES_MAX
       ? undefined
-      : { questions, nonce };
+      : { questions: queries, nonce };
   });
 }
 
-function questionIn({ whole }: Element): StatusQuery {
+function parseQuery({ whole }: Element): StatusQuery {
   const der = sequenceOf(whole)[0]?.whole ?? EMPTY;
   const [algorithm, name, key, serial, more] = sequenceOf(der);
   const id = objectId(sequenceOf(algorithm?.whole)[0]);
@@ -56,6 +56,7 @@ function questionIn({ whole }: Element): StatusQuery {
   return { der, hash, nameHash: name.content, keyHash: key.content, serial: readInteger(serial.content) };
 }
 
+/** Whether the query is for a certificate of `issuer`. */
 export function matchesIssuer(
   { crypto }: Pick<Env, 'crypto'>,
   { hash, nameHash, keyHash }: StatusQuery,
@@ -77,7 +78,7 @@ function writeStatus(status: Status): Bytes {
     : element(status === 'good' ? 0x80 : 0x82);
 }
 
-/** `statuses` has one for each question. A lifetime of 0 names no next update. */
+/** Builds a signed OCSP response. `statuses` has one for each query. A lifetime of 0 omits nextUpdate. */
 export async function signStatuses(
   signer: Signer,
   request: StatusRequest,
@@ -86,14 +87,14 @@ export async function signStatuses(
   lifetimeMs: number,
 ): Promise<Bytes> {
   const next = lifetimeMs > 0 ? element(context(0), writeGeneralizedTime(now + lifetimeMs)) : EMPTY;
-  const answers = request.questions.map(({ der }, at) =>
+  const responses = request.questions.map(({ der }, at) =>
     sequence(der, writeStatus(statuses[at] ?? 'unknown'), writeGeneralizedTime(now), next),
   );
   const echo = request.nonce ? element(context(1), writeExtensions([[NONCE, request.nonce]])) : EMPTY;
   const body = sequence(
     element(context(1), signer.certificate.subject),
     writeGeneralizedTime(now),
-    sequence(...answers),
+    sequence(...responses),
     echo,
   );
   const basic = element(OCTET_STRING, sequence(...(await signedParts(signer, body))));

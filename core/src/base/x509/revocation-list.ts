@@ -1,29 +1,29 @@
 /**
- * Certificate revocation lists (RFC 5280, section 5). Signatures are the business of those who hand one in.
+ * Parses certificate revocation lists (RFC 5280, section 5). Signatures are not checked here.
  *
- * Authorities publish lists of several hundred thousand certificates. Their serial numbers are sorted into groups, so that
- * nobody has to read them all to find one.
+ * CAs publish lists of several hundred thousand certificates. Their serial numbers are hashed into groups, so that a lookup reads
+ * only one group.
  */
 import { type Bytes, concat, EMPTY } from '../bytes.ts';
 import { type Element, INTEGER, SEQUENCE } from '../der.ts';
 import type { Pace } from '../pace.ts';
 import { isTime, Malformed, sequenceOf, time } from './values.ts';
 
-/** Serial numbers by group, each an INTEGER in DER, one after the other. No group is empty. */
+/** Serial numbers by group, as concatenated DER INTEGERs. No group is empty. */
 export type Serials = ReadonlyMap<string, Bytes>;
 
 export type RevocationList = {
-  /** ms since 1970; undefined when the list does not say when there is a new one. */
+  /** When the next CRL is due, ms since 1970; undefined if this one does not say. */
   readonly nextUpdate: number | undefined;
   readonly serials: Serials;
 };
 
-/** The list in `der`; undefined when it is none. */
+/** Parses a CRL. Returns undefined if it is malformed. */
 export async function readRevocationList(der: Bytes, pace: Pace): Promise<RevocationList | undefined> {
   try {
     const [body] = sequenceOf(der);
     const parts = sequenceOf(body?.whole);
-    // The version is left out in the oldest lists.
+    // Version 1 lists omit the version.
     const [, , thisUpdate, ...rest] = parts[0]?.tag === INTEGER ? parts.slice(1) : parts;
     time(thisUpdate);
     const [next, revoked] = isTime(rest[0]) ? rest : [undefined, ...rest];
@@ -37,7 +37,7 @@ export async function readRevocationList(der: Bytes, pace: Pace): Promise<Revoca
   }
 }
 
-/** The serial numbers of all, until the first of them is out of date. */
+/** Merges the serial numbers of several CRLs. The result expires with the first of them. */
 export async function mergeCrls(lists: readonly RevocationList[], pace: Pace): Promise<RevocationList> {
   const serials = new Map<string, Bytes>();
   let nextUpdate: number | undefined;
@@ -51,10 +51,10 @@ export async function mergeCrls(lists: readonly RevocationList[], pace: Pace): P
   return { nextUpdate: nextUpdate || undefined, serials };
 }
 
-/** Entries between two looks at the clock. */
-const ENTRIES_A_LOOK = 256;
+/** The entries that are read between two checks of the time slice. */
+const STEP_ENTRIES = 256;
 
-/** Walks through the entries without making an object of each: first to see how much each group holds, then to fill them. */
+/** Groups the serial numbers without allocating an object for each: one pass measures the groups, and a second fills them. */
 async function serialsIn({ content }: Element, pace: Pace): Promise<Serials> {
   const lengths = new Uint32Array(GROUPS);
   await eachEntry(content, pace, (from, to) => {
@@ -75,7 +75,7 @@ async function serialsIn({ content }: Element, pace: Pace): Promise<Serials> {
   );
 }
 
-/** Tells where the serial number of each entry stands, with its tag and length. Throws Malformed. */
+/** Calls `visit` with the byte range of each entry's serial number, including tag and length. Throws Malformed. */
 async function eachEntry(
   content: Bytes,
   pace: Pace,
@@ -94,18 +94,18 @@ async function eachEntry(
     }
     visit(entry, entry + serial);
     at = entry + size;
-    if (count % ENTRIES_A_LOOK === 0) await pace();
+    if (count % STEP_ENTRIES === 0) await pace();
   }
 }
 
-/** With tag and length; RFC 5280 allows 22. */
+/** The longest serial number, with tag and length. RFC 5280 allows 22 bytes. */
 const SERIAL_BYTES_MAX = 0x7f;
 
 const GROUPS = 256;
-/** The last bytes of a number tell most numbers apart, whether an authority counts or draws them. */
+/** The trailing bytes that choose the group. They distinguish most serial numbers, whether sequential or random. */
 const GROUPED_BYTES = 8;
 
-/** The group of the number that stands from `from` to `to`: the same however many leading bytes it was written with. */
+/** The group of the serial number between `from` and `to`. Redundant leading bytes do not change it. */
 function groupAt(bytes: Bytes, from: number, to: number): number {
   const sign = (bytes[from] ?? 0) < 0x80 ? 0 : 0xff;
   let group = 0;

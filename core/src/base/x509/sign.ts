@@ -1,4 +1,4 @@
-/** Puts certificates together and signs them (RFC 5280, section 4). The caller has decided that they may exist. */
+/** Builds and signs certificates (RFC 5280, section 4). The caller has already authorized them. */
 
 import { type Bytes, toHex } from '../bytes.ts';
 import type { Profile } from '../certificate-profile.ts';
@@ -16,7 +16,7 @@ export type Signature = { readonly sign: Sign; readonly algorithm: Algorithm };
 
 export type Signer = Signature & { readonly certificate: Pick<Certificate, 'subject' | 'subjectKeyId'> };
 
-/** The holder of a key, as a certificate or a request describes it. */
+/** The subject of a certificate or CSR: its names, its key and its profile. */
 export type CertificateSubject = {
   /** From `writeSubject`. */
   readonly subject: Bytes;
@@ -31,35 +31,35 @@ export type CertificateTemplate = CertificateSubject & {
   /** ms since 1970. */
   readonly notBefore: number;
   readonly notAfter: number;
-  /** They take the place of those that the other members give. */
+  /** These override the extensions that follow from the other fields. */
   readonly extensions?: Extensions;
 };
 
-/** 158 random bits in the 20 bytes that RFC 5280 allows. */
+/** Generates a serial number: 158 random bits in the 20 bytes that RFC 5280 allows. */
 export function newSerial(entropy: Entropy): bigint {
   return BigInt.asUintN(158, BigInt(`0x${toHex(entropy.bytes(20))}`)) | (1n << 158n);
 }
 
-/** DER. */
+/** Signs a certificate, and returns it in DER. */
 export async function signCertificate(
   env: Encoder,
   signer: Signer,
-  draft: CertificateTemplate,
+  template: CertificateTemplate,
 ): Promise<Bytes> {
   const extensions = writeExtensions([
-    ...(await subjectExtensions(env, draft)),
-    ...subjectKeyExtension(keyIdOf(env, draft.publicKey)),
-    ...(draft.extensions ?? []),
+    ...(await subjectExtensions(env, template)),
+    ...subjectKeyExtension(keyIdOf(env, template.publicKey)),
+    ...(template.extensions ?? []),
     ...authorityKeyExtension(signer),
   ]);
   const body = sequence(
     element(context(0), writeInteger(2n)),
-    writeInteger(draft.serial),
+    writeInteger(template.serial),
     signer.algorithm.der,
     signer.certificate.subject,
-    sequence(writeTime(draft.notBefore), writeTime(draft.notAfter)),
-    draft.subject,
-    draft.publicKey,
+    sequence(writeTime(template.notBefore), writeTime(template.notAfter)),
+    template.subject,
+    template.publicKey,
     element(context(3), extensions),
   );
   return sequence(...(await signedParts(signer, body)));
@@ -90,7 +90,7 @@ export function authorityKeyExtension({ certificate: { subjectKeyId } }: Signer)
     : [[AUTHORITY_KEY_ID, { critical: false, value: sequence(element(0x80, subjectKeyId)) }]];
 }
 
-/** The three members that every signed document begins with. */
+/** Signs `body`, and returns the three elements that begin every signed document: body, algorithm and signature. */
 export async function signedParts({ sign, algorithm }: Signature, body: Bytes): Promise<readonly Bytes[]> {
   return [body, algorithm.der, element(BIT_STRING, Uint8Array.of(0), await sign(algorithm.scheme, body))];
 }

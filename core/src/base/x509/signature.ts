@@ -1,4 +1,4 @@
-/** Whether a key signed something, by the algorithm that the signed document names (RFC 3279, 4055, 5758, 8410). */
+/** Signature algorithms of X.509 documents, and their verification (RFC 3279, 4055, 5758, 8410). */
 
 import { type Bytes, EMPTY } from '../bytes.ts';
 import { element } from '../der.ts';
@@ -19,7 +19,7 @@ export const HASHES: ReadonlyMap<string, Hash> = new Map<string, Hash>([
 
 const RSA_PSS = '1.2.840.113549.1.1.10';
 
-/** Nothing is signed with SHA-1 or MD5 here: others can make such signatures. */
+/** The accepted schemes. SHA-1 and MD5 are excluded, because such signatures can be forged. */
 const SCHEMES: ReadonlyMap<string, SignatureScheme> = new Map<string, SignatureScheme>([
   ['1.2.840.113549.1.1.11', { kind: 'rsa-pkcs1v15', hash: 'sha2-256' }],
   ['1.2.840.113549.1.1.12', { kind: 'rsa-pkcs1v15', hash: 'sha2-384' }],
@@ -44,7 +44,7 @@ function schemeOf(algorithm: Signed['algorithm']): SignatureScheme | undefined {
   }
 }
 
-/** `publicKey` is SubjectPublicKeyInfo DER. False also for algorithms that nobody here takes. */
+/** Verifies a signed document. `publicKey` is SubjectPublicKeyInfo DER. Returns false for an unsupported algorithm. */
 export async function isSignedBy(
   { crypto }: Pick<Env, 'crypto'>,
   { message, algorithm, signature }: Signed,
@@ -59,7 +59,10 @@ const SHA1_SCHEMES: Readonly<Record<string, SignatureScheme>> = {
   '1.2.840.10045.4.1': { kind: 'ecdsa', hash: 'sha1', form: 'asn1' },
 };
 
-/** Also with SHA-1. For signatures that grant nothing: those of requests, and those among the issuers of an operator. */
+/**
+ * Like `isSignedBy`, but accepts SHA-1. Only for signatures that grant nothing: those of CSRs, and those among an operator's
+ * issuers.
+ */
 export async function isSignedByAllowingSha1(
   env: Pick<Env, 'crypto'>,
   signed: Signed,
@@ -80,7 +83,10 @@ export type Algorithm = {
 
 const MGF1 = '1.2.840.113549.1.1.8';
 
-/** The algorithm of a key. Only RSA has a choice: a curve goes with the hash of its own strength (RFC 5480, section 4). */
+/**
+ * Chooses the signature algorithm for a key. Only RSA has a choice: a curve uses the hash of its own strength (RFC 5480, section
+ * 4).
+ */
 export function algorithmFor(key: PublicKeyInfo, hashBits = 0, isPss = false): Algorithm {
   if (key.type === 'ed25519') return algorithmNamed('Ed25519') as Algorithm;
   const name =
@@ -91,17 +97,17 @@ export function algorithmFor(key: PublicKeyInfo, hashBits = 0, isPss = false): A
   return algorithmNamed(name) as Algorithm;
 }
 
-let written: ReadonlyMap<string, Algorithm> | undefined;
+let algorithmsByName: ReadonlyMap<string, Algorithm> | undefined;
 
-/** In any letter case. */
+/** Finds an algorithm by name, ignoring case. */
 export function algorithmNamed(name: string): Algorithm | undefined {
-  written ??= new Map(
+  algorithmsByName ??= new Map(
     [...[...SCHEMES].map(plainAlgorithm), ...[...HASHES].map(pssAlgorithm)].map((one) => [
       one.name.toLowerCase(),
       one,
     ]),
   );
-  return written.get(name.toLowerCase().replace(/^pure/, ''));
+  return algorithmsByName.get(name.toLowerCase().replace(/^pure/, ''));
 }
 
 function plainAlgorithm([id, scheme]: readonly [string, SignatureScheme]): Algorithm {

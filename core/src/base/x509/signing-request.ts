@@ -31,18 +31,18 @@ export type SigningRequest = Signed &
 
 export const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
 
-/** Undefined when `der` is none. */
+/** Parses a CSR. Returns undefined if it is malformed. */
 export function readSigningRequest(der: Bytes): SigningRequest | undefined {
   return wellFormed(() => {
     const [body, algorithm, signature] = sequenceOf(der);
     const [version, subject, publicKey, attributes] = sequenceOf(body?.whole);
     if (!body || !algorithm || version?.tag !== INTEGER || !subject || !publicKey) return undefined;
-    const asked = partsOf(attributes?.content ?? EMPTY)
+    const requested = partsOf(attributes?.content ?? EMPTY)
       .map(({ whole }) => sequenceOf(whole))
       .find(([id]) => objectId(id) === EXTENSION_REQUEST);
-    const extensions = extensionsOf(asked?.[1]);
+    const extensions = extensionsOf(requested?.[1]);
     const names = sequenceOf(extensions.get(ALTERNATIVE_NAMES)?.value ?? sequence());
-    // Reads them all: a certificate with the copy of a damaged one could not be read for its revocation.
+    // This decodes all extensions: a certificate that copied a malformed one could not be parsed for its revocation.
     const { alternativeNames, isAuthority, pathLengthMax } = decodeExtensions(extensions);
     return {
       message: body.whole,
@@ -63,12 +63,12 @@ export function readSigningRequest(der: Bytes): SigningRequest | undefined {
 export async function writeSigningRequest(
   env: Pick<Env, 'libraries'>,
   signature: Signature,
-  holder: CertificateSubject,
+  subject: CertificateSubject,
 ): Promise<Bytes> {
   const body = await env.libraries.encodeRequestInfo(
-    holder.subject,
-    holder.publicKey,
-    await subjectExtensions(env, holder),
+    subject.subject,
+    subject.publicKey,
+    await subjectExtensions(env, subject),
   );
   return sequence(...(await signedParts(signature, body)));
 }

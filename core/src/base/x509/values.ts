@@ -1,8 +1,8 @@
-/** Values that stand in certificates, revocation lists and answers of OCSP (X.680, X.690): texts, times, object ids. */
+/** Decodes the ASN.1 values in certificates, CRLs and OCSP responses (X.680, X.690): strings, times and OIDs. */
 import { type Bytes, toHex, tryText } from '../bytes.ts';
 import { type Element, elementsIn, readElement, SEQUENCE } from '../der.ts';
 
-/** What is no certificate, or none that anybody here could judge. Readers of whole documents turn it into undefined. */
+/** The input is invalid or unsupported DER. Parsers of whole documents turn this into undefined. */
 export class Malformed extends Error {
   override readonly name = 'Malformed';
 }
@@ -17,21 +17,21 @@ export function wellFormed<T>(read: () => T): T | undefined {
   }
 }
 
-/** The elements in a constructed one. Throws Malformed. */
+/** Parses the content of a constructed element. Throws Malformed. */
 export function partsOf(content: Bytes | undefined): readonly Element[] {
   const parts = content && elementsIn(content);
   if (parts === undefined) throw new Malformed('no list of elements');
   return parts;
 }
 
-/** The parts of the SEQUENCE that `der` is from its first byte to its last. Throws Malformed. */
+/** Parses `der` as exactly one SEQUENCE, and returns its elements. Throws Malformed. */
 export function sequenceOf(der: Bytes | undefined): readonly Element[] {
   const read = der && readElement(der, SEQUENCE);
   if (read === undefined || read.after.length > 0) throw new Malformed('no sequence');
   return partsOf(read.content);
 }
 
-/** `[number]`, constructed. */
+/** The constructed, context-specific tag `[number]`. */
 export function context(number: number): number {
   return 0xa0 | number;
 }
@@ -39,7 +39,7 @@ export function context(number: number): number {
 export const OBJECT_ID = 0x06;
 export const OBJECT_ID_LENGTH_MAX = 256;
 
-/** `2.5.29.17`. Throws Malformed. */
+/** Decodes an OID to dotted form, such as `2.5.29.17`. Throws Malformed. */
 export function objectId(element: Element | undefined): string {
   if (element?.tag !== OBJECT_ID || element.content.length > OBJECT_ID_LENGTH_MAX)
     throw new Malformed('no object id');
@@ -61,12 +61,12 @@ export function objectId(element: Element | undefined): string {
 export const UTC_TIME = 0x17;
 export const GENERALIZED_TIME = 0x18;
 
-/** Whether a time stands here. */
+/** Whether the element is a UTCTime or GeneralizedTime. */
 export function isTime(element: Element | undefined): element is Element {
   return element?.tag === UTC_TIME || element?.tag === GENERALIZED_TIME;
 }
 
-/** ms since 1970. Throws Malformed. */
+/** Decodes a time to ms since 1970. Throws Malformed. */
 export function time(element: Element | undefined): number {
   const written = isTime(element) ? latin(element.content) : '';
   const short = element?.tag === UTC_TIME;
@@ -86,10 +86,10 @@ export function time(element: Element | undefined): number {
 
 export const UTF8_STRING = 0x0c;
 const BMP_STRING = 0x1e;
-/** NumericString, PrintableString, T61String, IA5String, VisibleString: a byte a character. */
+/** The single-byte string types: NumericString, PrintableString, T61String, IA5String and VisibleString. */
 const PLAIN_STRINGS: ReadonlySet<number> = new Set([0x12, 0x13, 0x14, 0x16, 0x1a]);
 
-/** The text in a string of any type; undefined for everything else. */
+/** Decodes a string of any type. Returns undefined for other elements. */
 export function stringOf({ tag, content }: Element): string | undefined {
   if (PLAIN_STRINGS.has(tag)) return latin(content);
   if (tag === BMP_STRING) {
@@ -102,12 +102,12 @@ export function stringOf({ tag, content }: Element): string | undefined {
   return tag === UTF8_STRING ? tryText(content) : undefined;
 }
 
-/** A byte a character. */
+/** Decodes one character from each byte. */
 export function latin(bytes: Bytes): string {
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 }
 
-/** A whole number of any length, from the content of an INTEGER. */
+/** Decodes the content of an INTEGER of any length. */
 export function readInteger(content: Bytes): bigint {
   if (content.length === 0) return 0n;
   const value = BigInt(`0x${toHex(content)}`);

@@ -1,4 +1,7 @@
-/** Signs revocation lists (RFC 5280, section 5), and reads their entries back. A list may have a million, so both take turns. */
+/**
+ * Signs CRLs (RFC 5280, section 5), and reads their entries back. A CRL may have a million entries, so both yield to the event
+ * loop.
+ */
 
 import { type Bytes, concatInSteps, EMPTY } from '../bytes.ts';
 import { element, elementHead, readElement, SEQUENCE } from '../der.ts';
@@ -15,11 +18,11 @@ export type CrlEntry = { readonly serial: bigint; readonly time: number; readonl
 
 export type CrlTemplate = {
   readonly number: number;
-  /** Of the complete list, for a delta. */
+  /** The number of the base CRL, if this is a delta CRL. */
   readonly baseNumber: number | undefined;
   readonly thisUpdate: number;
   readonly nextUpdate: number;
-  /** From `writeCrlEntry`, one or several in each part. */
+  /** Entries from `writeCrlEntry`, one or several in each element. */
   readonly entries: readonly Bytes[];
   readonly extensions?: Extensions;
 };
@@ -32,25 +35,25 @@ export function writeCrlEntry(entry: CrlEntry): Bytes {
   );
 }
 
-export async function signCrl(signer: Signer, draft: CrlTemplate, pace: Pace): Promise<Bytes> {
+export async function signCrl(signer: Signer, template: CrlTemplate, pace: Pace): Promise<Bytes> {
   const numbered = (id: string, critical: boolean, value: number | undefined): Extensions =>
     value === undefined ? [] : [[id, { critical, value: writeInteger(BigInt(value)) }]];
   const extensions = writeExtensions([
     ...authorityKeyExtension(signer),
-    ...numbered(CRL_NUMBER, false, draft.number),
-    ...numbered(DELTA_CRL, true, draft.baseNumber),
-    ...(draft.extensions ?? []),
+    ...numbered(CRL_NUMBER, false, template.number),
+    ...numbered(DELTA_CRL, true, template.baseNumber),
+    ...(template.extensions ?? []),
   ]);
-  const entries = draft.entries.some(({ length }) => length > 0)
-    ? await longSequence(draft.entries, pace)
+  const entries = template.entries.some(({ length }) => length > 0)
+    ? await longSequence(template.entries, pace)
     : EMPTY;
   const body = await longSequence(
     [
       writeInteger(1n),
       signer.algorithm.der,
       signer.certificate.subject,
-      writeTime(draft.thisUpdate),
-      writeTime(draft.nextUpdate),
+      writeTime(template.thisUpdate),
+      writeTime(template.nextUpdate),
       entries,
       element(context(0), extensions),
     ],
@@ -64,7 +67,7 @@ function longSequence(parts: readonly Bytes[], pace: Pace): Promise<Bytes> {
   return runPaced(concatInSteps([elementHead(SEQUENCE, length), ...parts]), pace);
 }
 
-/** Hands each entry of a list to `visit`, and gives its signature. Throws Malformed. */
+/** Calls `visit` for each entry of a CRL, and returns its signed parts. Throws Malformed. */
 export async function visitCrlEntries(
   der: Bytes,
   pace: Pace,

@@ -1,4 +1,4 @@
-/** The values of values.ts in DER: those that differ from one certificate to the next. */
+/** Encodes in DER the values that differ from one certificate to the next. values.ts decodes them. */
 import { type Bytes, EMPTY, fromHex, utf8 } from '../bytes.ts';
 import { element, INTEGER, OCTET_STRING, SEQUENCE } from '../der.ts';
 import type { Extension } from './certificate.ts';
@@ -13,7 +13,7 @@ export function sequence(...parts: readonly Bytes[]): Bytes {
 }
 
 export function writeInteger(value: bigint): Bytes {
-  // Two's complement, with room for the sign.
+  // Two's complement, with a bit for the sign.
   const length = ((value < 0n ? ~value : value).toString(2).length >> 3) + 1;
   return element(
     INTEGER,
@@ -32,7 +32,7 @@ export function isObjectId(id: string): boolean {
   );
 }
 
-/** `id` has passed `isObjectId`. */
+/** Encodes an OID that has passed `isObjectId`. */
 export function writeObjectId(id: string): Bytes {
   const [top = '', second = '', ...others] = id.split('.');
   const content: number[] = [];
@@ -56,7 +56,7 @@ function digitsOf(ms: number): string {
   return new Date(ms).toISOString().replace(/[-:T]|\.\d+/g, '');
 }
 
-/** Years from 1950 to 2049 have two digits (RFC 5280, 4.1.2.5). */
+/** Encodes a time: as UTCTime from 1950 to 2049, otherwise as GeneralizedTime (RFC 5280, 4.1.2.5). */
 export function writeTime(ms: number): Bytes {
   const digits = digitsOf(ms);
   return digits >= '1950' && digits < '2050'
@@ -68,7 +68,7 @@ export function writeGeneralizedTime(ms: number): Bytes {
   return element(GENERALIZED_TIME, utf8(digitsOf(ms)));
 }
 
-/** By object id. Of two with one id, the later one counts. */
+/** Extensions by OID. If an OID appears twice, the later one wins. */
 export type Extensions = readonly (readonly [id: string, extension: Extension])[];
 
 export function writeExtensions(extensions: Extensions): Bytes {

@@ -10,7 +10,7 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
-import { LOG_TAIL_BYTES_MAX, LOG_TAIL_SINGLE_NODE_BYTES_MAX } from '../../base/limits.ts';
+import { LOG_TAIL_BYTES_MAX, LOG_TAIL_OWN_DISK_BYTES_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { paceOf, runPaced } from '../../base/pace.ts';
 import { Fault, NotActive } from '../../base/refusal.ts';
@@ -104,7 +104,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.#fence = fence;
     this.env = env;
     this.tail = new LogTail(
-      fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_SINGLE_NODE_BYTES_MAX,
+      fence === undefined && membership === undefined ? LOG_TAIL_BYTES_MAX : LOG_TAIL_OWN_DISK_BYTES_MAX,
     );
     this.#content = content;
     this.#index = index;

@@ -21,8 +21,8 @@ const FIELDS_MAX = 20_000;
 /** A list has a value for each key, and a response nests what a request has stored. */
 const DOCUMENT_LIMITS: JsonLimits = {
   depthMax: 2 * JSON_DEPTH_MAX,
-  membersMax: 1_000_000,
-  membersOfOneMax: 1_000_000,
+  fieldsMax: 1_000_000,
+  containerFieldsMax: 1_000_000,
   stringMax: REPLY_BYTES_MAX,
   exactNumbers: true,
 };
