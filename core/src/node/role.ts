@@ -5,7 +5,7 @@ import { paceOf } from '../base/pace.ts';
 import { listTablesThatFit } from '../model/mounts/stored-table.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
 import { type ActiveScope, enterActive } from '../requests/kernel/active-scope.ts';
-import { OutsideCalls } from '../requests/kernel/bulkheads/outside-calls.ts';
+import { ExternalCallTracker } from '../requests/kernel/bulkheads/outside-calls.ts';
 import { type Core, roleState } from '../requests/kernel/core.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { mountDeps } from '../requests/kernel/mounts/deps.ts';
@@ -23,7 +23,7 @@ export type ActiveRole = {
   readonly serving: ServingScope;
   /** The background jobs. */
   readonly scope: ActiveScope;
-  readonly calls: OutsideCalls;
+  readonly calls: ExternalCallTracker;
 };
 
 export type Role =
@@ -49,8 +49,8 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     await roles.load();
     return { kind: 'passive' };
   }
-  const calls = new OutsideCalls(core.env, core.store);
-  const started: { serving?: ServingScope; scope?: ActiveScope; calls: OutsideCalls } = { calls };
+  const calls = new ExternalCallTracker(core.env, core.store);
+  const started: { serving?: ServingScope; scope?: ActiveScope; calls: ExternalCallTracker } = { calls };
   try {
     await detachCopy(roles.deps);
     await roles.load();
@@ -106,7 +106,7 @@ async function upgradeStoredData(core: Core): Promise<void> {
 
 async function startServing(
   { core, rateLimits, outside }: RoleDeps,
-  calls: OutsideCalls,
+  calls: ExternalCallTracker,
 ): Promise<ServingScope> {
   const { guard, keys } = core.replication;
   const mayWrite = () => guard.mayAct();
@@ -133,7 +133,11 @@ async function startServing(
   });
 }
 
-function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope, calls: OutsideCalls): ActiveScope {
+function startJobs(
+  { core, outside }: RoleDeps,
+  { mounts }: ServingScope,
+  calls: ExternalCallTracker,
+): ActiveScope {
   const { env, store, barrier, backends, replication } = core;
   return enterActive({
     env,

@@ -7,7 +7,7 @@ import { untilIdle } from '../base/testing/env.ts';
 import { createExpiry } from '../model/leases/expiry.ts';
 import type { Json } from '../model/logical/request.ts';
 import { leaseExpiryKey } from '../model/tokens/keys.ts';
-import { REACH_MS_MAX } from '../requests/kernel/bulkheads/reach.ts';
+import { EXTERNAL_CALL_MS_MAX } from '../requests/kernel/bulkheads/external-runner.ts';
 import type { Capacity } from '../requests/kernel/core.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { stage } from '../testing/stage.ts';
@@ -60,7 +60,7 @@ for (const resource of ['calls', 'requests'] as const) {
     const first = counted.mock.calls.find((one) => one.arguments[0] === 'holdfast.share.refused');
     assert.deepEqual(first?.arguments[2], { resource, namespace: 'a', mount_point: 'a/db/' });
     assert.deepEqual([await status('b/db/creds/app'), await status('db/creds/app')], [200, 200]);
-    await env.clock.advance(REACH_MS_MAX);
+    await env.clock.advance(EXTERNAL_CALL_MS_MAX);
     assert.equal(
       (await call('list', 'a/sys/leases/lookup/other/creds/hung')).status,
       404,
@@ -96,7 +96,7 @@ test('a path whose requests time out keeps few of them, until a probe is answere
   const send = () => status('a/db/creds/hung');
   const first = send();
   while (hung.calls < 1) await untilIdle();
-  await env.clock.advance(REACH_MS_MAX - 1000);
+  await env.clock.advance(EXTERNAL_CALL_MS_MAX - 1000);
   for (let n = 0; n < 40; n++) void send();
   while (hung.calls < 41) await untilIdle();
   await env.clock.advance(1000);

@@ -8,7 +8,7 @@ import type { SecretLease } from '../model/leases/lease.ts';
 import { irrevocableLeases } from '../model/leases/list.ts';
 import type { Json } from '../model/logical/request.ts';
 import { leaseKey } from '../model/tokens/keys.ts';
-import { REACH_MS_MAX } from '../requests/kernel/bulkheads/reach.ts';
+import { EXTERNAL_CALL_MS_MAX } from '../requests/kernel/bulkheads/external-runner.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
 import { getJson } from '../storage/barrier/json-entry.ts';
 import { MemoryDisk } from '../storage/engine/memory.ts';
@@ -87,10 +87,10 @@ test('an account whose creation got no answer is dropped, and its caller has no 
   const making = make();
   await turns();
   assert.deepEqual([server.accounts.size, (await leases()).length], [1, 1]);
-  await env.clock.advance(REACH_MS_MAX);
+  await env.clock.advance(EXTERNAL_CALL_MS_MAX);
   assert.equal((await making).status, 504);
   behave('obeys');
-  await env.clock.advance(REACH_MS_MAX + 5000);
+  await env.clock.advance(EXTERNAL_CALL_MS_MAX + 5000);
   assert.equal(server.accounts.size, 0);
   assert.equal((await leases()).length, 1, 'the order may still be carried out');
   await env.clock.advance(HOUR_MS);
@@ -122,7 +122,7 @@ test('a node that dies while an account is created drops it after its next start
   assert.equal(server.accounts.size, 1);
   behave('obeys');
   const again = await stage({ disk: disk.clone(), known, outside: server, backends });
-  await again.env.clock.advance(2 * REACH_MS_MAX + 5000);
+  await again.env.clock.advance(2 * EXTERNAL_CALL_MS_MAX + 5000);
   assert.equal(server.accounts.size, 0);
   await again.vault.close();
 });
@@ -136,7 +136,7 @@ test('neither seal nor step-down waits for a server that hangs, and what it fina
   assert.equal((await making).status, 503);
   behave('obeys');
   await unseal();
-  await env.clock.advance(2 * REACH_MS_MAX + 5000);
+  await env.clock.advance(2 * EXTERNAL_CALL_MS_MAX + 5000);
   assert.equal(server.accounts.size, 0);
 });
 
@@ -224,7 +224,7 @@ test('the accounts of an engine end with its mount, whose storage stays until th
   await env.clock.advance(5000);
   assert.deepEqual([server.accounts.size, (await stored()).length], [1, 1]);
   behave('obeys');
-  await env.clock.advance(REACH_MS_MAX + 15_000);
+  await env.clock.advance(EXTERNAL_CALL_MS_MAX + 15_000);
   assert.deepEqual([server.accounts.size, await leases(), await stored()], [0, [], []]);
 });
 
@@ -253,7 +253,7 @@ for (const [what, revoke] of [
   ['its token is revoked', ({ call, token }) => call('update', 'auth/token/revoke', { token })],
   ['its prefix is revoked', ({ call }) => call('update', 'sys/leases/revoke-prefix/accounts')],
   ['its engine is disabled', ({ call }) => call('delete', 'sys/mounts/accounts')],
-  ['its server takes longer than the request', ({ env }) => env.clock.advance(REACH_MS_MAX)],
+  ['its server takes longer than the request', ({ env }) => env.clock.advance(EXTERNAL_CALL_MS_MAX)],
 ] as const satisfies readonly (readonly [string, (made: Making) => Promise<unknown>])[]) {
   test(`an account that is being created while ${what} is dropped in the end`, async () => {
     const made = await world();
@@ -261,13 +261,13 @@ for (const [what, revoke] of [
     await call('update', 'sys/policies/acl/app', { policy: 'path "accounts/*" { capabilities = ["read"] }' });
     const { auth } = (await call('update', 'auth/token/create', { policies: ['app'] })).json;
     const token = (auth as { readonly client_token: string }).client_token;
-    server.delay = (verb) => (verb === 'create' ? env.timers.sleep(REACH_MS_MAX + 3000) : undefined);
+    server.delay = (verb) => (verb === 'create' ? env.timers.sleep(EXTERNAL_CALL_MS_MAX + 3000) : undefined);
     const making = callAs(token, 'read', 'accounts/creds/app');
     await turns();
     const begun = env.clock.now();
     await revoke({ ...made, token });
     await turns();
-    await env.clock.advance(begun + REACH_MS_MAX + 3500 - env.clock.now());
+    await env.clock.advance(begun + EXTERNAL_CALL_MS_MAX + 3500 - env.clock.now());
     assert.equal(server.accounts.size, 1);
     assert.notEqual((await making).status, 200);
     await env.clock.advance(HOUR_MS);

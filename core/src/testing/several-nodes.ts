@@ -24,7 +24,7 @@ import type { Vault, VaultDeps } from '../node/vault.ts';
 import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
-import type { HttpAnswer } from '../requests/kernel/answer.ts';
+import type { HttpResult } from '../requests/kernel/answer.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
 import {
   FencedError,
@@ -45,7 +45,7 @@ const METHODS = { read: 'GET', list: 'GET', update: 'PUT', delete: 'DELETE', pat
 export type Answered = {
   readonly status: number;
   readonly json: Json;
-  readonly headers: HttpAnswer['headers'];
+  readonly headers: HttpResult['headers'];
   readonly by: string;
 };
 

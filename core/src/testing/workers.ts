@@ -5,7 +5,7 @@ import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import type { Backend } from '../model/logical/backend.ts';
 import type { Request } from '../model/logical/request.ts';
-import type { HttpAnswer, RequestHandler } from '../requests/kernel/answer.ts';
+import type { HttpResult, RequestHandler } from '../requests/kernel/answer.ts';
 import { WorkerPool } from '../requests/workers/pool.ts';
 import type { Port } from '../requests/workers/port.ts';
 import { createRequestWorker, type RequestWorker } from '../requests/workers/worker.ts';
@@ -80,7 +80,7 @@ export class SimulatedWorker {
   }
 
   /** As the edge does it: `main` gets what the worker does not answer. Rejects with WorkerDied. */
-  async handle(request: Request, main: RequestHandler['handle']): Promise<HttpAnswer> {
+  async handle(request: Request, main: RequestHandler['handle']): Promise<HttpResult> {
     if (!this.isAlive) throw new WorkerDied('the worker has ended');
     if (!this.#worker.tries(request.path)) return main(request);
     const broken = Promise.withResolvers<never>();
@@ -131,7 +131,7 @@ export class SimulatedWorkers {
   }
 
   /** Gives each request to the next living worker. */
-  handle(request: Request, main: RequestHandler['handle']): Promise<HttpAnswer> {
+  handle(request: Request, main: RequestHandler['handle']): Promise<HttpResult> {
     const living = this.all.filter(({ isAlive }) => isAlive);
     return (this.chosen ?? living[this.#turn++ % living.length])?.handle(request, main) ?? main(request);
   }

@@ -6,7 +6,7 @@ import type { Entropy } from '@holdfast/core/base/env';
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { HandedOver, Request } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { archiveFile } from '../snapshot/open.ts';
 import { SNAPSHOT_PATHS, Upload } from '../snapshot/upload.ts';
 import { readBody, release } from './body.ts';
@@ -50,7 +50,7 @@ export type Declined = {
   readonly declined: { readonly body?: Uint8Array; readonly handedOver?: HandedOver };
 };
 
-export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed | Declined>;
+export type ApiCalls = (call: ApiCall) => Promise<HttpResult | Relayed | Declined>;
 
 /** It takes as long as the backup is large. */
 const RESTORE = '/v1/sys/replication/dr/backup/restore';
@@ -87,7 +87,7 @@ export function createApiCalls(deps: {
       held ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
       return held;
     };
-    const here = async (): Promise<HttpAnswer> => {
+    const here = async (): Promise<HttpResult> => {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
       await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
@@ -125,7 +125,7 @@ export function createApiCalls(deps: {
     const url = rules.chroot === undefined ? (request.url ?? '') : undefined;
     const wantsRedirect = (request.headers['x-vault-no-request-forwarding'] ?? '') !== '';
     const noForwarding = !deps.forwards || (wantsRedirect && url !== undefined);
-    const inCluster = (): Promise<HttpAnswer | Relayed> => {
+    const inCluster = (): Promise<HttpResult | Relayed> => {
       if (handler.elsewhere === undefined) return here();
       if (call.way.believed !== undefined) return here().then(orMisdirected);
       const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding };
@@ -161,7 +161,7 @@ export function hasSmallBody({ headers }: HttpRequest): boolean {
   );
 }
 
-function orMisdirected(answer: HttpAnswer): HttpAnswer {
+function orMisdirected(answer: HttpResult): HttpResult {
   return answer.misdirected ? { ...answer, status: MISDIRECTED } : answer;
 }
 
@@ -212,7 +212,7 @@ function certificatesOf({ request, way, client, rules }: ApiCall): Certificates 
 }
 
 /** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */
-function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpAnswer> {
+function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
     // Go's words for it. The connection keeps the process alive; Node keeps the list of such a timer for the next one.
     const timer = setTimeout(() => reject(new Refusal(500, 'context deadline exceeded')), msMax).unref();

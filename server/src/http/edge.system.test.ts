@@ -8,7 +8,7 @@ import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { slicesOf } from '@holdfast/core/base/pace';
 import type { Feed } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { Budget, sharedBudget } from './budget.ts';
 import { exchange, OK, openEdge, RawClient } from './testing/edge.ts';
 
@@ -26,7 +26,7 @@ function errors(body: string | undefined): unknown {
 }
 
 test('a request reaches the handler and its answer goes back as it is', async () => {
-  const answer: HttpAnswer = { status: 200, headers: { 'x-custom': 'a' }, body: utf8('{"a":"\u00e9"}\n') };
+  const answer: HttpResult = { status: 200, headers: { 'x-custom': 'a' }, body: utf8('{"a":"\u00e9"}\n') };
   await using edge = await openEdge({ handle: async () => answer });
   const got = await exchange(edge.port, 'PUT', '/v1/secret/a?x=1', {
     headers: ['X-Vault-Token: s.1'],

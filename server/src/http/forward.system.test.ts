@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { certify } from '@holdfast/core/base/x509/testing/authority';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { skippedTime } from '../testing/system-env.ts';
 import { RETIRED_CERTIFICATE_MS_MAX } from './forwarded.ts';
 import { testCertificates } from './testing/certificates.ts';
@@ -182,7 +182,7 @@ test('clients are sent to the active node when they wish it, and when forwarding
 
 test('bodies and answers of any size pass, and limits are those of the listener', async () => {
   const lead: Lead = { active: undefined };
-  const echo = async ({ body }: Request): Promise<HttpAnswer> => ({
+  const echo = async ({ body }: Request): Promise<HttpResult> => ({
     ...OK,
     body: utf8(`${JSON.stringify(body)}\n`),
   });
@@ -345,7 +345,7 @@ test('a node that steps down while it has a request sends it on', async () => {
   const lead: Lead = { active: undefined };
   await using heir = await openNode(lead, material);
   await using standby = await openNode(lead, material);
-  const stepping = async (): Promise<HttpAnswer> => {
+  const stepping = async (): Promise<HttpResult> => {
     lead.active = heir;
     return { ...OK, status: 503, misdirected: true };
   };

@@ -13,7 +13,7 @@ import type { Log } from '@holdfast/core/base/env';
 import { FairQueue } from '@holdfast/core/base/fair-queue';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { type Owner, ownerOfPath } from '@holdfast/core/base/shares';
-import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
+import type { ForwardTarget } from '@holdfast/core/requests/kernel/answer';
 import { authorityHint, clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';
@@ -34,7 +34,7 @@ import type { HttpRequest, HttpResponse } from './messages.ts';
 import { Reachability } from './reachability.ts';
 import { API_PREFIX, takesBody } from './read-request.ts';
 
-export type Place = Extract<Elsewhere, { readonly kind: 'forward' }> & {
+export type Place = Extract<ForwardTarget, { readonly kind: 'forward' }> & {
   /** Of another cluster: SHA-256 of the public key info that it must show, hex. */
   readonly pin?: string;
 };

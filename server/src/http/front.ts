@@ -3,7 +3,7 @@
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { internalError } from '@holdfast/core/requests/kernel/response/respond';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { packSnapshot } from '../snapshot/pack.ts';
@@ -98,7 +98,7 @@ export function createFront(deps: FrontDeps): Front {
   /** Answers that never come to their end by themselves. */
   const following = new Set<HttpResponse>();
   const streams = new EventStreams(deps.log, deps.metrics);
-  const roomRefusal = (way: Way): HttpAnswer | undefined => {
+  const roomRefusal = (way: Way): HttpResult | undefined => {
     if (closing) return refusalAnswer(new Refusal(503, 'the server is shutting down'));
     if (deps.subscribersMax && streams.hasRoom(way, deps.subscribersMax)) return undefined;
     return refusalAnswer(new Refusal(503, 'too many event subscribers on this node'));
@@ -106,7 +106,7 @@ export function createFront(deps: FrontDeps): Front {
 
   const sendFile = async (
     response: HttpResponse,
-    answer: HttpAnswer,
+    answer: HttpResult,
     archive: Archive,
     context: AnswerContext,
   ): Promise<void> => {
@@ -134,7 +134,7 @@ export function createFront(deps: FrontDeps): Front {
       // The main thread counts it from here on.
       leaveEarly();
     };
-    const send = (answer: HttpAnswer | Relayed | Declined): Promise<void> | void => {
+    const send = (answer: HttpResult | Relayed | Declined): Promise<void> | void => {
       if ('declined' in answer) return handOver(answer);
       const subscribes =
         'relayed' in answer ? FRAMES_HEADER in answer.relayed.headers : answer.subscription !== undefined;
@@ -282,13 +282,13 @@ function clientOf({ request, way, rules }: Exchange): Client {
   return { port: way.client.port, ...clientAddress(rules.forwardedFor, way.client.address, chain) };
 }
 
-function forOtherNode(answer: HttpAnswer): HttpAnswer {
+function forOtherNode(answer: HttpResult): HttpResult {
   if (answer.headers['connection'] !== 'close') return answer;
   const { connection: _, ...headers } = answer.headers;
   return { ...answer, headers: { ...headers, [CLOSE_HEADER]: '1' } };
 }
 
-function movedTo(location: string): HttpAnswer {
+function movedTo(location: string): HttpResult {
   return { status: 307, headers: { location, 'content-type': 'text/plain' }, body: new Uint8Array(0) };
 }
 
@@ -299,7 +299,7 @@ function hostMistake({ httpVersion, headersDistinct }: HttpRequest): string | un
   return host.length > 1 ? 'too many Host headers' : undefined;
 }
 
-function failureAnswer(error: unknown, request: HttpRequest, log: Log): HttpAnswer | undefined {
+function failureAnswer(error: unknown, request: HttpRequest, log: Log): HttpResult | undefined {
   if (error instanceof BodyAborted) {
     request.socket.destroy();
     return undefined;

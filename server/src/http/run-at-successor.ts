@@ -1,7 +1,7 @@
 /** After a switchover: sends a request that reached the former primary to its successor. Core says whether, and where. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { HOLD_MS_MAX } from '@holdfast/core/replication/dr/forwarding';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing, Place } from './forward.ts';
 import { type Relayed, redirect } from './run-request.ts';
 
@@ -13,7 +13,7 @@ const PAUSE_MS = 50;
  * `inCluster` is asked again: after a failback it runs here. Throws Refusal.
  */
 export async function runAtSuccessor(
-  first: HttpAnswer,
+  first: HttpResult,
   options: {
     readonly forwarder: Forwarder;
     readonly noForwarding: boolean;
@@ -21,12 +21,12 @@ export async function runAtSuccessor(
     readonly url: string | undefined;
     /** Longest wait for an answer of the successor, ms. */
     readonly msMax: number;
-    readonly inCluster: () => Promise<HttpAnswer | Relayed>;
+    readonly inCluster: () => Promise<HttpResult | Relayed>;
     readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
   },
-): Promise<HttpAnswer | Relayed> {
+): Promise<HttpResult | Relayed> {
   const until = performance.now() + HOLD_MS_MAX;
-  let answer: HttpAnswer | Relayed = first;
+  let answer: HttpResult | Relayed = first;
   while (!('relayed' in answer) && answer.successor !== undefined && performance.now() < until) {
     const { apiAddress, address, material, pin } = answer.successor;
     if (options.noForwarding) return redirect(apiAddress, options.url);

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ACTIVE_NODE_WAIT_MS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { Elsewhere, HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { ForwardTarget, HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing } from './forward.ts';
 import { CLOSE_HEADER } from './forward-protocol.ts';
 
@@ -32,15 +32,15 @@ export async function runRequest(options: {
   readonly url: string | undefined;
   /** The listener has `redact_addresses`, so its clients may be unable to reach a node by its own address. */
   readonly hidesAddresses: boolean;
-  readonly here: () => Promise<HttpAnswer>;
+  readonly here: () => Promise<HttpResult>;
   readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
-}): Promise<HttpAnswer | Relayed> {
+}): Promise<HttpResult | Relayed> {
   const { handler, forwarder, head } = options;
   const lookMsMax = ACTIVE_NODE_WAIT_MS_MAX * forwarder.multiplier;
   let until = performance.now() + lookMsMax;
   let refused = false;
   let declined = false;
-  const unforwarded = (apiAddress: string): HttpAnswer => {
+  const unforwarded = (apiAddress: string): HttpResult => {
     if (options.hidesAddresses) throw new Refusal(503, UNREACHABLE);
     return redirect(apiAddress, options.url);
   };
@@ -82,14 +82,14 @@ export async function runRequest(options: {
   }
 }
 
-function isSame(now: Elsewhere | undefined, before: Elsewhere): boolean {
+function isSame(now: ForwardTarget | undefined, before: ForwardTarget): boolean {
   return (
     now?.kind === 'forward' && before.kind === 'forward' && now.to.clusterAddress === before.to.clusterAddress
   );
 }
 
 /** 307 keeps method and body. */
-export function redirect(apiAddress: string, url: string | undefined): HttpAnswer {
+export function redirect(apiAddress: string, url: string | undefined): HttpResult {
   if (url === undefined)
     throw new Refusal(
       503,

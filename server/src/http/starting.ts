@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import type { RequestTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
 import { refusalAnswer } from './write-answer.ts';
@@ -24,7 +24,7 @@ const START_MS_MAX = 2000;
 const PROBE_MS_MAX = 500;
 
 /** Waits for the start for a while. Gives the answer for the case that it has not ended well by then. */
-export async function awaitStart(start: Start, { path, query }: RequestTarget): Promise<HttpAnswer> {
+export async function awaitStart(start: Start, { path, query }: RequestTarget): Promise<HttpResult> {
   const isProbe = path === `${API_PREFIX}sys/health` && start.isConverting?.() === true;
   const waiting = new AbortController();
   const ms = start.startMsMax ?? (isProbe ? PROBE_MS_MAX : START_MS_MAX);
@@ -41,7 +41,7 @@ export function startingRefusal(): Refusal {
 }
 
 /** A liveness probe accepts a sealed node, so it does not end the conversion. */
-function sealedHealth(code: string): HttpAnswer {
+function sealedHealth(code: string): HttpResult {
   const health = {
     initialized: true,
     sealed: true,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { systemEnv } from '../testing/system-env.ts';
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
 import { exchange, openEdge } from './testing/edge.ts';
@@ -46,7 +46,7 @@ async function ask(
   path: string,
   method = 'GET',
   headers: Readonly<Record<string, string>> = {},
-): Promise<HttpAnswer | number> {
+): Promise<HttpResult | number> {
   try {
     return await ui.answer(path, method, headers);
   } catch (error) {

@@ -8,12 +8,12 @@ import { extname } from 'node:path';
 import { MANUAL_PATH, manualPath } from '@holdfast/api/manual';
 import { servingUrl } from '@holdfast/api/who-serves';
 import { notFound, Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { CODINGS, type Coding, MANUAL, type UiFile, type UiFiles } from './ui-files.ts';
 
 export type Ui = {
   /** Answers everything outside of /v1/. Throws Refusal 404 or 405. */
-  answer(path: string, method: string, headers: IncomingHttpHeaders): Promise<HttpAnswer>;
+  answer(path: string, method: string, headers: IncomingHttpHeaders): Promise<HttpResult>;
 };
 
 const CONTENT_SECURITY_POLICY = [
@@ -106,7 +106,7 @@ function manualAnswer(
   path: string,
   asked: IncomingHttpHeaders,
   custom: Readonly<Record<string, string>>,
-): HttpAnswer {
+): HttpResult {
   // The links of its pages are relative, and need the slash.
   if (!path.startsWith(MANUAL_PATH)) return redirect(MANUAL_PATH, custom);
   const name = path.slice(MANUAL_PATH.length) || 'index.html';
@@ -126,7 +126,7 @@ function fileAnswer(
   asked: IncomingHttpHeaders,
   cacheControl: string,
   custom: Readonly<Record<string, string>>,
-): HttpAnswer {
+): HttpResult {
   const coding = CODINGS.find((entry) => file.coded.has(entry.coding) && takes(asked, entry.coding))?.coding;
   // Each form has a tag of its own: one is not the other byte for byte.
   const etag = coding === undefined ? `"${file.etag}"` : `"${file.etag}-${coding}"`;
@@ -165,7 +165,7 @@ function takes(headers: IncomingHttpHeaders, coding: Coding): boolean {
 }
 
 /** 307, because the method must stay (Vault). */
-function redirect(location: string, custom: Readonly<Record<string, string>>): HttpAnswer {
+function redirect(location: string, custom: Readonly<Record<string, string>>): HttpResult {
   return {
     status: 307,
     headers: { ...HEADERS, ...custom, location, 'content-type': 'text/plain' },

@@ -5,7 +5,7 @@ import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { NotServing, type Refusal } from '@holdfast/core/base/refusal';
 import type { Feed } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { streamSink } from '../process/log.ts';
 import type { PackedFile } from '../snapshot/pack.ts';
@@ -28,7 +28,7 @@ export type AnswerContext = {
 };
 
 /** `{"errors": […]}` with the line end that Go's encoder writes. */
-export function refusalAnswer(refusal: Refusal): HttpAnswer {
+export function refusalAnswer(refusal: Refusal): HttpResult {
   return {
     status: refusal.status,
     headers: refusal instanceof NotServing ? { connection: 'close' } : {},
@@ -47,7 +47,7 @@ const STEP_BYTES: number = 256 * 1024;
 /** Ends `response` with `answer`. Headers given later in this list win: defaults, edge, custom, answer. */
 export function writeAnswer(
   response: HttpResponse,
-  answer: HttpAnswer,
+  answer: HttpResult,
   context: AnswerContext,
 ): Promise<void> | void {
   const isBodiless = answer.status === 204 || answer.status === 304;
@@ -67,7 +67,7 @@ async function* stepsOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
 /** Sends a file as fast as the client takes it. One that goes away, or takes nothing for long, ends it. */
 export async function writeFileAnswer(
   response: HttpResponse,
-  answer: HttpAnswer,
+  answer: HttpResult,
   file: PackedFile,
   context: AnswerContext,
 ): Promise<void> {
@@ -78,7 +78,7 @@ export async function writeFileAnswer(
 }
 
 /** Begins a response without a length, which may be silent for hours. The connection ends with it. */
-export function writeStreamHead(response: HttpResponse, answer: HttpAnswer, context: AnswerContext): void {
+export function writeStreamHead(response: HttpResponse, answer: HttpResult, context: AnswerContext): void {
   writeHead(response, answer, { ...context, close: true });
   response.setTimeout(0);
   response.flushHeaders();
@@ -87,7 +87,7 @@ export function writeStreamHead(response: HttpResponse, answer: HttpAnswer, cont
 /** Sends lines as they come. */
 export function writeFeedAnswer(
   response: HttpResponse,
-  answer: HttpAnswer,
+  answer: HttpResult,
   feed: Feed,
   context: AnswerContext,
 ): void {
@@ -111,7 +111,7 @@ export function writeFeedAnswer(
 /** Node takes a list of names and values as it is, where `setHeader` builds a table first. */
 function writeHead(
   response: HttpResponse,
-  answer: HttpAnswer,
+  answer: HttpResult,
   context: AnswerContext,
   length?: number,
 ): void {

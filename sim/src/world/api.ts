@@ -3,7 +3,7 @@
 import type { OperationName } from '@holdfast/api';
 import { text } from '@holdfast/core/base/bytes';
 import type { Json, Request } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { DURABILITY_HEADER } from '@holdfast/core/requests/kernel/durability/await-secondaries';
 
 /**
@@ -48,7 +48,7 @@ export function apiRequest(
   };
 }
 
-export function replyOf(answer: HttpAnswer): Reply {
+export function replyOf(answer: HttpResult): Reply {
   const body = answer.body.length === 0 ? {} : (JSON.parse(text(answer.body)) as Json);
   return { kind: 'answered', status: answer.status, body, durability: answer.headers[DURABILITY_HEADER] };
 }

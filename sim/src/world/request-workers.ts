@@ -2,7 +2,7 @@
 import type { Env } from '@holdfast/core/base/env';
 import type { Backend } from '@holdfast/core/model/logical/backend';
 import type { Request } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { SimulatedWorkers, WorkerDied } from '@holdfast/core/testing/workers';
 import type { Random } from './random.ts';
 
@@ -38,7 +38,7 @@ export function handled(
   vault: Pick<RequestHandler, 'handle'>,
   workers: SimulatedWorkers | undefined,
   request: Request,
-): Promise<HttpAnswer | 'lost'> {
+): Promise<HttpResult | 'lost'> {
   if (workers === undefined) return vault.handle(request);
   return workers
     .handle(request, (handed) => vault.handle(handed))

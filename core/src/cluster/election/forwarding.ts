@@ -3,7 +3,7 @@ import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
 import { ACTIVE_NODE_WAIT_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
 import { NotServing } from '../../base/refusal.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
-import type { Elsewhere, RequestHead } from '../../requests/kernel/answer.ts';
+import type { ForwardTarget, RequestHead } from '../../requests/kernel/answer.ts';
 import type { ActiveNode } from './commit-version.ts';
 import type { ClusterParts } from './election.ts';
 import type { Instance } from './state.ts';
@@ -17,7 +17,7 @@ export async function findDestination(
   parts: ClusterParts,
   current: () => Instance,
   head: RequestHead,
-): Promise<Elsewhere | undefined> {
+): Promise<ForwardTarget | undefined> {
   const { env, database, exclusiveUse, membership } = parts;
   const { path, noForwarding, refused, sentTo } = head;
   if (
@@ -61,7 +61,11 @@ export function activeClusterPort(parts: ClusterParts, instance: Instance): Acti
     : undefined;
 }
 
-function activeNode(parts: ClusterParts, { vault }: Instance, noForwarding: boolean): Elsewhere | undefined {
+function activeNode(
+  parts: ClusterParts,
+  { vault }: Instance,
+  noForwarding: boolean,
+): ForwardTarget | undefined {
   const to = parts.membership.otherLeader();
   if (to === undefined || parts.exclusiveUse !== undefined) return undefined;
   const material = vault.node.cluster()?.tls;

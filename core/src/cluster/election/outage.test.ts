@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LEASE_MS } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { HttpAnswer } from '../../requests/kernel/answer.ts';
+import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { DATABASE_UNREACHABLE } from './database-monitor.ts';
 
@@ -101,7 +101,7 @@ test('ha-status shows which nodes are sealed, and a step-down names its node', a
     const sealed = rows.filter((row) => row.sealed).map((row) => row.hostname);
     return sealed.length === 1 && sealed[0] === others[0].name;
   });
-  const answers: HttpAnswer[] = [];
+  const answers: HttpResult[] = [];
   const { handle } = active.vault;
   active.vault.handle = async (request) => {
     const answer = await handle(request);

@@ -2,7 +2,7 @@
 import { withDeadline } from '../../base/scope.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import { isRead, type Request } from '../../model/logical/request.ts';
-import type { HttpAnswer } from '../../requests/kernel/answer.ts';
+import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { errorAnswer, STATUS_PATHS } from '../../requests/kernel/response/respond.ts';
 import { type ClusterParts, isSealed } from './election.ts';
 import type { ClusterState } from './state.ts';
@@ -15,7 +15,7 @@ export async function handleRequest(
   { env, database, failures, consensus }: ClusterParts,
   state: ClusterState,
   request: Request,
-): Promise<HttpAnswer> {
+): Promise<HttpResult> {
   const { vault, ledger } = state.instance;
   if (state.kind === 'standby' && isSealed(vault.node)) {
     // An operator who has just initialized another node unseals this one next.

@@ -5,7 +5,7 @@ import { Refusal } from '../../base/refusal.ts';
 import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
 import type { Request } from '../../model/logical/request.ts';
 import type { Vault } from '../../node/vault.ts';
-import type { Elsewhere, HttpAnswer, RequestHead } from '../../requests/kernel/answer.ts';
+import type { ForwardTarget, HttpResult, RequestHead } from '../../requests/kernel/answer.ts';
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
@@ -91,7 +91,7 @@ function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
   };
 }
 
-async function handle(life: Lifecycle, request: Request): Promise<HttpAnswer> {
+async function handle(life: Lifecycle, request: Request): Promise<HttpResult> {
   if (life.pause.ended !== undefined) await life.pause.ended;
   const { vault, state } = life;
   const isWrite = request.operation === 'update';
@@ -110,7 +110,7 @@ async function handle(life: Lifecycle, request: Request): Promise<HttpAnswer> {
 }
 
 /** An unsealed node that cannot read its storage yet knows no active node. A request waits for that as on any standby. */
-async function findDestination(life: Lifecycle, head: RequestHead): Promise<Elsewhere | undefined> {
+async function findDestination(life: Lifecycle, head: RequestHead): Promise<ForwardTarget | undefined> {
   if (life.pause.ended !== undefined) await life.pause.ended;
   const { state } = life;
   if (state.kind === 'connecting' && state.keys.rootKey !== undefined) {

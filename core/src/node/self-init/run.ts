@@ -3,7 +3,7 @@ import { isObject } from '@holdfast/api/values';
 import { text, wipe } from '../../base/bytes.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { firstUseOf } from '../../replication/link/first-use.ts';
-import type { HttpAnswer } from '../../requests/kernel/answer.ts';
+import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { markFinished, UNFINISHED } from '../../storage/seal/self-init-marker.ts';
 import type { Vault } from '../vault.ts';
 import { isWanted, mayFail, requestOf, type Step, stepProblem } from './steps.ts';
@@ -89,7 +89,7 @@ async function runStep(vault: Vault, step: Step, sources: Sources, rootToken: st
 }
 
 /** Undefined for an empty or raw response. */
-function jsonOf({ body }: HttpAnswer): unknown {
+function jsonOf({ body }: HttpResult): unknown {
   try {
     return JSON.parse(text(body));
   } catch {

@@ -31,7 +31,7 @@ import { CUBBYHOLE_PREFIX, LEASE_PREFIX } from '../../model/tokens/keys.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts';
-import { promisedUntil, revokeSecret } from './bulkheads/secret-reach.ts';
+import { promisedUntil, revokeSecret } from './bulkheads/lease-runner.ts';
 import type { MountInstances } from './mounts/instances.ts';
 import { DORMANT_MS, type JobCluster, runRound } from './mounts/jobs.ts';
 import { migrate } from './mounts/migration.ts';
@@ -42,7 +42,7 @@ export type ActiveDeps = OutsideDeps & {
   readonly env: Env;
   readonly store: Store;
   readonly barrier: BarrierControl;
-  /** Their jobs are aborted when they end. */
+  /** The mount instances. An instance's jobs are aborted when the instance ends. */
   readonly mounts: MountInstances;
   readonly tokens: TokenDeps;
   readonly maxLeaseTtlMs: number;
@@ -55,6 +55,7 @@ export type ActiveDeps = OutsideDeps & {
   readonly mountDeps: () => MountDeps;
 };
 
+/** A handle on the running background jobs of the active role. */
 export interface ActiveScope {
   /** Ends every task and waits for them. */
   end(): Promise<void>;
@@ -65,19 +66,23 @@ const LOCKOUT_INTERVAL_MS = 900_000;
 /** How often the data and instances of disabled mounts are cleaned up, ms. */
 const DELETION_INTERVAL_MS = 1000;
 /**
- * Between two counts of tokens and leases, ms: at least this, and so long that counting takes a twentieth of the time.
- * At most Vault's `usage_gauge_period`.
+ * Minimum interval between two counts of tokens and leases, ms. It grows so that counting takes a twentieth of the time, up to
+ * Vault's `usage_gauge_period`.
  */
 const USAGE_INTERVAL_MS_MIN = 10_000;
 const USAGE_INTERVAL_MS_MAX = 600_000;
 const USAGE_SHARE = 1 / 20;
-/** Dashboards average them over all nodes, so a node that no longer counts must not report 0. */
+/**
+ * Matches the gauges that these jobs set. Dashboards average them over all nodes, so a node that no longer counts must not report
+ * 0.
+ */
 const GAUGES_OF_JOBS = /^vault\.(token|expire|identity|secrets?|core\.(locked_users|mount_table))(\.|$)/;
-/** The daily pass over the tombstones does not compete with the start of the role. */
+/** Delay before the first daily pass over the tombstones, so that it does not compete with the start of the role. */
 const TOMBSTONE_DELAY_MS = 3_600_000;
 /** Pause after a failed step, ms. */
 const RETRY_MS = 5000;
 
+/** Starts the background jobs of the active node. */
 export function enterActive(deps: ActiveDeps): ActiveScope {
   const { env, store, barrier, mounts, tokens, backends } = deps;
   const scope = createScope();
@@ -137,7 +142,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
       mounts.addWakeup(backend.name, wakeup);
       const round = async (signal: Signal) => {
         const pauseMs = await runRound(jobDeps, backend, backendJob);
-        // Requests get a turn between two rounds.
+        // Yield to requests between two rounds.
         if (wakeup.isPending) await env.timers.sleep(0, signal);
         return pauseMs;
       };

@@ -1,4 +1,4 @@
-/** The door between the network edge and the kernel: one request in, one finished HTTP answer out. */
+/** The interface between the network edge and the kernel: it takes one request and returns one finished HTTP response. */
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Subscription } from '../../model/events/event.ts';
@@ -8,10 +8,10 @@ import type { SuccessorPort } from '../../replication/dr/forwarding.ts';
 import type { TlsMaterial } from '../../replication/link/network.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
 
-/** Whole and final: the edge adds only transport headers (length, date, strict transport security). */
-export type HttpAnswer = {
+/** A complete HTTP response. The edge adds only transport headers (length, date, strict transport security). */
+export type HttpResult = {
   readonly status: number;
-  /** Names in any case. Without `content-type` a body is sent as application/json. */
+  /** Header names may be in any letter case. Without `content-type` a body is sent as application/json. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Bytes;
   /** Packed into a file by the edge, and sent in place of `body`. */
@@ -22,13 +22,13 @@ export type HttpAnswer = {
   readonly subscription?: Subscription;
   /** A request worker has stored nothing for the request: the edge sends it to the main thread. */
   readonly handedOver?: HandedOver;
-  /** The request did nothing here, because it needs the active node: the edge sends it there. */
+  /** The request had no effect here, because it needs the active node: the edge sends it there. */
   readonly misdirected?: true;
-  /** The request did nothing here, because this cluster has handed over: the edge sends it there. */
+  /** The request had no effect here, because this cluster has switched over to a new primary: the edge sends it there. */
   readonly successor?: SuccessorPort;
 };
 
-/** What sys/config/cors holds (Vault's rules of cross-origin requests). */
+/** The settings of sys/config/cors (Vault's rules for cross-origin requests). */
 export type CorsRules = {
   readonly enabled: boolean;
   /** `["*"]` allows every origin. */
@@ -36,45 +36,49 @@ export type CorsRules = {
   readonly allowedHeaders: readonly string[];
 };
 
-/** Where a request is to go that this node does not answer itself. */
-export type Elsewhere =
+/** Where to send a request that this node does not serve itself. */
+export type ForwardTarget =
   | {
-      /** To the cluster port of the active node, as it is. */
+      /** Forward the request unchanged to the cluster port of the active node. */
       readonly kind: 'forward';
       readonly to: Pick<NodeInfo, 'apiAddress' | 'clusterAddress'>;
       readonly material: TlsMaterial;
     }
-  /** The client is sent there (307). */
+  /** Redirect the client to the active node (307). */
   | { readonly kind: 'redirect'; readonly apiAddress: string };
 
+/** What is known about a request before its body is read. */
 export type RequestHead = {
   readonly method: string;
   readonly path: string;
   readonly noForwarding: boolean;
-  /** The place that was named last did not take the request. */
+  /** The previous forward target did not accept the request. */
   readonly refused?: boolean;
-  /** This node has answered `misdirected`, so a performance standby does not try the request again. */
+  /** This node has already returned `misdirected`, so a performance standby does not try the request again. */
   readonly declined?: boolean;
-  /** It was forwarded there, and waits for its answer. */
-  readonly sentTo?: Extract<Elsewhere, { kind: 'forward' }>;
+  /** The target to which the request was forwarded, and whose response it is waiting for. */
+  readonly sentTo?: Extract<ForwardTarget, { kind: 'forward' }>;
 };
 
 export interface RequestHandler {
-  /** Never rejects for a client's mistake: refusals are answers too. */
-  handle(request: Request): Promise<HttpAnswer>;
+  /** Serves a request. Never rejects for a client error: a Refusal becomes a response too. */
+  handle(request: Request): Promise<HttpResult>;
   /**
-   * Where a request is to go that this node does not answer itself; undefined when it does. Waits a bounded time while no
-   * node is active, then rejects with a Refusal.
+   * Returns where to forward a request, or undefined if this node serves it. Waits a bounded time while no node is active, then
+   * rejects with a Refusal.
    */
-  readonly elsewhere?: ((head: RequestHead) => Promise<Elsewhere | undefined>) | undefined;
+  readonly elsewhere?: ((head: RequestHead) => Promise<ForwardTarget | undefined>) | undefined;
   /**
-   * What this node shows on its cluster port to standbys that send it requests; undefined while it is not the active node
-   * and takes none. Asked for each of their connections and requests. Absent where a cluster is one node.
+   * The TLS identity that this node presents on its cluster port to standby nodes that forward requests. Undefined while it is
+   * not the active node and accepts none. Called for each of their connections and requests. Absent on a single-node cluster.
    */
   forwardedBy?(): TlsMaterial | undefined;
-  /** What the active node tells a performance standby (`cluster/election/commit-version.ts`). Asked for each of its questions. */
+  /**
+   * The commit version that the active node reports to a performance standby node (`cluster/election/commit-version.ts`). Called
+   * for each query.
+   */
   commitVersion?(): string | undefined;
-  /** Whether the cluster that owns `certificate` may send the requests of its clients here. Asked for each request. */
+  /** Whether the cluster that owns `certificate` may send the requests of its clients here. Called for each request. */
   isPredecessor?(certificate: Bytes): Promise<boolean>;
   /** On a performance standby: brings `cors` and `uiHeaders` up to date, if it can. */
   refreshHeaders?(): Promise<void>;

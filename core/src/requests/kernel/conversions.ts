@@ -12,23 +12,26 @@ export type ConversionRequest = {
 };
 
 export interface ConversionControl {
-  /** Resolves when key shares are needed, at the end, or after a bounded wait. Rejects if it has failed by then. */
+  /**
+   * Starts a restore or dry run. Resolves when key shares are needed, at the end, or after a bounded wait. Rejects if it has
+   * failed by then.
+   */
   start(request: ConversionRequest): Promise<ConversionStatus>;
-  /** Takes a share for the dry run `id`, and waits in the same way. */
+  /** Submits a key share for the dry run `id`, and waits as `start` does. */
   submit(id: string, share: Bytes): Promise<ConversionStatus>;
-  /** Only for a caller with a token. */
+  /** The full status, only for a caller with a token. */
   status(): Promise<ConversionStatus | undefined>;
-  /** An empty `id` means whichever there is. */
+  /** Cancels a conversion. An empty `id` means the current one. */
   cancel(id: string): Promise<void>;
 
   /** Whether this node reports that it is sealed, and serves nothing, because its data is about to be replaced. */
   isPending(): boolean;
   /** Whether another node runs that restore. */
   isPendingElsewhere(): boolean;
-  /** What anybody may know of a pending restore, or of one that has failed recently. */
+  /** The public status of a pending restore, or of one that has failed recently. */
   marker(): RestoreMarker | undefined;
-  /** On a standby node with a pending restore: makes `marker` as new as that of the active node. Never rejects. */
+  /** On a standby node with a pending restore: refreshes `marker` from the active node. Never rejects. */
   catchUp(): Promise<void>;
-  /** For sys/unseal. Gives warnings for this caller alone, or undefined when the call is for the seal. */
+  /** For sys/unseal. Returns warnings for this caller alone, or undefined if the call is meant for the node's own seal. */
   unseal(share: Bytes | 'reset'): Promise<readonly string[] | undefined>;
 }

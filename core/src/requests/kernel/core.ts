@@ -1,6 +1,6 @@
 /**
- * What the system endpoints (sys/*) may ask of the whole. `vault.ts` wires one; tests make their own.
- * State that lives in memory (keyring, ceremonies, links) is behind these interfaces and nowhere else.
+ * The interfaces through which the system endpoints (sys/*) use the rest of the server. `vault.ts` wires a `Core`; tests build
+ * their own. In-memory state (keyring, ceremonies, links) is behind these interfaces and nowhere else.
  */
 
 import type { Endpoint, NodeState } from '@holdfast/api';
@@ -38,7 +38,7 @@ import type { EventBus } from './events/bus.ts';
 import type { ExportControl } from './exports.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
-/** What the tenants of one thread share. */
+/** The limits that the tenants of one thread share. */
 export type Capacity = { readonly requests: number; readonly calls: number; readonly bodyBytes: number };
 
 export type CoreConfig = {
@@ -80,22 +80,22 @@ export type CoreConfig = {
   readonly sharesCredentials?: boolean;
   /** `default_max_request_duration`, ms. */
   readonly requestMsMax?: number;
-  /** Of the main thread, and of each request worker. Absent takes the built-in limits. */
+  /** The limits of the main thread, and of each request worker. Defaults to the built-in limits. */
   readonly capacity?: Capacity | undefined;
   readonly workerCapacity?: Capacity;
-  /** Absent takes Vault's defaults. */
+  /** Defaults to Vault's settings. */
   readonly userLockout?: LockoutConfig;
-  /** Bound of the log kept for secondaries, bytes; absent takes the built-in one. */
+  /** Size limit of the WAL retained for secondaries, bytes. Defaults to the built-in limit. */
   readonly logRetainedBytesMax?: number;
   /** The node is a copy of a disk, and is cut off from all that it shares with its original. */
   readonly isIsolatedCopy?: boolean;
   /** Bytes per second that a sync may fetch; 0 or absent is no limit. */
   readonly syncBytesPerSecond?: number;
-  /** `best_effort_wal_wait_duration`, ms; absent takes Vault's default. */
+  /** `best_effort_wal_wait_duration`, ms; defaults to Vault's value. */
   readonly walWaitMs?: number | undefined;
   /** VAULT_DISABLE_LOCAL_AUTH_MOUNT_ENTITIES: a login at a local auth mount gets no entity. */
   readonly disableLocalEntities?: boolean;
-  /** Write lease, synchronous mode and the grace of leases; absent takes the defaults. */
+  /** Write lease, synchronous mode and the grace period of leases. If absent, the defaults apply. */
   readonly safety?: SafetySettings;
   /** Config file as sys/config/state/sanitized shows it. */
   readonly sanitized: Readonly<Record<string, unknown>>;
@@ -104,17 +104,18 @@ export type CoreConfig = {
 /** The levels of the server's log, by subsystem ("core", "replication"). They last until the server ends. */
 export interface Loggers {
   levels(): Readonly<Record<string, LogLevel>>;
-  /** Of every subsystem. */
+  /** Sets the level of every subsystem. */
   setLevel(level: LogLevel): void;
-  /** Of one. Whether there is such a subsystem. */
+  /** Sets the level of one subsystem. Returns false if there is no such subsystem. */
   setLevelOf(subsystem: string, level: LogLevel): boolean;
   /**
-   * Hands on every line from `level` on, whatever the log itself takes, until the returned function is called. "standard"
-   * is the form of the log itself.
+   * Passes every line at `level` or above to `take`, regardless of the log's own level, until the returned function is called.
+   * "standard" is the format of the log itself.
    */
   watch(level: LogLevel, format: 'standard' | 'json', take: (line: string) => void): () => void;
 }
 
+/** Everything that the kernel and the sys/* handlers use on one node. */
 export interface Core {
   readonly env: Env;
   readonly config: CoreConfig;
@@ -127,7 +128,7 @@ export interface Core {
   readonly drills: Drills;
   /** Absent where there is no scratch storage, as in a drill's own copy. */
   readonly conversions?: ConversionControl | undefined;
-  /** The same. */
+  /** Absent in the same cases as `conversions`. */
   readonly exports?: ExportControl | undefined;
   readonly audit: AuditBroker;
   /** Absent in a kernel without a node. */
@@ -136,7 +137,7 @@ export interface Core {
   readonly loggers: Loggers;
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
-  /** Who is locked out after wrong credentials. */
+  /** Tracks the users who are locked out after failed logins. */
   readonly lockout: Lockout;
   readonly leaseQuotas: LeaseQuotas;
   /** The mount instances of the current role. */
@@ -157,7 +158,7 @@ export interface Core {
   roleChange?(): Promise<void> | undefined;
   /** Whether this node is a standby that serves reads now. */
   servesReads?(): boolean;
-  /** Undefined until this node has loaded its DR role. It outlasts a stop. */
+  /** Undefined until this node has loaded its DR role. It remains set after a stop. */
   knownRole(): RoleState | undefined;
   readonly ha: HaState;
   /** Absent on a lone Raft node, and with other storage. */
@@ -170,16 +171,16 @@ export interface Core {
   identity(): { readonly clusterId: string; readonly clusterName: string } | undefined;
   /** ms since 1970 when this node took up its present role; undefined while it is sealed. */
   activeSince(): number | undefined;
-  /** Why this node sealed itself; undefined when nobody has to be told. */
+  /** Why this node sealed itself; undefined if there is nothing to report. */
   sealedFor?(): string | undefined;
-  /** Leaves the active role to another node; a single node takes it again (sys/step-down). */
+  /** Gives up the active role to another node (sys/step-down). A single node takes it again. */
   stepDown(): Promise<void>;
   readonly drain: Drained;
   /** While a stop waits for calls to external systems: the state that clients see already. */
   stoppingAs?(): StoppedState | undefined;
 }
 
-/** What the active node of this cluster is: on a standby as far as it knows. */
+/** The state of this cluster's active node. A standby node returns the last state that it knows. */
 export function clusterState(core: Core): Exclude<NodeState, 'standby'> {
   const state = core.nodeState();
   return state === 'standby' ? (core.knownRole() ?? roleState(core.replication)) : state;
@@ -207,20 +208,18 @@ export function systemRoute<E extends Endpoint>(
 }
 
 /** `withExternalCall` for sys endpoints. */
-export function withSystemExternalCall<Call extends Pick<SystemContext, 'core'>, Question, Finding>(parts: {
+export function withSystemExternalCall<Call extends Pick<SystemContext, 'core'>, Input, Result>(parts: {
   readonly tryLocal?: (call: Call) => Promise<Response | undefined>;
-  readonly prepare: (call: Call) => Promise<Question>;
-  readonly call: (question: Question, world: ExternalContext) => Promise<Finding>;
-  readonly handle: (call: Call, finding: Finding) => Promise<Response>;
+  readonly prepare: (call: Call) => Promise<Input>;
+  readonly call: (input: Input, external: ExternalContext) => Promise<Result>;
+  readonly handle: (call: Call, result: Result) => Promise<Response>;
 }): (call: Call) => Promise<Response> {
   // The kernel passes a SystemContext to every sys route.
-  const handler: unknown = withExternalCall(
-    parts as unknown as ExternalCallHandler<Endpoint, Question, Finding>,
-  );
+  const handler: unknown = withExternalCall(parts as unknown as ExternalCallHandler<Endpoint, Input, Result>);
   return handler as (call: Call) => Promise<Response>;
 }
 
-/** The same for an endpoint with several paths. */
+/** `systemRoute` for several endpoints that share their handlers. */
 export function systemRoutes<E extends Endpoint>(
   endpoints: readonly E[],
   handlers: Parameters<typeof systemRoute<E>>[1],

@@ -8,9 +8,9 @@ export type ExportRequest = {
   readonly operator: string;
   readonly targetAddress: string;
   readonly targetSnapshot: Bytes;
-  /** They are wiped. */
+  /** The target's keys. The buffers are zeroed after use. */
   readonly targetKeys: readonly Bytes[];
-  /** Each as `kind/name`. */
+  /** The target's plugins, each as `kind/name`. */
   readonly targetPlugins: readonly string[];
   readonly tokenTexts: readonly string[];
   readonly isDryRun: boolean;
@@ -23,7 +23,7 @@ export type ExportRequest = {
 export interface ExportSteps {
   attempt(): ExportAttempt;
   submit(share: Bytes, remoteAddress: string): Promise<void>;
-  /** These three are for its operator alone. */
+  /** Only the export's operator may call these three. */
   start(operator: string): Promise<void>;
   archive(operator: string): Archive;
   complete(operator: string): Promise<void>;
@@ -36,6 +36,6 @@ export interface ExportControl {
   byNonce(nonce: string): ExportSteps;
   /** With `force`, a cluster whose export has completed serves again. */
   cancel(force: boolean): Promise<void>;
-  /** No export outlives the role in which it began. */
+  /** Ends the running export: no export outlives the role in which it began. */
   roleEnded(): void;
 }

@@ -1,6 +1,6 @@
 /** The pipeline on the main thread, which has the gate and all state that requests share. */
 import type { Request } from '../../model/logical/request.ts';
-import type { HttpAnswer } from './answer.ts';
+import type { HttpResult } from './answer.ts';
 import { indexHeader } from './consistency/headers.ts';
 import { createNamespaceLog } from './namespaces/ignored.ts';
 import { type PipelineDeps, runPipeline, settled, type Thread } from './pipeline.ts';
@@ -8,7 +8,7 @@ import type { Gate } from './routing/gate.ts';
 
 type Deps = Omit<PipelineDeps, 'thread' | 'logNamespace'> & { readonly gate: Gate };
 
-export function createPipeline({ gate, ...parts }: Deps): (request: Request) => Promise<HttpAnswer> {
+export function createPipeline({ gate, ...parts }: Deps): (request: Request) => Promise<HttpResult> {
   const { core } = parts;
   const thread: Thread = {
     kind: 'main',

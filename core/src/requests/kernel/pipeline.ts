@@ -13,8 +13,8 @@ import { isRead, isScan, type Request } from '../../model/logical/request.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { NoFreeSpace } from '../../storage/engine/engine.ts';
-import type { HttpAnswer } from './answer.ts';
-import type { Work } from './bulkheads/in-flight.ts';
+import type { HttpResult } from './answer.ts';
+import type { InFlightRequest } from './bulkheads/in-flight.ts';
 import { releaseShares, takeSlot } from './bulkheads/request-shares.ts';
 import {
   awaitRequiredState,
@@ -75,7 +75,7 @@ export type PipelineDeps = HelpDeps & {
 };
 
 /** Never rejects. */
-export function runPipeline(deps: PipelineDeps, work: Work): Promise<HttpAnswer> {
+export function runPipeline(deps: PipelineDeps, work: InFlightRequest): Promise<HttpResult> {
   return new Call(deps, work).run();
 }
 
@@ -88,7 +88,7 @@ export function settled(core: Core): Promise<void> | undefined {
 /** One request in flight. */
 class Call {
   readonly #deps: PipelineDeps;
-  readonly #work: Work;
+  readonly #work: InFlightRequest;
   /** What is known of it without storage. */
   readonly #head: RoutedRequest;
   readonly #isOnWorker: boolean;
@@ -100,7 +100,7 @@ class Call {
   /** Defined once it has entered the matrix. */
   #pass: Pass | undefined;
 
-  constructor(deps: PipelineDeps, work: Work) {
+  constructor(deps: PipelineDeps, work: InFlightRequest) {
     const { path, operation, handedOver } = work.request;
     this.#deps = deps;
     this.#work = work;
@@ -110,11 +110,11 @@ class Call {
     this.#rateHeaders = handedOver?.rateHeaders;
   }
 
-  async run(): Promise<HttpAnswer> {
+  async run(): Promise<HttpResult> {
     const { core, serving } = this.#deps;
     const started = core.env.clock.monotonic();
     let leave: (() => void) | undefined;
-    let answer: HttpAnswer;
+    let answer: HttpResult;
     try {
       const standby = isAboutNode(this.#head) ? undefined : serving?.standbyReads();
       if (standby !== undefined) await this.#catchUp(standby);
@@ -200,7 +200,7 @@ class Call {
   }
 
   /** Undefined when there is nothing to count. A limit holds from the response to its write on. */
-  #limitRate({ rateLimits, settings }: Serving): Promise<HttpAnswer | undefined> | undefined {
+  #limitRate({ rateLimits, settings }: Serving): Promise<HttpResult | undefined> | undefined {
     if (this.#rateHeaders !== undefined) return undefined;
     // Probes and operators never wait for the storage here.
     const loading = this.#head.path.startsWith('sys/') ? undefined : settings();
@@ -208,7 +208,7 @@ class Call {
   }
 
   /** Resolves with the answer to a request over its limit. */
-  async #count(limits: RateLimits, loading: Promise<void> | undefined): Promise<HttpAnswer | undefined> {
+  async #count(limits: RateLimits, loading: Promise<void> | undefined): Promise<HttpResult | undefined> {
     const { core, router, thread } = this.#deps;
     const { request } = this.#work;
     if (loading !== undefined) await (this.#isTentative() ? loading : Promise.allSettled([loading]));
@@ -237,7 +237,7 @@ class Call {
     if (stale !== undefined) await stale;
   }
 
-  async #serve(pass: Pass): Promise<HttpAnswer> {
+  async #serve(pass: Pass): Promise<HttpResult> {
     const { core, thread, logNamespace } = this.#deps;
     const { request } = pass;
     this.#pass = pass;
@@ -277,7 +277,7 @@ class Call {
   }
 
   /** The one exit of a request that has failed, or belongs elsewhere. From a worker every way leads over the main thread. */
-  async #answerTo(thrown: unknown): Promise<HttpAnswer> {
+  async #answerTo(thrown: unknown): Promise<HttpResult> {
     const { core } = this.#deps;
     const { request } = this.#work;
     const pass = this.#pass;
@@ -294,7 +294,7 @@ class Call {
     return errorAnswer(refusal);
   }
 
-  #measure({ misdirected }: HttpAnswer, started: number): void {
+  #measure({ misdirected }: HttpResult, started: number): void {
     const { budget, clock, metrics } = this.#deps.core.env;
     if (this.#standby !== undefined) {
       metrics.increment(misdirected ? 'vault.ha.standby.declined' : 'vault.ha.standby.served');

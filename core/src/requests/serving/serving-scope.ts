@@ -9,14 +9,14 @@ import { createScope, type Scope } from '../../base/scope.ts';
 import type { Hosting } from '../../model/logical/delegate.ts';
 import { ROLE_KEY as PERFORMANCE_ROLE_KEY } from '../../replication/performance/rows.ts';
 import { type Caching, KEYRING_KEY, SET_KEYRING_KEY } from '../../storage/barrier/barrier.ts';
-import type { ReachDeps } from '../kernel/bulkheads/reach.ts';
+import type { ExternalRunnerDeps } from '../kernel/bulkheads/external-runner.ts';
 import type { Core } from '../kernel/core.ts';
 import { MountInstances } from '../kernel/mounts/instances.ts';
 import type { Supervisor } from '../kernel/plugins/supervisor.ts';
 import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import { EdgeSettings } from './edge-settings.ts';
 
-export type ServingDeps = Omit<ReachDeps, 'env'> & {
+export type ServingDeps = Omit<ExternalRunnerDeps, 'env'> & {
   readonly core: Core;
   readonly rateLimits: RateLimits;
   readonly caching: Caching;

@@ -7,7 +7,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { route } from '../../model/logical/context.ts';
 import { withExternalCall } from '../../model/logical/external-call.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
-import { REACH_MS_MAX } from '../kernel/bulkheads/reach.ts';
+import { EXTERNAL_CALL_MS_MAX } from '../kernel/bulkheads/external-runner.ts';
 import { systemNode } from './testing/system-node.ts';
 
 const asks = declare({
@@ -120,7 +120,7 @@ test('a request gives up after the deadline and changes nothing', async () => {
   state.hold = true;
   const waiting = write();
   await turns(20);
-  await node.env.clock.advance(REACH_MS_MAX);
+  await node.env.clock.advance(EXTERNAL_CALL_MS_MAX);
   const { status, body } = await waiting;
   const error =
     'the request took longer than 30 s: a server outside of this cluster is slow, or this one is busy';

@@ -4,7 +4,7 @@ import type { Endpoint } from '@holdfast/api';
 import { Refusal } from '../../base/refusal.ts';
 import { accessQuestion } from '../kernel/authorization/access-question.ts';
 import type { SystemContext } from '../kernel/core.ts';
-import { newPass, restart } from '../kernel/matrix/pass.ts';
+import { newPass, restartTransaction } from '../kernel/matrix/pass.ts';
 import { STEPS } from '../kernel/matrix/steps.ts';
 
 /** Groups of endpoints that can be opened to callers without a token. */
@@ -20,7 +20,7 @@ export async function requireToken({ core, request, mount }: SystemContext): Pro
   } as const;
   await core.store.transact(async (tx) => {
     const pass = newPass(core, core.nodeState(), request, target);
-    await restart(pass, tx);
+    await restartTransaction(pass, tx);
     await STEPS.authenticate(pass);
     await STEPS.authorize(pass);
     await STEPS.spendUse(pass);

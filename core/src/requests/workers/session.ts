@@ -11,8 +11,8 @@ import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
-import type { HttpAnswer } from '../kernel/answer.ts';
-import type { Work } from '../kernel/bulkheads/in-flight.ts';
+import type { HttpResult } from '../kernel/answer.ts';
+import type { InFlightRequest } from '../kernel/bulkheads/in-flight.ts';
 import { type PipelineDeps, runPipeline, type Thread } from '../kernel/pipeline.ts';
 import { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import { Gate } from '../kernel/routing/gate.ts';
@@ -71,7 +71,7 @@ export class Session {
   }
 
   /** Never rejects. */
-  async serve(work: Work): Promise<HttpAnswer> {
+  async serve(work: InFlightRequest): Promise<HttpResult> {
     const leave = await this.#gate.enter();
     try {
       if (this.#state.kind === 'opening') await this.#opened;

@@ -7,7 +7,7 @@ import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
-import type { HttpAnswer } from '../kernel/answer.ts';
+import type { HttpResult } from '../kernel/answer.ts';
 import { createInFlight, type InFlight } from '../kernel/bulkheads/in-flight.ts';
 import { createNamespaceLog } from '../kernel/namespaces/ignored.ts';
 import { createRouter } from '../kernel/routing/path-router.ts';
@@ -33,7 +33,7 @@ export interface RequestWorker {
   /** Before the body is read: whether `handle` may be able to answer. `path` is without `/v1/`. */
   tries(path: string): boolean;
   /** Never rejects. With `handedOver` the request has stored nothing, and the main thread has to run it. */
-  handle(request: Request): Promise<HttpAnswer>;
+  handle(request: Request): Promise<HttpResult>;
 }
 
 type Attached = { readonly deps: SessionDeps; readonly inFlightCount: Int32Array };
@@ -60,7 +60,7 @@ class Worker implements RequestWorker {
     const calls: WorkerCalls = {
       attach: async (state, ring, inFlight) => this.#attach(state, ring, inFlight),
       release: () => this.#release(),
-      inFlight: async () => this.#inFlight.shown(),
+      inFlight: async () => this.#inFlight.list(),
     };
     this.#channel = new Channel<WorkerCalls, WriterCalls>(deps.port, (name, input) =>
       invoke(calls, name, input),
@@ -71,7 +71,7 @@ class Worker implements RequestWorker {
     return !path.startsWith('sys/') && this.#attached?.deps.state.isWithdrawn() === false;
   }
 
-  async handle(request: Request): Promise<HttpAnswer> {
+  async handle(request: Request): Promise<HttpResult> {
     const attached = this.tries(request.path) ? this.#attached : undefined;
     const answer = attached === undefined ? handOver(request) : await this.#serve(attached, request);
     this.#deps.env.metrics.increment(
@@ -80,7 +80,7 @@ class Worker implements RequestWorker {
     return answer;
   }
 
-  async #serve({ deps, inFlightCount }: Attached, request: Request): Promise<HttpAnswer> {
+  async #serve({ deps, inFlightCount }: Attached, request: Request): Promise<HttpResult> {
     const work = this.#inFlight.enter(request);
     Atomics.add(inFlightCount, 0, 1);
     try {

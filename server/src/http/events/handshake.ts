@@ -1,7 +1,7 @@
 /** The request that opens a subscription. */
 import type { IncomingMessage } from 'node:http';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { CATCH_UP_HEADER, isGoClient } from '@holdfast/core/requests/kernel/events/caches';
 import type { Way } from '../forward-protocol.ts';
 import type { HttpRequest } from '../messages.ts';
@@ -52,7 +52,7 @@ export function handshakeRefusal(
   { headers }: HttpRequest,
   way: Way,
   isAllowedByCors: boolean,
-): HttpAnswer | undefined {
+): HttpResult | undefined {
   if (!way.webSocket) {
     const refusal = new Refusal(
       426,

@@ -5,7 +5,7 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import { HTTP_BODIES_BYTES_MAX, HTTP_REQUESTS_IN_FLIGHT_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
 import type { Request } from '@holdfast/core/model/logical/request';
-import type { CorsRules, HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { CorsRules, HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { ListenerConfig } from '../../config/listener-stanza.ts';
 import { parseConfig } from '../../config/load.ts';
 import { type SystemEnv, systemEnv } from '../../testing/system-env.ts';
@@ -27,7 +27,7 @@ export type Edge = AsyncDisposable & {
 export type EdgeOptions = {
   /** Settings of the listener besides its address. */
   readonly settings?: Readonly<Record<string, unknown>>;
-  readonly handle?: (request: Request) => Promise<HttpAnswer>;
+  readonly handle?: (request: Request) => Promise<HttpResult>;
   readonly cors?: CorsRules;
   /** Of a node that is one of several. */
   readonly node?: Pick<RequestHandler, 'elsewhere' | 'forwardedBy'>;
@@ -49,7 +49,7 @@ export function listenerConfig(settings: Readonly<Record<string, unknown>>): Lis
 }
 
 /** The handler's answer by default. */
-export const OK: HttpAnswer = { status: 200, headers: {}, body: utf8('{"ok":true}\n') };
+export const OK: HttpResult = { status: 200, headers: {}, body: utf8('{"ok":true}\n') };
 
 export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
   const env = systemEnv();

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { EMPTY } from '@holdfast/core/base/bytes';
 import type { Event, EventSink } from '@holdfast/core/model/events/event';
 import type { Request } from '@holdfast/core/model/logical/request';
-import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { type ClientOptions, WebSocket } from 'ws';
 
 export const EVENT: Event = {
@@ -19,7 +19,7 @@ export const EVENT: Event = {
 export class Publisher {
   readonly sinks: Set<EventSink> = new Set();
 
-  readonly handle = async ({ path, query }: Request): Promise<HttpAnswer> => {
+  readonly handle = async ({ path, query }: Request): Promise<HttpResult> => {
     const open = (sink: EventSink) => {
       this.sinks.add(sink);
       return () => void this.sinks.delete(sink);

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
-import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
+import type { ForwardTarget } from '@holdfast/core/requests/kernel/answer';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
@@ -43,7 +43,7 @@ export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeO
     ...options,
     node: {
       forwardedBy: () => (isActive() ? material : undefined),
-      async elsewhere({ noForwarding, path }): Promise<Elsewhere | undefined> {
+      async elsewhere({ noForwarding, path }): Promise<ForwardTarget | undefined> {
         if (isActive() || path === 'sys/health') return undefined;
         while (lead.active === undefined) await new Promise((resolve) => setImmediate(resolve));
         const { apiAddress, clusterAddress } = lead.active;

@@ -10,7 +10,7 @@ import { DENY } from '../../../model/policy/permissions.ts';
 import type { PathRule } from '../../../model/policy/policy.ts';
 import { compileRules } from '../../../model/policy/rule-index.ts';
 import { parseTemplate, templateText } from '../../../model/policy/template.ts';
-import { SECOND_NAMES } from '../../../requests/kernel/authorization/equivalent-paths.ts';
+import { PATH_ALIASES } from '../../../requests/kernel/authorization/equivalent-paths.ts';
 import type { Product } from '../../contract/converter.ts';
 
 /** Stands for a segment that no rule names. */
@@ -80,7 +80,7 @@ function secondPaths(acl: Acl, denied: string): readonly string[] {
       return acl.denies({ path, equivalents }) && !acl.capabilities(path).includes('deny') ? [to + rest] : [];
     });
   };
-  return SECOND_NAMES.flatMap(([second, main]) => [
+  return PATH_ALIASES.flatMap(([second, main]) => [
     ...renamed(main, second, 0),
     ...renamed(second, main, second.length + 2),
   ]);

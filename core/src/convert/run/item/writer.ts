@@ -19,7 +19,13 @@ import { setsGatedField, useMountFeature } from '../../../model/mounts/restricti
 import { backendOf } from '../../../model/mounts/table.ts';
 import { storeFirstUse } from '../../../replication/link/first-use.ts';
 import type { Core, CoreConfig } from '../../../requests/kernel/core.ts';
-import { contextOf, newPass, type Pass, restart, type Target } from '../../../requests/kernel/matrix/pass.ts';
+import {
+  contextOf,
+  newPass,
+  type Pass,
+  restartTransaction,
+  type Target,
+} from '../../../requests/kernel/matrix/pass.ts';
 import { handlerOf, STEPS } from '../../../requests/kernel/matrix/steps.ts';
 import { MountInstances } from '../../../requests/kernel/mounts/instances.ts';
 import {
@@ -128,7 +134,7 @@ export class Writer {
 }
 
 async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): Promise<Response> {
-  await restart(pass, tx);
+  await restartTransaction(pass, tx);
   STEPS.validate(pass);
   const [handler, context] = [handlerOf(pass), contextOf(pass)];
   if (setsGatedField(pass.target.route.endpoint, context)) await useMountFeature(context);

@@ -1,4 +1,7 @@
-/** A request as policies are asked about it: names and values as the handler will read them, however they were typed. */
+/**
+ * Builds the input of a policy check from a request. Names and values are normalized to what the handler will read, however the
+ * client spelled them.
+ */
 
 import type { Endpoint, Field, OperationName } from '@holdfast/api';
 import { lowerUuid } from '../../../base/ids.ts';
@@ -12,14 +15,14 @@ import { type Parameter, type Reading, valueText } from '../../../model/policy/p
 import { fieldValue } from '../validation/fields.ts';
 import { equivalentPaths } from './equivalent-paths.ts';
 
-type Asked = Pick<Request, 'operation' | 'path' | 'body' | 'query' | 'wrapTtlMs'>;
+type CheckedRequest = Pick<Request, 'operation' | 'path' | 'body' | 'query' | 'wrapTtlMs'>;
 type PathParameters = Readonly<Record<string, string>>;
 
-/** The question for a request that the router led to `endpoint`. */
+/** Builds the policy check input for a request that was routed to `endpoint`. */
 export function accessQuestion(
   endpoint: Endpoint,
   inPath: PathParameters,
-  request: Asked,
+  request: CheckedRequest,
   operation: AccessQuestion['operation'] = request.operation,
 ): AccessQuestion {
   const { body, wrapTtlMs } = request;
@@ -29,22 +32,22 @@ export function accessQuestion(
   return { operation, body, parameters, wrapTtlMs, patchesPolicy, ...accessPath(endpoint, inPath, request) };
 }
 
-/** The part of the question that says where. */
+/** Builds the path part of the policy check input. */
 export function accessPath(
   endpoint: Endpoint,
   inPath: PathParameters,
-  { operation, path, body }: Pick<Asked, 'operation' | 'path' | 'body'>,
+  { operation, path, body }: Pick<CheckedRequest, 'operation' | 'path' | 'body'>,
 ): AccessPath {
   const isList = operation === 'list';
   // The router was given the path without these slashes.
   const bare = isList || endpoint.backend === 'sys' ? path.replace(/\/+$/, '') : path;
-  const { meant, spelling } = meantPath(endpoint, inPath, bare, body);
+  const { meant, spelling } = canonicalPath(endpoint, inPath, bare, body);
   const own = { path: isList && bare !== path ? `${meant}/` : meant, spelling };
   const equivalents = equivalentPaths(endpoint, own, (name) => nameIn(endpoint, body, name));
   return { ...own, hasSlash: !isList && bare !== path, ...(equivalents.length > 0 && { equivalents }) };
 }
 
-function meantPath(endpoint: Endpoint, inPath: PathParameters, path: string, body: Json) {
+function canonicalPath(endpoint: Endpoint, inPath: PathParameters, path: string, body: Json) {
   const { fields } = endpoint;
   if (!Object.keys(inPath).some((name) => fields[name]?.compared || fields[name]?.uuid))
     return { meant: path, spelling: undefined };
@@ -75,7 +78,7 @@ function meantPath(endpoint: Endpoint, inPath: PathParameters, path: string, bod
   return { meant: segments.join('/'), spelling: folds.some(Boolean) ? spelling : undefined };
 }
 
-/** The name that the body gives in a field; empty when it gives none. */
+/** Returns the name that the body gives in a field, or '' if it gives none. */
 function nameIn({ fields }: Endpoint, body: Json, name: string): string {
   const field = fields[name];
   const value = field && Object.hasOwn(body, name) ? body[name] : undefined;
@@ -94,7 +97,11 @@ function comparable(field: Field, text: string): string {
   return caseFold(field)?.(text) ?? text;
 }
 
-function parametersOf(endpoint: Endpoint, inPath: PathParameters, request: Asked): readonly Parameter[] {
+function parametersOf(
+  endpoint: Endpoint,
+  inPath: PathParameters,
+  request: CheckedRequest,
+): readonly Parameter[] {
   const { fields } = endpoint;
   const readings = new Map<string, Reading | undefined>();
   const parameter = (name: string, value: unknown, isIndirect = false): Parameter => {
@@ -117,28 +124,31 @@ function parametersOf(endpoint: Endpoint, inPath: PathParameters, request: Asked
     if (fields[name]?.sameAs !== undefined) given.push(parameter(name, value, true));
   }
   for (const [name, { batch, alsoIn }] of Object.entries(fields)) {
-    for (const [member, value] of batch ? membersIn(endpoint, request.body, name) : [])
+    for (const [member, value] of batch ? fieldsIn(endpoint, request.body, name) : [])
       given.push(parameter(member, value, true));
-    for (const [member, value] of alsoIn ? membersIn(endpoint, request.body, alsoIn) : [])
+    for (const [member, value] of alsoIn ? fieldsIn(endpoint, request.body, alsoIn) : [])
       if (member === name && value) given.push(parameter(member, value, true));
   }
   return given;
 }
 
-/** SDKs send the old name of a field empty beside the current one. It then says nothing about the current one. */
+/**
+ * Whether a field is an unused legacy name. SDKs send the old name of a field empty beside the current one, which says nothing
+ * about the current one.
+ */
 function isUnusedName(field: Field | undefined, value: unknown, body: Json): boolean {
   const isEmpty = Array.isArray(value) ? value.length === 0 : !value;
   return isEmpty && field?.sameAs !== undefined && (body[field.sameAs] ?? null) !== null;
 }
 
-/** Of the object, or of all objects in the list, that the body gives in a field, perhaps as JSON text. */
-function membersIn({ fields }: Endpoint, body: Json, name: string): readonly [string, unknown][] {
+/** Returns the entries of the object, or of all objects in the list, that the body gives in a field, possibly as JSON text. */
+function fieldsIn({ fields }: Endpoint, body: Json, name: string): readonly [string, unknown][] {
   const field = fields[name];
   const read = field && body[name] ? valueAsRead(name, field, body[name]) : undefined;
   return [read].flat().flatMap((item) => (typeof item === 'object' && item ? Object.entries(item) : []));
 }
 
-/** Undefined for a value that validation refuses. */
+/** Returns the value as the handler will read it, or undefined if validation rejects it. */
 function valueAsRead(name: string, field: Field, value: unknown): unknown {
   try {
     return fieldValue(name, field, value);

@@ -1,6 +1,6 @@
 /**
- * Paths that do the work of other paths. A policy grants each path by itself, as in Vault, but a `deny` holds for all
- * ways to the same work.
+ * Paths that perform the same operation as other paths. A policy grants each path separately, as in Vault, but a `deny` applies
+ * to all equivalent paths.
  */
 import type { Endpoint } from '@holdfast/api';
 import { CATALOG_KINDS } from '../../../model/mounts/external-plugins.ts';
@@ -9,10 +9,10 @@ import type { AccessPath, EquivalentPath } from '../../../model/policy/acl.ts';
 const DR = 'sys/replication/dr';
 
 /**
- * Second names of a path and of all below it, each with its main name. A denial of the main name holds for both. A denial
- * of the second name holds for the main one when it names an item; otherwise it only closes the second way.
+ * Aliases of a path and of everything below it, each with its main path. A denial of the main path applies to both. A denial of
+ * the alias applies to the main path if it names an item; otherwise it only closes the alias.
  */
-export const SECOND_NAMES: readonly (readonly [second: string, main: string])[] = [
+export const PATH_ALIASES: readonly (readonly [second: string, main: string])[] = [
   ['sys/policy', 'sys/policies/acl'],
   ['sys/renew', 'sys/leases/renew'],
   ['sys/revoke', 'sys/leases/revoke'],
@@ -34,15 +34,15 @@ export const SECOND_NAMES: readonly (readonly [second: string, main: string])[] 
   ['identity/persona', 'identity/entity-alias'],
 ];
 
-/** The same below a mount, by its backend. */
-const SECOND_NAMES_IN: Readonly<Record<string, typeof SECOND_NAMES>> = {
+/** Path aliases below a mount, by backend. */
+const PATH_ALIASES_BY_BACKEND: Readonly<Record<string, typeof PATH_ALIASES>> = {
   'aws-auth': ['', 'tidy/', 'config/tidy/'].flatMap((folder) => [
     [`${folder}identity-whitelist`, `${folder}identity-accesslist`],
     [`${folder}roletag-blacklist`, `${folder}roletag-denylist`],
   ]),
 };
 
-/** Operations that carry out others. `{field}` is a name in the body. */
+/** Operations that perform other operations. `{field}` is a name in the body. */
 export const PERFORMED: ReadonlyMap<string, readonly string[]> = new Map([
   [`${DR}/failover`, [`${DR}/secondary/promote`]],
   [`${DR}/switchover`, [`${DR}/secondary/promote`, `${DR}/primary/demote`]],
@@ -80,7 +80,7 @@ export const PERFORMED: ReadonlyMap<string, readonly string[]> = new Map([
 
 const NONE: readonly EquivalentPath[] = [];
 
-/** `nameIn` gives the name in a field of the body, or an empty text. */
+/** Returns the paths whose denial also denies this request. `nameIn` returns the name in a field of the body, or ''. */
 export function equivalentPaths(
   endpoint: Endpoint,
   own: Pick<AccessPath, 'path' | 'spelling'>,
@@ -91,7 +91,7 @@ export function equivalentPaths(
   if (backend === 'transit' && endpoint.path === 'restore') return namedRestore(own.path, nameIn('name'));
   if (backend === 'sys' && endpoint.path === 'plugins/catalog/{type}') return typedPluginPaths(own.path);
   const secondNames =
-    backend === 'sys' || backend === 'identity' ? SECOND_NAMES : secondNamesOf(endpoint, own.path);
+    backend === 'sys' || backend === 'identity' ? PATH_ALIASES : pathAliasesOf(endpoint, own.path);
   if (secondNames === undefined) return NONE;
   const found: EquivalentPath[] = [];
   let mainPath = own.path;
@@ -118,7 +118,7 @@ function otherAwsPath({ path, spelling }: Pick<AccessPath, 'path' | 'spelling'>)
   return name === undefined ? NONE : [{ path: other + name, spelling, literalMin: other.length + 1 }];
 }
 
-/** A registration without a type may turn out to have any. */
+/** Returns the typed catalog paths for a plugin registration without a type, which may turn out to have any type. */
 function typedPluginPaths(path: string): readonly EquivalentPath[] {
   const [, , , name = ''] = path.split('/');
   if (CATALOG_KINDS.some((kind) => kind === name)) return NONE;
@@ -129,9 +129,11 @@ function namedRestore(path: string, name: string): readonly EquivalentPath[] {
   return name === '' ? NONE : [named(`${path}/`, name, false)];
 }
 
-/** Undefined for an endpoint with one name. */
-function secondNamesOf({ backend, path }: Endpoint, requestPath: string): typeof SECOND_NAMES | undefined {
-  const pair = SECOND_NAMES_IN[backend]?.find((names) => names.some((name) => isAtOrBelow(path, name)));
+/** Returns the path aliases of an endpoint, or undefined if it has none. */
+function pathAliasesOf({ backend, path }: Endpoint, requestPath: string): typeof PATH_ALIASES | undefined {
+  const pair = PATH_ALIASES_BY_BACKEND[backend]?.find((names) =>
+    names.some((name) => isAtOrBelow(path, name)),
+  );
   if (pair === undefined) return undefined;
   const mount = requestPath.slice(0, requestPath.lastIndexOf(`/${path.split('/{')[0]}`) + 1);
   return [[mount + pair[0], mount + pair[1]]];

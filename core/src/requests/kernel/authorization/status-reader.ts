@@ -1,4 +1,7 @@
-/** Who sees what a hardened listener hides from anonymous callers. Invariant: a token that cannot be checked reveals nothing. */
+/**
+ * Decides who may see the status fields that a hardened listener hides from anonymous callers. Invariant: a token that cannot be
+ * checked reveals nothing.
+ */
 
 import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import { withDeadline } from '../../../base/scope.ts';
@@ -6,10 +9,10 @@ import type { Request } from '../../../model/logical/request.ts';
 import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
 import type { Core } from '../core.ts';
 
-/** A node reports its health even while its storage hangs. */
+/** Time limit for the token check: a node must report its health even while its storage hangs. */
 const CHECK_MS_MAX = 1000;
 
-/** Refusal 503 when this node cannot know. */
+/** Whether the request has a valid token. Throws Refusal 503 if this node cannot check it. */
 export async function hasValidToken(core: Core, request: Request): Promise<boolean> {
   try {
     return await checkToken(core, request);

@@ -1,6 +1,6 @@
 /**
- * A client decides how long its upload or its log stream lasts, so these are authorized again while they run. A download holds only
- * what its caller could read when it asked. Event subscriptions have `events/rights.ts`.
+ * Re-authorizes uploads and log streams while they run, because the client decides how long they last. A download holds only what
+ * its caller could read when it asked. Event subscriptions have `events/rights.ts`.
  */
 import { assert } from '../../../base/assert.ts';
 import { Jobs } from '../../../base/jobs.ts';
@@ -19,7 +19,7 @@ import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
 import type { Pass } from '../matrix/pass.ts';
 
 const CHECK_INTERVAL_MS = 500;
-/** A log stream outlasts an election or a role change, during which no token can be checked. */
+/** How long a log stream may run unchecked. It must survive an election or a role change, during which no token can be checked. */
 const UNCHECKED_MS_MAX = 30_000;
 
 /** Runs the handler of an operation that declares a `stream`. */
@@ -39,7 +39,7 @@ export async function handleStream(
     : response;
 }
 
-/** Nothing of a file takes effect before `read` has resolved. */
+/** Wraps an upload so that the caller is authorized again. No part of a file takes effect before `read` has resolved. */
 function confirmedUpload(file: ArchiveFile, confirm: () => Promise<void>): ArchiveFile {
   return {
     foreign: async () => file.foreign?.(),
@@ -81,8 +81,11 @@ function confirmedFeed(feed: Feed, { env }: TokenDeps, confirm: () => Promise<vo
   };
 }
 
-/** Refusal 403 when the request would no longer be allowed. It spends no use of the token. */
-async function confirmCaller({ core, request, target, caller, asked }: Pass, deps: TokenDeps): Promise<void> {
+/** Throws Refusal 403 if the request would no longer be allowed. It spends no use of the token. */
+async function confirmCaller(
+  { core, request, target, caller, policyInput: asked }: Pass,
+  deps: TokenDeps,
+): Promise<void> {
   assert(caller !== undefined && asked !== undefined, 'a stream was authorized by a token');
   if (core.nodeState() === 'standby' && core.barrier.ledger.member?.isStale())
     throw new Refusal(503, STALE_STORE);

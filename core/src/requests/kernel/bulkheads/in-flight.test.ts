@@ -12,7 +12,7 @@ test('exactly the requests at work are shown, in whatever order they end', () =>
   for (const id of 'becad') {
     inFlight.leave(works.get(id) ?? assert.fail());
     works.delete(id);
-    assert.deepEqual(Object.keys(inFlight.shown()).sort(), [...works.keys()]);
+    assert.deepEqual(Object.keys(inFlight.list()).sort(), [...works.keys()]);
     assert.equal(inFlight.count(), works.size);
   }
 });
@@ -20,5 +20,5 @@ test('exactly the requests at work are shown, in whatever order they end', () =>
 test('a request shows the namespace of its listener and header', () => {
   const inFlight = createInFlight({ now: () => 0 });
   inFlight.enter(request('a', { 'x-vault-namespace': 'ops' }, { chroot: 'org/' }));
-  assert.partialDeepStrictEqual(inFlight.shown(), { a: { namespace: 'org/ops' } });
+  assert.partialDeepStrictEqual(inFlight.list(), { a: { namespace: 'org/ops' } });
 });

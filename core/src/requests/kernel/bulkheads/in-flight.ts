@@ -1,40 +1,40 @@
-/** The requests that this node works on, for operators who look at a busy one. */
+/** Tracks the requests that this node is serving, so that operators can inspect a busy node. */
 import type { Clock } from '../../../base/env.ts';
 import type { Json, Request } from '../../../model/logical/request.ts';
 
-/** A request at work, and what is known of it by now. */
-export type Work = {
+/** A request in progress, and what is known about it so far. */
+export type InFlightRequest = {
   readonly request: Request;
-  /** ms since 1970. */
+  /** Start time, ms since 1970. */
   readonly begun: number;
-  /** Whom Vault counts as one client; '' until the token was looked up. */
+  /** The client ID, as Vault counts clients; '' until the token has been looked up. */
   clientId: () => string;
-  /** Its place in the list of all. */
+  /** Its index in the array of in-flight requests. */
   at: number;
 };
 
 export interface InFlight {
-  enter(request: Request): Work;
-  leave(work: Work): void;
+  enter(request: Request): InFlightRequest;
+  leave(work: InFlightRequest): void;
   count(): number;
-  /** By request id, as sys/in-flight-req shows them. */
-  shown(): Json;
+  /** Returns the requests by ID, in the format of sys/in-flight-req. */
+  list(): Json;
 }
 
 /** The requests of the worker threads. */
 export interface WorkerRequests {
   countInFlight(): number;
-  /** As `InFlight.shown`. */
+  /** As `InFlight.list`. */
   listInFlight(): Promise<Json>;
-  /** Renews their grant or withdraws it, at once. */
+  /** Immediately renews or withdraws the workers' grant to serve. */
   reviewGrant(): void;
 }
 
-/** Its count includes the requests of `workers`. */
+/** Creates the registry of in-flight requests. Its count includes the requests of `workers`. */
 export function createInFlight(clock: Pick<Clock, 'now'>, workers?: WorkerRequests): InFlight {
-  // No Set: each table that a Set outgrows keeps its members and points to the next table. Once one of them is in V8's old
-  // generation, later requests follow it there, with their bodies and answers.
-  const works: Work[] = [];
+  // An array, not a Set: each hash table that a Set outgrows keeps its elements and points to the next table. Once one of them is
+  // in V8's old generation, later requests are promoted too, with their bodies and responses.
+  const works: InFlightRequest[] = [];
   return {
     enter(request) {
       const work = { request, begun: clock.now(), clientId: () => '', at: works.length };
@@ -48,7 +48,7 @@ export function createInFlight(clock: Pick<Clock, 'now'>, workers?: WorkerReques
       works[work.at] = last;
     },
     count: () => works.length + (workers?.countInFlight() ?? 0),
-    shown: () =>
+    list: () =>
       Object.fromEntries(
         works.map(({ request, begun, clientId }) => [
           request.id,
@@ -65,7 +65,7 @@ export function createInFlight(clock: Pick<Clock, 'now'>, workers?: WorkerReques
   };
 }
 
-/** The namespace that `request_path` counts from, as listener and header name it. */
+/** The namespace that `request_path` is relative to, as given by the listener and the header. */
 function namespaceOf({ listener, headers }: Request): Json {
   const namespace = (listener.chroot ?? '') + (headers['x-vault-namespace'] ?? '');
   return namespace === '' ? {} : { namespace };

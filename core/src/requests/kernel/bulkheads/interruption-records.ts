@@ -1,4 +1,7 @@
-/** Which mounts an active role records as interrupted: at its end, and for a predecessor that had no chance to. */
+/**
+ * Records the mounts whose external calls were interrupted: at the end of an active role, and on behalf of a predecessor that
+ * stopped uncleanly.
+ */
 
 import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -16,7 +19,7 @@ const MARKER_KEY = 'own/core/plugins-running';
 /** `promoted` is the time of the last promotion that was accounted for. */
 type Marker = { readonly isRunning: boolean; readonly promoted?: number | undefined };
 
-/** What a role has to record for its predecessor. */
+/** What the active role must record for a predecessor that stopped uncleanly. */
 export type UncleanStop = {
   readonly paths: readonly string[];
   readonly cause: string;
@@ -31,7 +34,10 @@ export type CallsState = {
   readonly uncleanStop: UncleanStop | undefined;
 };
 
-/** One transaction, because the marker is the only trace of an unclean stop until its mounts are recorded. */
+/**
+ * Stores the interrupted mounts and the running marker. It uses one transaction, because the marker is the only trace of an
+ * unclean stop until its mounts are recorded.
+ */
 export async function recordCalls(env: Env, store: Store, state: CallsState): Promise<void> {
   const { prefixes, isRunning, uncleanStop } = state;
   await store.transact(async (tx) => {
@@ -48,7 +54,10 @@ export async function recordCalls(env: Env, store: Store, state: CallsState): Pr
   });
 }
 
-/** At the start of a role. Nobody knows which plugins were in a call at a crash or a failover, so all their mounts count. */
+/**
+ * Detects an unclean stop at the start of a role. It is unknown which plugins were in a call at a crash or a failover, so all
+ * plugin mounts count as interrupted.
+ */
 export async function findUncleanStop(env: Env, store: Store): Promise<UncleanStop | undefined> {
   const [marker, promotion] = await store.read((tx) => Promise.all([markerIn(tx), latestPromotion(tx)]));
   const isPromoted = promotion !== undefined && promotion.time !== marker.promoted;
@@ -64,7 +73,7 @@ export async function findUncleanStop(env: Env, store: Store): Promise<UncleanSt
   return { paths, cause, promoted: promotion?.time };
 }
 
-/** Of DR or performance replication, whichever came later. */
+/** Returns the latest promotion, in DR or in performance replication. */
 async function latestPromotion(tx: ReadTx) {
   const [dr, performance] = [await lastPromotion(tx), await loadPromotion(tx)];
   if (performance !== undefined && performance.time > (dr?.time ?? 0)) {

@@ -1,9 +1,9 @@
-/** The paths of the root namespace for which a node keeps room: health, replication, and the management of the cluster. */
+/** The paths of the root namespace for which a node reserves capacity: health, replication, and the management of the cluster. */
 
-/** Applications call these too. */
-const OF_APPLICATIONS =
+/** Paths below `sys/` that applications call too, and that get no reserved capacity. */
+const APPLICATION_PATHS =
   /^sys\/(?:(?:leases\/)?(?:renew|revoke|lookup)|wrapping|tools|mfa\/validate|capabilities-self|internal)(?:\/|$)/;
 
 export function isOperatorPath(path: string): boolean {
-  return path.startsWith('sys/') && !OF_APPLICATIONS.test(path);
+  return path.startsWith('sys/') && !APPLICATION_PATHS.test(path);
 }

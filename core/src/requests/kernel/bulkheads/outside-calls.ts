@@ -11,19 +11,20 @@ import { createScope, withDeadline } from '../../../base/scope.ts';
 import { Wakeup } from '../../../base/wakeup.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
+import { roleChangeRefusal } from './external-runner.ts';
 import { findUncleanStop, recordCalls, type UncleanStop } from './interruption-records.ts';
-import { roleLeft } from './reach.ts';
 
 type Mount = Pick<MountInstance, 'prefix'>;
 
 /** A wait is logged after this long, and then every PROGRESS_MS. */
 const FIRST_PROGRESS_MS = 1000;
 const PROGRESS_MS = 5000;
-/** A node without a quorum must still stop. */
+/** Time limit for recording interrupted mounts: a node without a quorum must still stop. */
 const RECORD_MS_MAX = 2000;
 const RETRY_MS = 5000;
 
-export class OutsideCalls {
+/** Counts the external calls in progress, so that a planned stop can wait for them and record those that it interrupts. */
+export class ExternalCallTracker {
   readonly #env: Env;
   readonly #store: Store;
   readonly #scope = createScope();
@@ -32,9 +33,12 @@ export class OutsideCalls {
   /** Storage prefixes of the interrupted mounts that are not recorded yet. */
   readonly #unrecorded = new Set<string>();
   readonly #records = new Mutex();
-  /** Of the predecessor, until it is recorded. */
+  /** The predecessor's unclean stop, until it is recorded. */
   #uncleanStop: UncleanStop | undefined;
-  /** Whether a plugin has got a mount's storage since the last stop, and whether the stored marker says so, if that is known. */
+  /**
+   * Whether a plugin has been given a mount's storage since the last stop, and whether the stored marker says so, if that is
+   * known.
+   */
   #hasPlugins = false;
   #isMarked: boolean | undefined = false;
   #isRecording = false;
@@ -48,29 +52,29 @@ export class OutsideCalls {
     this.#ended = new Wakeup(env.timers);
   }
 
-  /** A stop is waiting, so background jobs begin no new work. */
+  /** Whether a stop is waiting. Background jobs then begin no new work. */
   get isStopping(): boolean {
     return this.#stops > 0;
   }
 
-  /** No call may begin. */
+  /** Whether new calls are refused. */
   get isClosed(): boolean {
     return this.#closings > 0 || this.#scope.signal.aborted;
   }
 
-  /** Another stop has closed the calls, and waits for them. */
+  /** Defined while another stop has closed the tracker and is waiting for the calls. */
   get settling(): Promise<void> | undefined {
     return this.#settling;
   }
 
-  /** A stop has nothing to wait for, and nothing to store. */
+  /** Whether a stop would have nothing to wait for and nothing to store. */
   get isIdle(): boolean {
     return this.#running.size === 0 && !this.#hasPlugins && this.#isRecorded();
   }
 
   /** Counts a call until the returned function is called. Refusal 503 once the role is stopping. */
   begin({ prefix }: Mount): () => void {
-    if (this.isClosed) throw roleLeft();
+    if (this.isClosed) throw roleChangeRefusal();
     const call = { prefix };
     this.#running.add(call);
     return () => {
@@ -79,19 +83,25 @@ export class OutsideCalls {
     };
   }
 
-  /** At the start of the role, before any plugin runs. Reads must keep working on a full disk, so a failed write is only retried. */
+  /**
+   * Records the predecessor's unclean stop. Call it at the start of the role, before any plugin runs. Reads must keep working on
+   * a full disk, so a failed write is only retried.
+   */
   async recordUncleanStop(): Promise<void> {
     this.#uncleanStop = await findUncleanStop(this.#env, this.#store);
     await this.#recordOrRetry();
   }
 
-  /** Before a plugin gets a mount's storage. The marker outlasts a crash, which may interrupt any of its calls. Never rejects. */
+  /**
+   * Stores the running marker before a plugin gets a mount's storage. The marker survives a crash, which may interrupt any of its
+   * calls. Never rejects.
+   */
   markRunning(): Promise<void> {
     this.#hasPlugins = true;
     return this.#recordOrRetry();
   }
 
-  /** Records the mount, and retries for as long as the role lasts. */
+  /** Records the mount as interrupted, and retries for as long as the role lasts. */
   interrupted({ prefix }: Mount): void {
     if (this.#scope.signal.aborted) return;
     this.#unrecorded.add(prefix);
@@ -195,7 +205,7 @@ export class OutsideCalls {
         if (uncleanStop) this.#uncleanStop = undefined;
         this.#isMarked = isRunning;
       } catch (failure) {
-        // It may have been committed all the same.
+        // The failed write may have been committed anyway.
         this.#isMarked = undefined;
         this.#warn('failed to record running plugins or interrupted calls', {
           storage: prefixes.join(),

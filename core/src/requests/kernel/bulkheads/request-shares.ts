@@ -1,4 +1,4 @@
-/** What a request holds of its tenant's shares: a slot, the memory of its body, and a call if its handler has to wait. */
+/** Per-tenant concurrency limits. A request holds a slot, memory for its body, and a call share if its handler has to wait. */
 
 import type { Env } from '../../../base/env.ts';
 import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../../../base/limits.ts';
@@ -26,7 +26,7 @@ const WHAT = {
   calls: 'requests that wait for an external system or for long work',
 } as const;
 
-/** One for all requests, so that none pays for a stack trace. */
+/** A single error instance for all requests, which avoids the cost of a stack trace. */
 const STALLED = new OverShare(
   'calls',
   429,
@@ -37,7 +37,7 @@ const STALLED = new OverShare(
 export const HELD: Error = new Error('the request is held back');
 
 type Pools = Readonly<Record<keyof typeof WHAT, Shares>> & {
-  /** Slots that go to whoever comes. A node with little to do never works out an owner. */
+  /** The number of slots handed out without regard to the tenant, so that a lightly loaded node never has to determine an owner. */
   unowned: number;
   readonly releaseUnowned: Release;
   readonly stalls: Stalls;
@@ -50,7 +50,7 @@ const SMALL_BODY_BYTES_MAX = 4096;
 
 const POOLS: Slot<{ pools?: Pools }> = { create: () => ({}) };
 
-/** Throws OverShare. `releaseShares` follows in any case. */
+/** Takes a request slot, or throws OverShare. The caller must call `releaseShares` in either case. */
 export function takeSlot(pass: Pass): void {
   const pools = poolsOf(pass.core);
   const { bodyBytes = 0 } = pass.request;
@@ -65,8 +65,8 @@ export function takeSlot(pass: Pass): void {
 }
 
 /**
- * Runs before the handler has stored anything. Endpoint and path are levels of their own: beside a role whose database hangs,
- * the mount serves its other roles, and its configuration can be repaired.
+ * Takes a call share, before the handler has stored anything. Endpoint and path have their own limits: if the database of one
+ * role hangs, the mount still serves its other roles, and its configuration can be repaired.
  */
 export async function takeCall(pass: Pass): Promise<void> {
   const { target, request } = pass;
@@ -83,7 +83,7 @@ export async function takeCall(pass: Pass): Promise<void> {
   if (pass.attempt.isHeld) throw HELD;
 }
 
-/** Throws OverShare, or Refusal 503 when this node leaves its role. */
+/** Waits until a held request may proceed. Throws OverShare, or Refusal 503 if this node leaves its role. */
 export async function awaitTurn({ core, target, attempt }: Pass): Promise<void> {
   const mayCall = await core.mounts
     .of(target.mount)
@@ -98,6 +98,7 @@ export function releaseShares({ slot, bodyShare, callShare, attempt }: Pass): vo
   attempt?.leave();
 }
 
+/** Counts a request that was refused for exceeding a share in the metrics. */
 export function countOverShare(
   { core, request: { namespace }, target }: Pass,
   { resource }: OverShare,
@@ -133,7 +134,10 @@ function waitOf({ core, target, request, forwarding }: Pass, mount: MountEntry):
     : 'call';
 }
 
-/** A request about a lease, and the renewal of the caller's token, wait for the mount that issued it. */
+/**
+ * Returns the mount that issued the lease or token that a request is about. Lease requests and the renewal of the caller's token
+ * wait for that mount.
+ */
 async function issuerOf({
   tx,
   request: { namespace, path },

@@ -15,35 +15,42 @@ import { Refusal } from '../../../base/refusal.ts';
 /** What a request waits for: work that it may share with others, a call of its own, or one that creates a dynamic secret. */
 export type Wait = 'work' | 'call' | 'secret';
 
+/** One request's wait for an external system. */
 export type Attempt = {
-  /** While true, the request must neither store its intent nor call. */
+  /** While true, the request must neither store its intent nor call the external system. */
   isHeld: boolean;
-  /** Ends the hold. False refuses the request. */
+  /** Waits for the hold to end. False means that the request must be refused. */
   awaitTurn(signal: Signal): Promise<boolean>;
-  /** Learns from the outcome of the call. */
+  /** Observes the outcome of the call, to update the state of the path. */
   watch<T>(call: Promise<T>): Promise<T>;
   leave(): void;
 };
 
-/** It exists while requests wait there. Times are monotonic. */
+/** The state of one path, which exists while requests wait on it. Times are monotonic. */
 type Path = {
   waiting: number;
   admittedAt: number;
   answeredAt: number;
   isStalled: boolean;
-  /** Resolves when the next request ends that is not held. */
+  /** Resolves when the next request that is not held ends. */
   ended: PromiseWithResolvers<true> | undefined;
 };
 
 const LONG_WAIT_MS = 5000;
-/** A stalled path keeps so many requests, and admits one more at each interval: the others may hang on dead connections. */
+/**
+ * A stalled path allows this many waiting requests, and admits one more at each interval, because the others may hang on dead
+ * connections.
+ */
 const WAITING_MAX = 32;
 const PROBE_INTERVAL_MS = 1000;
-/** More than the people who wait for an MFA push at one time, and longer than a burst of clients takes to arrive. */
+/**
+ * A short silence stalls a path only with this many waiting calls: more than the users who wait for an MFA push at one time. The
+ * silence is longer than a burst of clients takes to arrive.
+ */
 const CROWD = 100;
 const SILENCE_MS = 2000;
 const HOLD_AFTER_MS = 500;
-/** Outlasts the retry of a call to AWS whose first connection is dead. */
+/** Maximum hold time. It is longer than the retry of an AWS call whose first connection is dead. */
 const HOLD_MS_MAX = 15_000;
 
 export class Stalls {
@@ -58,7 +65,7 @@ export class Stalls {
     this.#clock = clock;
   }
 
-  /** Undefined refuses the request. */
+  /** Registers a request that will wait on a path. Returns undefined if it must be refused. */
   enter(name: string, mount: string, wait: Wait): Attempt | undefined {
     const now = this.#clock.monotonic();
     const path = this.#paths.get(name) ?? {

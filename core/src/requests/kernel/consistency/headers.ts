@@ -15,7 +15,7 @@ import {
   reachedBy,
 } from '../../../replication/performance/protocol/position.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import type { HttpAnswer } from '../answer.ts';
+import type { HttpResult } from '../answer.ts';
 import type { Core } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
 import type { StepAside } from '../routing/gate.ts';
@@ -46,7 +46,7 @@ export function hasConsistencyHeaders({ config, replication }: Core): boolean {
   return config.performanceStandby === true || replication.performance.mode() !== 'disabled';
 }
 
-/** Whether the client wants the active node in any case. Refusal 400, as from Vault, when the configuration forbids such a wish. */
+/** Whether the client demands the active node. Throws Refusal 400, as Vault does, if the configuration forbids that. */
 export function wantsActiveNode({ config }: Core, { headers }: Request): boolean {
   const forward = headers['x-vault-forward'] ?? '';
   const wish =
@@ -59,7 +59,10 @@ export function wantsActiveNode({ config }: Core, { headers }: Request): boolean
   return forward === 'active-node';
 }
 
-/** On the active node: undefined when the request may run. Otherwise it waits briefly, and rejects with Refusal 412. */
+/**
+ * On the active node: returns undefined if the state that the request requires is present. Otherwise waits briefly for it, and
+ * rejects with Refusal 412.
+ */
 export function awaitRequiredState(
   core: Core,
   request: Request,
@@ -76,28 +79,31 @@ export function awaitRequiredState(
     );
 }
 
-/** On a standby node that has caught up. */
+/** On a standby node that has caught up: whether the state that the request requires is missing. */
 export async function lacksRequiredState(core: Core, request: Request, tx: ReadTx): Promise<boolean> {
   const required = requiredIndex(core, request);
   return required !== undefined && replicatedIndex(await reached(core, tx)) < required;
 }
 
-/** Adds the header to the answer to a client's write. */
+/** Adds X-Vault-Index to the response to a client's write. */
 export async function withIndexHeader(
   pass: Pass,
-  answer: HttpAnswer,
+  answer: HttpResult,
   headerOf: (atPrimary: number) => Promise<string | undefined>,
-): Promise<HttpAnswer> {
+): Promise<HttpResult> {
   const { request, forwarding } = pass;
   const isWrite = !isRead(request) || pass.phase === 'committed' || forwarding?.kind === 'answered';
   const isOfClient = pass.state === 'active' && request.forwarded === undefined;
   if (!isWrite || !isOfClient || pass.target.declaration.outsideTransaction) return answer;
-  // A forwarded write that has not arrived yet is answered all the same.
+  // The client gets a response even if its forwarded write has not been replicated here yet.
   const value = await headerOf(forwarding?.kind === 'answered' ? forwarding.index : 0);
   return value === undefined ? answer : { ...answer, headers: { ...answer.headers, [INDEX_HEADER]: value } };
 }
 
-/** The state of this cluster, with at least the index `atPrimary` of the performance primary's WAL. Undefined while sealed. */
+/**
+ * Returns the X-Vault-Index value for the state of this cluster, with at least the index `atPrimary` of the performance primary's
+ * WAL. Undefined while sealed.
+ */
 export async function indexHeader(core: Core, atPrimary: number): Promise<string | undefined> {
   const clusterId = core.identity()?.clusterId;
   if (clusterId === undefined) return undefined;
@@ -112,8 +118,8 @@ export async function indexHeader(core: Core, atPrimary: number): Promise<string
 }
 
 /**
- * The greatest replicated index that the request names, on a secondary. A value that no cluster of this set has written requires
- * nothing: a client sends its last value with every request, and could never get a new one.
+ * Returns the greatest replicated index that the request names, on a secondary. A value that no cluster of this set has written
+ * requires nothing: a client sends its last value with every request, and could never get a new one.
  */
 function requiredIndex(core: Core, { headers }: Request): bigint | undefined {
   const given = headers[INDEX_HEADER];
@@ -123,7 +129,10 @@ function requiredIndex(core: Core, { headers }: Request): bigint | undefined {
   return indexes.reduce((greatest, index) => (index > greatest ? index : greatest)) || undefined;
 }
 
-/** After a restore on the primary the state may never come. Then it is enough to have all that the primary has now. */
+/**
+ * Waits for a replicated index. After a restore on the primary the index may never come, so it is enough to have everything that
+ * the primary has now.
+ */
 async function awaitIndex(core: Core, required: bigint): Promise<void> {
   const { performance } = core.replication;
   const { clock, timers, metrics } = core.env;
@@ -144,7 +153,7 @@ async function awaitIndex(core: Core, required: bigint): Promise<void> {
     }
     if (primary === 'not-asked' && waitedMs >= ASK_PRIMARY_AFTER_MS) {
       primary = 'asked';
-      // Without a connection the wait runs out.
+      // Without a connection the wait times out.
       performance.call(POSITION_CALL, {}, WAIT_MS_MAX).then(note, () => undefined);
     }
     await timers.sleep(POLL_MS);
@@ -155,7 +164,10 @@ function reached({ barrier, replication }: Core, tx: ReadTx): Promise<Reached> {
   return reachedBy(tx, barrier, replication.performance.roles.running());
 }
 
-/** The key is derived for this use and this set, so a value reveals no MAC under the barrier's key. */
+/**
+ * Returns the MAC function for the header. Its key is derived for this purpose and this replication set, so a value reveals no
+ * MAC under the barrier's key.
+ */
 function macOf(core: Core): Mac {
   const { env, barrier, memory } = core;
   const setId = core.replication.performance.setId();

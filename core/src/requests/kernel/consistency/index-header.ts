@@ -14,7 +14,7 @@ export type IndexState = { readonly clusterId: string; readonly local: bigint; r
 /** HMAC-SHA-256 in hex. */
 export type Mac = (text: string) => string;
 
-/** Together 64, as Go's client parses them. */
+/** The index and epoch bits add up to 64, the size that Go's client parses. */
 const INDEX_BITS = 40n;
 const EPOCH_BITS = 12n;
 
@@ -39,7 +39,7 @@ export function writeIndex({ clusterId, local, replicated }: IndexState, mac: Ma
   return toBase64(utf8(`${state}:${mac(state)}`));
 }
 
-/** Undefined for a value that is malformed, or was not written under this key. */
+/** Parses a header value. Returns undefined if it is malformed, or was not written under this key. */
 export function readIndex(value: string, mac: Mac): IndexState | undefined {
   const bytes = fromBase64(value);
   if (bytes === undefined || bytes.some((byte) => byte > 0x7f)) return undefined;

@@ -1,6 +1,6 @@
 /**
- * A forwarded write that was acknowledged before it reached this performance secondary. Only the active node knows whose it is
- * (`forwarding/freshness.ts`), so standby nodes forward every read until it has arrived.
+ * Tracks late writes. A late write is a forwarded write that was acknowledged before it reached this performance secondary. Only
+ * the active node knows whose it is (`forwarding/freshness.ts`), so standby nodes forward every read until it has arrived.
  */
 
 import { reachedBy } from '../../../replication/performance/protocol/position.ts';
@@ -15,7 +15,10 @@ const KEY = `${ROWS_PREFIX}late-write`;
 /** `index` is a replicated index in decimal, and `time` the Unix time of the response in ms. */
 type LateWrite = { readonly index: string; readonly time: number };
 
-/** `index` is in the primary's WAL. It never rejects: the write is done, and its client must be told so. */
+/**
+ * Stores the marker of a late write. `index` is in the primary's WAL. Never rejects: the write has succeeded, and its client must
+ * get that result.
+ */
 export async function storeLateWrite(core: Core, index: number): Promise<void> {
   const { barrier, config, env, replication, store } = core;
   if (!config.haEnabled) return;
@@ -29,7 +32,10 @@ export async function storeLateWrite(core: Core, index: number): Promise<void> {
     .catch(() => undefined);
 }
 
-/** A primary that has lost the write never reaches its index. Then it is enough to have all that it had later. */
+/**
+ * Whether a late write has yet to arrive. A primary that has lost the write never reaches its index, so it is enough to have
+ * everything that the primary had at a later time.
+ */
 export async function lacksLateWrite({ barrier }: Core, tx: ReadTx): Promise<boolean> {
   const late = await getFrozenJson<LateWrite>(tx, KEY);
   if (late === undefined || ((await loadProgress(tx)).completeAt ?? 0) > late.time) return false;

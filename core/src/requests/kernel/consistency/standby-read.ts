@@ -18,8 +18,8 @@ export interface ReadSource {
   /** Resolves when every write that was acknowledged before the call is here, and the settings have followed it. */
   catchUp(): Promise<void>;
   /**
-   * Inside the gate, before the answer: resolves if the node may still serve, and no entry of `read` is key material that the DR
-   * secondaries have not confirmed.
+   * Inside the gate, before the response: resolves if the node may still serve, and no entry of `read` is key material that the
+   * DR secondaries have not confirmed.
    */
   confirm(read: readonly string[]): Promise<void>;
 }
@@ -33,6 +33,7 @@ export async function confirmSharedData({ core, request, tx }: Pass): Promise<vo
   if (await lacksRequiredState(core, request, root)) notActive();
 }
 
+/** Confirms that this standby node may serve the read. Otherwise the request goes to the active node. */
 export async function confirmRead(pass: Pass): Promise<void> {
   assert(pass.standby !== undefined, 'only a standby node confirms a read');
   if (pass.isReadConfirmed) return;

@@ -1,4 +1,4 @@
-/** The store of a standby read. A transaction ends with NotActive at the first thing that only the active node can do. */
+/** The store of a standby read. A transaction fails with NotActive at the first operation that only the active node can do. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Namespace } from '../../../base/namespace.ts';
@@ -25,7 +25,7 @@ class StandbyTx implements Tx {
     this.#tx = tx;
   }
 
-  /** A handler may have caught the error. */
+  /** Throws again after such an operation, because a handler may have caught the error. */
   confirm(): void {
     if (this.#needsActiveNode) throw new NotActive();
   }

@@ -1,4 +1,7 @@
-/** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34), or on such a paths filter. */
+/**
+ * Delays a response while it depends on key material that the secondaries have not confirmed (R34), or on an unconfirmed paths
+ * filter.
+ */
 
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
@@ -21,25 +24,28 @@ export function awaitKeys(pass: Pass): Promise<void> | undefined {
     if (filters.length > 0)
       return core.replication.performance.confirmFilters(filters).then((warnings) => {
         for (const warning of warnings) warnKeepingStatus(pass, warning);
-        return cover(pass, touched);
+        return awaitKeyReplication(pass, touched);
       });
   }
-  return core.replication.keys.isIdle ? undefined : cover(pass, touched);
+  return core.replication.keys.isIdle ? undefined : awaitKeyReplication(pass, touched);
 }
 
-/** The world of a handler: in the namespace of its request, and with its keys tracked between its transactions too. */
-export function trackedWorld(
+/**
+ * Wraps a handler's ExternalContext so that it works in the request's namespace, and so that the storage keys of its own
+ * transactions are tracked too.
+ */
+export function trackedExternalContext(
   { touched, request: { namespace } }: Pass,
-  world: ExternalContext,
+  external: ExternalContext,
 ): ExternalContext {
-  if (touched === undefined && namespace === undefined) return world;
+  if (touched === undefined && namespace === undefined) return external;
   const tracked = (tx: ReadTx) => {
     const root = inNamespace(withoutWrites(tx), undefined);
     return inNamespace(touched === undefined ? root : new TrackedTx(root, touched), namespace);
   };
-  const { readAll, writeAll, instance } = world;
+  const { readAll, writeAll, instance } = external;
   return {
-    ...world,
+    ...external,
     read: (work) => readAll(async (tx) => work(await instance.view(tracked(tx)))),
     readAll: (work) => readAll((tx) => work(tracked(tx))),
     write: (work) => writeAll(async (tx) => work(await instance.view(tracked(tx)))),
@@ -47,7 +53,7 @@ export function trackedWorld(
   };
 }
 
-async function cover(pass: Pass, { read, written }: TouchedKeys): Promise<void> {
+async function awaitKeyReplication(pass: Pass, { read, written }: TouchedKeys): Promise<void> {
   const { keys } = pass.core.replication;
   if (written.length > 0) {
     const warning = await keys.afterWrite(written);
@@ -65,7 +71,7 @@ async function cover(pass: Pass, { read, written }: TouchedKeys): Promise<void> 
   await keys.beforeUse(used, demandOfMount(pass.core, pass.target.mount));
 }
 
-/** The answer shows settings or public keys, and nothing that was made with a key. */
+/** Whether the response shows only settings or public keys, and nothing that was produced with a key. */
 function onlyDescribes({ request, target, core }: Pass): boolean {
   if (request.operation !== 'read') return request.operation === 'list';
   if (target.declaration.access === 'unauthenticated') return true;
@@ -84,7 +90,7 @@ function warnKeepingStatus(pass: Pass, warning: string): void {
   else warn(pass, warning);
 }
 
-/** The answer is composed already. One without content gets a body, as it has in every release. */
+/** Adds a warning to a response that is already composed. A response without content gets a body, as in every release. */
 function warn(pass: Pass, warning: string): void {
   const { response, request, target } = pass;
   if (response === undefined || response.bare !== undefined || response.raw !== undefined) return;

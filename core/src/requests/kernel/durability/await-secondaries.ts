@@ -1,6 +1,6 @@
 /**
- * Which requests depend on the secondaries, under a write lease or in synchronous mode. With both off, a request pays for
- * `isGuarded` alone.
+ * Decides which requests must wait for the secondaries, under a write lease or in synchronous mode. With both off, the only cost
+ * is `isGuarded`.
  */
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
@@ -11,37 +11,49 @@ import { changesOtherMounts, demandsOf } from './mount-demands.ts';
 
 export const DURABILITY_HEADER = 'x-holdfast-durability';
 
-/** Operators bring secondaries back through these paths. */
-const OF_REPLICATION = 'sys/replication/';
+/** These paths are never guarded, because operators use them to reconnect secondaries. */
+const REPLICATION_PREFIX = 'sys/replication/';
 
-/** Before a commit, which waits for the request's audit line too. `writes` is false for one that stores nothing. */
+/**
+ * Runs before a commit: waits for the write guard's admission and for the request's audit line. `writes` is false for a commit
+ * that stores nothing.
+ */
 export function beforeCommit(pass: Pass, writes: boolean): Promise<void> | undefined {
   if (!writes || !isGuarded(pass)) return pass.requestLine;
   return admit(pass).then(() => pass.requestLine);
 }
 
-/** Holds the answer back until what it promises is as durable as its mount says. */
+/** Delays the response until its result is as durable as the mount requires. */
 export function awaitSecondaries(pass: Pass): Promise<void> | undefined {
-  return isGuarded(pass) && (pass.admitted || vouchesForState(pass)) ? confirm(pass) : undefined;
+  return isGuarded(pass) && (pass.admitted || assertsState(pass)) ? confirm(pass) : undefined;
 }
 
-/** Whether the answer says that something is gone, which only the node that hears the secondaries may. */
+/**
+ * Whether the response asserts that something is deleted. Only the node that receives the secondaries' acknowledgements may send
+ * it.
+ */
 export function needsSecondaries(pass: Pass): boolean {
-  return isGuarded(pass) && vouchesForState(pass);
+  return isGuarded(pass) && assertsState(pass);
 }
 
-/** Whether `coveredWorld` confirms each write. A read stores only what it could compute again, such as a CRL. */
+/**
+ * Whether `coveredExternalContext` waits for the secondaries after each write. A read stores only what it could compute again,
+ * such as a CRL.
+ */
 export function isCovered(pass: Pass): boolean {
   return isGuarded(pass) && (pass.request.operation !== 'read' || pass.admitted !== undefined);
 }
 
-/** The world of a handler that stores a password before it sets it outside: the secondaries have it first. */
-export function coveredWorld(pass: Pass, world: ExternalContext): ExternalContext {
+/**
+ * Wraps a handler's ExternalContext so that each write waits for the secondaries. They then have a stored password before the
+ * handler sets it in the external system.
+ */
+export function coveredExternalContext(pass: Pass, external: ExternalContext): ExternalContext {
   const held = refusalByExport(pass);
   // An export must not miss even what a read stores. Earlier requests have ended with its role change.
   if (held !== undefined)
-    return { ...world, write: () => Promise.reject(held), writeAll: () => Promise.reject(held) };
-  if (!isCovered(pass)) return world;
+    return { ...external, write: () => Promise.reject(held), writeAll: () => Promise.reject(held) };
+  if (!isCovered(pass)) return external;
   const covered =
     (write: ExternalContext['write']): ExternalContext['write'] =>
     async (work) => {
@@ -51,22 +63,28 @@ export function coveredWorld(pass: Pass, world: ExternalContext): ExternalContex
       await confirm(pass);
       return result;
     };
-  return { ...world, write: covered(world.write), writeAll: covered(world.writeAll) };
+  return { ...external, write: covered(external.write), writeAll: covered(external.writeAll) };
 }
 
-/** For writes that a plugin commits itself. The answer then waits for the secondaries. */
+/** Runs the write guard's admission for writes that a plugin commits itself. The response then waits for the secondaries. */
 export async function admitWrites(pass: Pass): Promise<void> {
   if (pass.admitted === undefined && isGuarded(pass)) await admit(pass);
 }
 
-/** A 503 says that nothing was written. That is wrong once the intent is stored, and perhaps carried out. Otherwise it names an export that is the cause. */
+/**
+ * Adjusts a 503 of the write guard, which means that nothing was written. Once the intent is stored, and perhaps executed, it
+ * becomes a 504. Otherwise it names the export, if one is the cause.
+ */
 export function afterIntent(pass: Pass, failure: unknown): unknown {
   if (!(failure instanceof UnconfirmedWrite) || failure.status !== 503) return failure;
   if (pass.intended) return new UnconfirmedWrite(504, SAFETY_TEXT.interrupted);
   return refusalByExport(pass) ?? failure;
 }
 
-/** Defined while an export stops writes. A request worker hands every write to the main thread. */
+/**
+ * Returns the refusal for a write while an export stops writes, or else undefined. A request worker hands every write to the main
+ * thread.
+ */
 export function refusalByExport(pass: Pass): UnconfirmedWrite | undefined {
   return !pass.isOnWorker && pass.core.replication.guard.isHeld
     ? new UnconfirmedWrite(503, SAFETY_TEXT.heldForExport)
@@ -80,20 +98,22 @@ function isGuarded(pass: Pass): boolean {
   if (!pass.core.replication.guard.guardsAll)
     return mount.config.durability !== undefined || changesOtherMounts(route.endpoint);
   if (mount !== SYSTEM_MOUNT) return true;
-  return !declaration.outsideTransaction && !pass.request.path.startsWith(OF_REPLICATION) && !activates(pass);
+  return (
+    !declaration.outsideTransaction && !pass.request.path.startsWith(REPLICATION_PREFIX) && !activates(pass)
+  );
 }
 
-/** A new secondary unwraps its activation token. */
+/** Whether the request is a new secondary unwrapping its activation token. */
 function activates({ response }: Pass): boolean {
-  return response?.wrappedAt?.startsWith(OF_REPLICATION) === true;
+  return response?.wrappedAt?.startsWith(REPLICATION_PREFIX) === true;
 }
 
 /**
- * A deletion or revocation that is sent again finds nothing to write, and its success still says that the thing is gone.
- * Requests that only compute, such as an encryption, answer with data.
+ * Whether a success asserts something about the stored state. A repeated deletion or revocation writes nothing, but its success
+ * still says that the item is deleted. Requests that only compute, such as an encryption, return data.
  */
-function vouchesForState({ request, response, envelope, target, forwarding }: Pass): boolean {
-  // The performance primary has vouched for it.
+function assertsState({ request, response, envelope, target, forwarding }: Pass): boolean {
+  // The performance primary has already waited for its secondaries.
   if (forwarding !== undefined) return false;
   if (request.operation === 'read' || request.operation === 'list' || response === undefined) return false;
   const content =

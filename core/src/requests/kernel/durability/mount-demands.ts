@@ -1,4 +1,4 @@
-/** How many secondaries a request needs, by the mounts that its declaration says it changes. */
+/** Computes how many secondaries must confirm a request (its demands), from the mounts that its endpoint declares it changes. */
 
 import type { Endpoint } from '@holdfast/api';
 import { namespacePath } from '../../../base/namespace.ts';
@@ -12,7 +12,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
 
-/** Behind so many synchronous mounts without a lease, the next one counts as if it had some. */
+/** The number of synchronous mounts that are checked for leases. The next one is assumed to have some. */
 const ISSUERS_MAX = 32;
 const LEASES_FOLDER = 'local/lease/';
 
@@ -39,7 +39,7 @@ export async function demandsOf(pass: Pass): Promise<readonly DurabilityDemand[]
   return demands.map((demand) => ({ ...demand, renewal }));
 }
 
-/** A renewal may also spend a use of its caller's token, or change the groups of an entity. */
+/** Whether a renewal wrote nothing else. It may also spend a use of its caller's token, or change the groups of an entity. */
 function writesOnlyRenewal({ touched, target }: Pass): boolean {
   const others = new Set(touched?.written.filter((key) => !key.startsWith(LEASES_FOLDER)));
   const renewedTokens = target.route.endpoint.backend === 'sys' ? 0 : 1;
@@ -73,13 +73,13 @@ async function demandsOfMounts({
 async function demandsAt(core: Core, tx: ReadTx, path: string): Promise<readonly DurabilityDemand[]> {
   const found = await findMountInCluster(tx, path);
   if (found !== undefined) return [demandOfMount(core, found.mount)];
-  // Other mounts below the prefix may follow the server.
+  // Other mounts below the prefix may use the server's default.
   return [undefined, await durabilityBelow(tx, path)].map((secondaries) => ({ path, secondaries }));
 }
 
 /**
- * The synchronous mounts whose credentials may end with a token. The token itself cannot tell: its tree may be of any size,
- * and a repeated revocation no longer finds it. But it has nothing outside its namespace.
+ * Returns the synchronous mounts whose credentials may be revoked with a token. The token cannot be used to find them: its tree
+ * may be of any size, and a repeated revocation no longer finds it. But it has no leases outside its namespace.
  */
 async function issuers(tx: ReadTx, namespace: string): Promise<readonly DurabilityDemand[]> {
   const found: DurabilityDemand[] = [];

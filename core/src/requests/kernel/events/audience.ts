@@ -37,11 +37,11 @@ import {
   type Rights,
 } from './rights.ts';
 
-export type Joining = Interest & { readonly owner: Owner; readonly sink: EventSink };
+export type NewSubscriber = Interest & { readonly owner: Owner; readonly sink: EventSink };
 
 export type Recipients = 'all' | 'version-caches';
 
-/** A subscriber's place in the audience. */
+/** A subscriber's handle on its registration. */
 export type Membership = {
   readonly engines: readonly string[];
   isOpen(): boolean;
@@ -49,12 +49,12 @@ export type Membership = {
   wants(shown: Event): boolean;
   /** Ends the subscription. */
   fail(failure: unknown): void;
-  /** Without a call of its sink. */
+  /** Removes the subscriber without calling its sink. */
   remove(): void;
 };
 
-type Subscriber = Joining & {
-  /** It gets what has a higher sequence number. */
+type Subscriber = NewSubscriber & {
+  /** The subscriber gets the events with a higher sequence number. */
   readonly since: number;
   /** The engines that have events of its type. */
   readonly engines: readonly string[];
@@ -64,9 +64,9 @@ type Subscriber = Joining & {
 };
 
 const SUBSCRIPTIONS_MAX = 16_384;
-/** Less than one listener takes, so that no tenant fills that either. */
+/** One tenant's share of the subscriptions. It is less than one listener accepts, so that no tenant can fill a listener either. */
 const TENANT_FRACTION = 1 / 8;
-/** Cached for one subscriber. */
+/** Maximum number of grants cached for one subscriber. */
 const GRANTS_MAX = 64;
 /** With fewer candidates for the average event, no subscriber is the cause of a backlog. */
 const COSTLY_FAN_OUT_MIN = 8;
@@ -93,11 +93,11 @@ export class Audience {
   readonly #ofLeases = new Set<Subscriber>();
   readonly #versionCaches = new Set<Subscriber>();
   readonly #shares = new Shares(SUBSCRIPTIONS_MAX, TENANT_FRACTION);
-  /** Those whose filter names its data paths. The others are in `#byPolicy`, with paths from the root namespace. */
+  /** The subscribers whose filter names its data paths. The others are in `#byPolicy`. Paths are relative to the root namespace. */
   readonly #byFilter = new PathIndex<Subscriber>();
   readonly #byPolicy = new PathIndex<Subscriber>();
   readonly #byStorageKey = new PathIndex<Subscriber>();
-  /** Since `forgetWork`: what each has cost, in candidates, for how many events. */
+  /** The cost of each subscriber since `forgetWork`, in candidates, and the number of events in that time. */
   readonly #work = new Map<Subscriber, number>();
   #events = 0;
 
@@ -133,7 +133,7 @@ export class Audience {
     return this.#shares.available(owner) > 0;
   }
 
-  add(joining: Joining, since: number): Membership {
+  add(joining: NewSubscriber, since: number): Membership {
     const engines = this.#core.backends
       .filter(({ events }) => events?.types.some((type) => matchesAny([joining.type], type)))
       .map(({ name }) => name);
@@ -158,7 +158,10 @@ export class Audience {
     for (const key of keys) this.#byStorageKey.collect(key, this.#stale);
   }
 
-  /** They are in no storage key, and a root key rotation may revoke them. */
+  /**
+   * Marks the rights of batch tokens as stale. Batch tokens have no storage key to watch, and a root key rotation may revoke
+   * them.
+   */
   invalidateBatchTokens(): void {
     for (const subscriber of this.#all)
       if (isBatchText(subscriber.request.token ?? '')) this.#stale.add(subscriber);
@@ -177,7 +180,7 @@ export class Audience {
     }
   }
 
-  /** `event.namespace` counts from the root. */
+  /** Sends an event to the subscribers that may see it. `event.namespace` is relative to the root. */
   async deliver(
     event: Event,
     namespace: Namespace | undefined,
@@ -303,7 +306,10 @@ export class Audience {
     return rights;
   }
 
-  /** Each key is watched before it is read, so no commit falls in between. Any failure ends the subscription. */
+  /**
+   * Runs a read transaction for a subscriber's rights. Each key is watched before it is read, so no commit falls in between. Any
+   * failure ends the subscription.
+   */
   async #read<T>(subscriber: Subscriber, work: (tx: ReadTx) => Promise<T>): Promise<T | undefined> {
     if (!this.#all.has(subscriber)) return undefined;
     const watch = (key: string, glob = '') => {
@@ -364,13 +370,14 @@ function mayCover({ request, namespaces }: Interest, namespace: Namespace | unde
   return (namespaces.length === 0 ? sameNamespace : isWithin)(namespace, request.namespace);
 }
 
+/** Whether a subscription includes the events of `namespace`. */
 export function covers({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
   if (sameNamespace(namespace, request.namespace)) return true;
   if (!isWithin(namespace, request.namespace)) return false;
   return matchesAny(namespaces, relativeTo(request.namespace, namespacePath(namespace)).slice(0, -1));
 }
 
-/** A client joins namespace and path, and sends the result to the same listener. */
+/** Returns the event as this subscriber sees it. A client joins namespace and path, and sends the result to the same listener. */
 export function shownTo({ request }: Interest, event: Event): Event {
   const { chroot } = request.listener;
   return chroot === undefined ? event : { ...event, namespace: event.namespace.slice(chroot.length) };

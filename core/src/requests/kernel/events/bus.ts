@@ -6,11 +6,11 @@ import { type EventFilter, parseEventFilter } from '../../../model/events/filter
 import type { MountEvent } from '../../../model/logical/mount-events.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { Core } from '../core.ts';
-import { ofNode } from './cluster-events.ts';
+import { nodeEvent } from './cluster-events.ts';
 import { Dispatcher, isServing, NOT_SERVING } from './dispatcher.ts';
 import type { Interest } from './rights.ts';
 
-/** By the kind of the last event. */
+/** The reason for closing, by the kind of the last event. */
 const CLOSING_REASONS = {
   sealed: 'this node is being sealed or shut down',
   'step-down': 'this node is giving up the active role',
@@ -36,7 +36,10 @@ export class EventBus {
     return parseEventFilter(source, this.#loadRegex);
   }
 
-  /** It changes nothing, so a handler may call it. Refusal 429 beyond the share of the token's namespace or entity. */
+  /**
+   * Checks a new subscription and returns the function that opens it. It changes nothing, so a handler may call it. Throws
+   * Refusal 429 beyond the share of the token's namespace or entity.
+   */
   admit(token: TokenEntry, interest: Interest): Subscription['open'] {
     const owner = ownerOf(token.namespace, token.entityId || token.parent || token.accessor);
     if (!this.#hasRoom(owner)) throw new OverShare('subscriptions', 429, FULL.reason);
@@ -48,7 +51,7 @@ export class EventBus {
     };
   }
 
-  /** `prefix` is the mount's storage. */
+  /** Publishes an event of a mount. `prefix` is the mount's storage prefix. */
   notify(prefix: string, event: MountEvent): void {
     this.#dispatcher?.enqueue({ kind: 'of-mount', prefix, event });
   }
@@ -58,7 +61,7 @@ export class EventBus {
     const reason = CLOSING_REASONS[cause];
     this.#dispatcher?.close(
       { kind: cause === 'role-change' ? 'resync' : 'unavailable', reason },
-      ofNode(cause, reason),
+      nodeEvent(cause, reason),
     );
     this.#dispatcher = undefined;
   }
@@ -68,7 +71,7 @@ export class EventBus {
   }
 }
 
-/** `open` returns before it calls the sink. */
+/** Ends a subscription asynchronously, because `open` must return before it calls the sink. */
 function refuse(sink: EventSink, ending: Ending): () => void {
   let isStopped = false;
   void Promise.resolve().then(() => isStopped || sink.end(ending));

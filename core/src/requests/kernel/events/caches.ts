@@ -1,9 +1,15 @@
-/** What a subscriber needs beyond Vault's events to keep its cache current. It asks by a header, or its handshake tells. */
+/**
+ * What a subscriber needs beyond Vault's events to keep its cache current. It requests this with a header, or is recognized by
+ * its handshake.
+ */
 import { badRequest } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { Interest } from './rights.ts';
 
-/** It is a header because the operator and the proxy can be given one, but no query parameter. */
+/**
+ * This is a header because the Vault Secrets Operator and Vault Proxy can be configured with a header, but not with a query
+ * parameter.
+ */
 export const CATCH_UP_HEADER = 'x-holdfast-catch-up';
 
 /** The Vault Secrets Operator adds its `User-Agent` to any that is configured. */

@@ -20,35 +20,35 @@ import { mountByUuid } from '../../../model/mounts/table.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { indexHeader } from '../consistency/headers.ts';
 import type { Core } from '../core.ts';
-import { covers, type Joining, type Membership, shownTo } from './audience.ts';
-import { ofHistory } from './cluster-events.ts';
+import { covers, type Membership, type NewSubscriber, shownTo } from './audience.ts';
+import { eventFromHistory } from './cluster-events.ts';
 import { engineEvent } from './engine-event.ts';
 import { leaseEvent } from './lease-events.ts';
 import { RecentChanges } from './recent-changes.ts';
 import { allows, loadGrant, loadRights } from './rights.ts';
 import { type Page, secretPages } from './secret-walk.ts';
 
-type Member = Joining & Membership;
+type Member = NewSubscriber & Membership;
 
 type Job = {
-  /** It stands for all members, also after it has closed. */
+  /** Represents all subscribers of the job, even after it has closed. */
   readonly first: Member;
   readonly kind: CatchUpKind;
   readonly members: Set<Member>;
-  /** Each step gives the number of secrets that it has looked at. */
+  /** Each step yields the number of secrets that it has examined. */
   readonly steps: AsyncGenerator<number, void>;
   retries: number;
 };
 
-/** Sent to one subscription. */
+/** Maximum number of secrets sent to one subscription. */
 export const CATCH_UP_SECRETS_MAX = 10_000;
-/** For all subscriptions together. */
+/** Rate limit for all subscriptions together. */
 export const CATCH_UP_SECRETS_PER_SECOND_MAX = 5000;
 /** A further copy of an event costs only a write to a socket. */
 const COPIES_PER_SECOND_MAX = 50_000;
-/** For a client that has not read what it was sent. */
+/** Pause before retrying a client that has not read what it was sent. */
 const RETRY_MS = 250;
-/** After so many, those that read go on without it. */
+/** After this many retries, the other subscribers continue without the slow client. */
 const RETRIES_MAX = 8;
 const MEMBERS_MAX = 64;
 
@@ -57,9 +57,9 @@ export class CatchUps {
   readonly #scope: Scope;
   readonly #source: string;
   readonly #fail: (error: unknown) => void;
-  /** By tenant, in the order of their turns. */
+  /** Waiting jobs by tenant, in round-robin order. */
   readonly #waiting = new Map<string | undefined, Set<Job>>();
-  /** Those that have not begun, by `likenessOf`. The longer the backlog, the more subscriptions join each. */
+  /** Jobs that have not begun, by `likenessOf`. The longer the backlog, the more subscriptions join each. */
   readonly #gathering = new Map<string | undefined, Job>();
   readonly #recent: RecentChanges;
   readonly #throttle: Throttle;
@@ -124,7 +124,7 @@ export class CatchUps {
     return undefined;
   }
 
-  /** Members that hold up the others for too long start again in a job of their own. */
+  /** Whether the job must wait for slow subscribers. Those that delay the others for too long start again in a job of their own. */
   #mustWait(job: Job): boolean {
     const behind = [...job.members].filter(({ sink }) => sink.isBehind?.());
     if (behind.length === job.members.size || (behind.length > 0 && job.retries++ < RETRIES_MAX)) return true;
@@ -164,14 +164,14 @@ export class CatchUps {
     }
   }
 
-  /** Nobody is subscribed to a DR secondary at the time of its promotion. */
+  /** Returns the event of the last promotion, because nobody is subscribed to a DR secondary when it is promoted. */
   async #promotion(member: Member): Promise<readonly Event[]> {
     if (!covers(member, undefined) || !matchesAny([member.type], 'replication/dr/promoted')) return [];
     const { replication, store, env } = this.#core;
     const last = (await replication.history.events()).findLast(({ kind }) => kind === 'promoted');
     if (last === undefined) return [];
     const event = {
-      ...ofHistory('dr', last),
+      ...eventFromHistory('dr', last),
       id: uuid(env.entropy),
       source: this.#source,
       time: last.time,
@@ -188,7 +188,7 @@ export class CatchUps {
         const events = page.items.map((lease) => leaseEvent(env.entropy, lease, origin));
         return this.#allowed(tx, member, page.namespace, events);
       }
-      // It may have moved to another tenant since the walk found it.
+      // The mount may have moved to another tenant since the walk found it.
       const mount = await mountByUuid(tx, page.mount, page.mount.uuid);
       if (mount === undefined || !covers(member, mount.namespace)) return [];
       const events = page.items.map((given) => engineEvent(env.entropy, mount, given, origin));
@@ -244,7 +244,10 @@ export class CatchUps {
   }
 }
 
-/** Undefined with a filter, which can end its own subscription. */
+/**
+ * Returns a key that is equal for subscriptions that can share a job. Undefined with a filter, which can end its own
+ * subscription.
+ */
 function likenessOf({ request, filter, catchUp }: Member): string | undefined {
   if (filter !== NO_FILTER) return undefined;
   const { token, remoteAddress, namespace, listener, path, query, body, wrapTtlMs } = request;

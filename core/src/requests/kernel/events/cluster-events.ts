@@ -2,34 +2,34 @@
 import type { Notice } from '../../../replication/operations/history/history.ts';
 import type { ReplicationKind } from '../../../replication/skeleton/kind.ts';
 
-export type OwnEvent = { readonly type: string; readonly metadata: Readonly<Record<string, string>> };
+export type ClusterEvent = { readonly type: string; readonly metadata: Readonly<Record<string, string>> };
 
 const BACKUP = 'backup-';
 
-/** The history keeps its released spelling of these. */
+/** Event names that differ from the replication history, which keeps its released spelling. */
 const RENAMED: Readonly<Record<string, string>> = {
   'primary-heard': 'primary-connected',
   'primary-silent': 'primary-disconnected',
   'secondary-silent': 'secondary-disconnected',
 };
 
-export function ofHistory(replication: ReplicationKind, notice: Notice): OwnEvent {
+export function eventFromHistory(replication: ReplicationKind, notice: Notice): ClusterEvent {
   return notice.kind.startsWith(BACKUP)
-    ? ownEvent('backup', 'sys/replication/dr/backup/status', {
+    ? clusterEvent('backup', 'sys/replication/dr/backup/status', {
         ...notice,
         kind: notice.kind.slice(BACKUP.length),
       })
-    : ownEvent(`replication/${replication}`, `sys/replication/${replication}/status`, {
+    : clusterEvent(`replication/${replication}`, `sys/replication/${replication}/status`, {
         ...notice,
         kind: RENAMED[notice.kind] ?? notice.kind,
       });
 }
 
-export function ofNode(kind: string, text: string): OwnEvent {
-  return ownEvent('node', 'sys/leader', { kind, level: 'info', text });
+export function nodeEvent(kind: string, text: string): ClusterEvent {
+  return clusterEvent('node', 'sys/leader', { kind, level: 'info', text });
 }
 
-function ownEvent(family: string, path: string, { kind, level, text, details }: Notice): OwnEvent {
+function clusterEvent(family: string, path: string, { kind, level, text, details }: Notice): ClusterEvent {
   return {
     type: `${family}/${kind}`,
     metadata: { ...details, level, message: text, modified: 'false', operation: kind, path, data_path: path },

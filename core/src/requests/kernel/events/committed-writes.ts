@@ -7,11 +7,12 @@ import { parseFrozen } from '../../../storage/barrier/json-entry.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 
 /** Matches the storage prefix of a secrets engine. Of the root namespace's identity, which logins write, only the signing keys count. */
-export const OF_ENGINE = /^(?:(?:shared|local)\/logical\/[^/]+\/|shared\/identity\/(?=oidc\/key\/))/;
+export const ENGINE_PREFIX_PATTERN =
+  /^(?:(?:shared|local)\/logical\/[^/]+\/|shared\/identity\/(?=oidc\/key\/))/;
 
 /**
- * A performance secondary commits many of its primary's entries as one, which keeps only the last write of each key.
- * `replicated` has them all, in order.
+ * Yields the writes of a WAL entry. A performance secondary commits many of its primary's entries as one, which keeps only the
+ * last write of each key. `replicated` has them all, in order.
  */
 export function* committedWrites(
   barrier: BarrierControl,
@@ -20,9 +21,10 @@ export function* committedWrites(
 ): Generator<CommittedWrite & { readonly prefix: string }> {
   const exists = new Map(ops.map(({ key, was }) => [key, was !== undefined]));
   const isOfPrimary =
-    replicated !== undefined && ops.some(({ key }) => key.startsWith('shared/') && OF_ENGINE.test(key));
+    replicated !== undefined &&
+    ops.some(({ key }) => key.startsWith('shared/') && ENGINE_PREFIX_PATTERN.test(key));
   for (const { key, value } of isOfPrimary ? replicated : ops) {
-    const prefix = OF_ENGINE.exec(key)?.[0];
+    const prefix = ENGINE_PREFIX_PATTERN.exec(key)?.[0];
     if (prefix === undefined) continue;
     yield {
       prefix,

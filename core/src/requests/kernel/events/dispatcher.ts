@@ -21,10 +21,10 @@ import type { EncodedRecord, LogRecord } from '../../../storage/ledger/ledger.ts
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { indexHeader } from '../consistency/headers.ts';
 import type { Core } from '../core.ts';
-import { Audience, type Joining, type Recipients } from './audience.ts';
+import { Audience, type NewSubscriber, type Recipients } from './audience.ts';
 import { CatchUps } from './catch-up.ts';
-import { type OwnEvent, ofHistory } from './cluster-events.ts';
-import { committedWrites, OF_ENGINE, plaintextOf } from './committed-writes.ts';
+import { type ClusterEvent, eventFromHistory } from './cluster-events.ts';
+import { committedWrites, ENGINE_PREFIX_PATTERN, plaintextOf } from './committed-writes.ts';
 import { engineEvent } from './engine-event.ts';
 import { isSecretLeaseKey, LeaseWatch, leaseEvent } from './lease-events.ts';
 import { MountWatch } from './mount-watch.ts';
@@ -37,7 +37,7 @@ type Item =
     }
   | { readonly kind: 'mount-table'; readonly records: readonly EncodedRecord[] }
   | { readonly kind: 'of-mount'; readonly prefix: string; readonly event: MountEvent }
-  | { readonly kind: 'of-cluster'; readonly event: OwnEvent }
+  | { readonly kind: 'of-cluster'; readonly event: ClusterEvent }
   | { readonly kind: 'resync'; readonly mount: MountEntry | undefined };
 
 /** `queued` is on the monotonic clock. */
@@ -48,7 +48,7 @@ type Queued = {
   readonly queued: number;
 };
 
-/** What the items that are taken from the queue together share. */
+/** State shared by the items that are taken from the queue together. */
 type Round = { readonly pace: Pace; index?: string | undefined };
 
 const QUEUE_BYTES_MAX: number = 128 * 1024 * 1024;
@@ -61,7 +61,7 @@ const CHECK_INTERVAL_MS = 500;
 const BUSY_COMMITS_MIN = 100;
 const BATCH_MS = 100;
 const DRAIN_MS_MAX = 1000;
-/** It outlasts its last subscriber, so that a reconnect needs no new scan of the mount table. */
+/** How long the dispatcher outlives its last subscriber, so that a reconnect needs no new scan of the mount table. */
 const IDLE_MS_MAX = 60_000;
 
 export const NOT_SERVING: Ending = { kind: 'unavailable', reason: 'this node has stopped serving' };
@@ -81,7 +81,7 @@ export class Dispatcher {
   readonly #audience: Audience;
   readonly #mounts: MountWatch;
   readonly #catchUps: CatchUps;
-  /** Only while somebody asks for leases: it must see each of their writes. */
+  /** Defined only while a subscriber wants lease events. It must see every write of a lease. */
   #leases: LeaseWatch | undefined;
   readonly #unwatch: readonly (() => void)[];
   readonly #queue: Queued[] = [];
@@ -115,10 +115,10 @@ export class Dispatcher {
         this.#wake();
       }),
       replication.history.watch((notice) =>
-        this.enqueue({ kind: 'of-cluster', event: ofHistory('dr', notice) }),
+        this.enqueue({ kind: 'of-cluster', event: eventFromHistory('dr', notice) }),
       ),
       replication.performanceMonitor.history.watch((notice) =>
-        this.enqueue({ kind: 'of-cluster', event: ofHistory('performance', notice) }),
+        this.enqueue({ kind: 'of-cluster', event: eventFromHistory('performance', notice) }),
       ),
     ];
     new Jobs(env, undefined, this.#scope).every(CHECK_INTERVAL_MS, {
@@ -136,7 +136,7 @@ export class Dispatcher {
     return this.#audience.hasRoom(owner);
   }
 
-  add(joining: Joining): () => void {
+  add(joining: NewSubscriber): () => void {
     const membership = this.#audience.add(joining, this.#sequence);
     if (joining.catchUp) this.#catchUps.add({ ...joining, ...membership }, joining.catchUp);
     this.#wake();
@@ -153,7 +153,7 @@ export class Dispatcher {
   }
 
   /** Ends all subscriptions after the queued events, the changes of roles until now, and `last`. The caller does not wait. */
-  close(ending: Ending, last?: OwnEvent): void {
+  close(ending: Ending, last?: ClusterEvent): void {
     if (!this.isOpen) return;
     const { replication, env } = this.#core;
     replication.history.sample();
@@ -170,7 +170,7 @@ export class Dispatcher {
   #committed(keys: readonly string[], records: readonly EncodedRecord[]): void {
     const role = this.#core.replication.performance.roles.running();
     const applier = role?.kind === 'secondary' ? role.applier : undefined;
-    // Tokens and policies are a mixture too, so nothing more is delivered.
+    // Tokens and policies are a mix of old and new entries too, so nothing more is delivered.
     if (applier?.isPartial) this.#end(REPLACED);
     this.#audience.invalidate(keys);
     if (!this.isOpen) return;
@@ -178,7 +178,11 @@ export class Dispatcher {
     if (this.#mounts.committed(keys, ++this.#sequence)) this.enqueue({ kind: 'mount-table', records });
     const { wantsEngines, wantsLeases } = this.#audience;
     this.#leases = wantsLeases ? (this.#leases ?? new LeaseWatch(this.#core.store)) : undefined;
-    if (keys.some((key) => (wantsEngines && OF_ENGINE.test(key)) || (wantsLeases && isSecretLeaseKey(key))))
+    if (
+      keys.some(
+        (key) => (wantsEngines && ENGINE_PREFIX_PATTERN.test(key)) || (wantsLeases && isSecretLeaseKey(key)),
+      )
+    )
       this.enqueue({ kind: 'commit', records, replicated: applier?.uncommitted });
     else if (this.#audience.hasStale) this.#wake();
   }
@@ -192,7 +196,7 @@ export class Dispatcher {
     const backlogMs = now - (this.#current?.queued ?? now);
     if (backlogMs > BACKLOG_MS_MAX || this.#bytes > QUEUE_BYTES_MAX / 4) this.#audience.shed();
     else this.#audience.forgetWork();
-    // The dispatcher before this one may have set it last.
+    // The previous dispatcher may have set the gauge last.
     this.#audience.publishSize();
     this.#audience.invalidateExpired();
     if (this.#audience.hasStale) this.#wake();
@@ -208,7 +212,7 @@ export class Dispatcher {
     const { env } = this.#core;
     const { signal } = this.#scope;
     while (this.#queue.length > 0 || (this.isOpen && this.#audience.hasStale)) {
-      // The writers get their answers first, and the barrier loads a key that the commit has brought.
+      // Yield, so that the writers get their responses first, and the barrier loads any key that the commit added.
       await env.timers.sleep(this.#isBusy && this.isOpen ? BATCH_MS : 0, signal);
       const round: Round = { pace: adaptivePace(env) };
       const taken = this.#queue.splice(0).reverse();

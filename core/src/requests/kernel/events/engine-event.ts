@@ -7,13 +7,13 @@ import type { MountEvent } from '../../../model/logical/mount-events.ts';
 import { type MountEntry, pathInNamespace, publicType } from '../../../model/mounts/mount.ts';
 
 /** `index` is a value of `X-Vault-Index` with which a read sees the change. */
-export type Origin = Pick<Event, 'source' | 'time'> & { readonly index: string | undefined };
+export type EventOrigin = Pick<Event, 'source' | 'time'> & { readonly index: string | undefined };
 
 export function engineEvent(
   entropy: Entropy,
   mount: MountEntry,
   given: MountEvent,
-  { source, time, index }: Origin,
+  { source, time, index }: EventOrigin,
 ): Event {
   const { type, path, dataPath, modified, details } = given;
   const mountPath = pathInNamespace(mount);

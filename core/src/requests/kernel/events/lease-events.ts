@@ -11,21 +11,24 @@ import type { SecretLease } from '../../../model/leases/lease.ts';
 import { namespaceById } from '../../../model/namespaces/registry.ts';
 import { ENDED_LEASE_PREFIX, LEASE_PREFIX, OF_TOKEN } from '../../../model/tokens/keys.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import type { Origin } from './engine-event.ts';
+import type { EventOrigin } from './engine-event.ts';
 
-/** By the last segment of the type. The Vault Secrets Operator ignores `renew`, and checks its lease at any other. */
+/**
+ * The `operation` of an event, by the last segment of the type. The Vault Secrets Operator ignores `renew`, and checks its lease
+ * at any other.
+ */
 const OPERATIONS = { revoked: 'revoke', expired: 'expire', renewed: 'renew' } as const;
 
 export type LeaseChange = {
   readonly kind: keyof typeof OPERATIONS;
-  /** As its holder knows it: from its own namespace. */
+  /** The lease ID as its holder knows it, relative to its own namespace. */
   readonly id: string;
   readonly namespace: Namespace | undefined;
 };
 
 export const LEASE_EVENT_TYPES: readonly string[] = Object.keys(OPERATIONS).map((kind) => `lease/${kind}`);
 
-/** A lease beyond these gets a second event when its row is deleted. */
+/** Size limit of `#unheld`. A lease beyond it gets a second event when its row is deleted. */
 const UNHELD_MAX = 100_000;
 
 export function isSecretLeaseKey(key: string): boolean {
@@ -42,7 +45,7 @@ export class LeaseWatch {
     this.#store = store;
   }
 
-  /** `row` is undefined for a deletion. */
+  /** Returns the change that a write of a lease row represents, if any. `row` is undefined for a deletion. */
   async changeOf(key: string, row: SecretLease | undefined): Promise<LeaseChange | undefined> {
     const isLost = key.startsWith(ENDED_LEASE_PREFIX);
     const kind = isLost ? row && 'revoked' : this.#kindOf(key, row);
@@ -65,12 +68,19 @@ export class LeaseWatch {
   }
 }
 
-/** No endpoint has this path, so a rule for `sys/leases/revoke/*` does not take precedence over the one for events. */
+/**
+ * Returns the policy path for the events of a lease. No endpoint has this path, so a rule for `sys/leases/revoke/*` does not take
+ * precedence over the one for events.
+ */
 export function leasePath({ id }: LeaseChange): string {
   return `sys/leases/${id}`;
 }
 
-export function leaseEvent(entropy: Entropy, change: LeaseChange, { source, time, index }: Origin): Event {
+export function leaseEvent(
+  entropy: Entropy,
+  change: LeaseChange,
+  { source, time, index }: EventOrigin,
+): Event {
   const path = leasePath(change);
   return {
     id: uuid(entropy),

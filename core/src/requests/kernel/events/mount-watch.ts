@@ -1,6 +1,6 @@
 /**
- * The mounts that have events, and when all secrets at a path change at once. It compares the mount table with what it has seen, so
- * a disable, a move, an upgrade, a recovery and a paths filter need no code of their own.
+ * Tracks the mounts that have events, and detects when all secrets at a path change at once. It compares the mount table with
+ * what it has seen, so a disable, a move, an upgrade, a recovery and a paths filter need no code of their own.
  */
 
 import { intervalAfter } from '../../../base/budget.ts';
@@ -37,13 +37,13 @@ const REMEMBERED_MAX = 10_000;
 /** While mounts keep changing, scans take about this share of the time. */
 const SCAN_SHARE = 1 / 9;
 
-/** Mounts are named by their storage prefixes. */
+/** Watches the mount table. Mounts are identified by their storage prefixes. */
 export class MountWatch {
   readonly #core: Core;
   readonly #scope: Scope;
   readonly #listener: MountListener;
   readonly #known = new Map<string, MountEntry>();
-  /** They have had data without being served. */
+  /** Mounts that have had data without being served. */
   readonly #absent = new Set<string>();
   /** They are in the table, but not served on this cluster. */
   readonly #hidden = new Set<string>();
@@ -73,7 +73,10 @@ export class MountWatch {
     return true;
   }
 
-  /** A mount may come to a path and leave it between two scans. Only the WAL entries show that it was there. */
+  /**
+   * Checks WAL entries for changes of the mount table. A mount may appear at a path and leave it between two scans, and only the
+   * WAL entries show that.
+   */
   async review(records: readonly EncodedRecord[], pace: Pace): Promise<void> {
     const { barrier, backends } = this.#core;
     for (const { bytes } of records) {
@@ -82,7 +85,7 @@ export class MountWatch {
         await pace();
         for (const mount of mountsIn(key, plaintextOf(barrier, key, value))) {
           const prefix = mountPrefix(mount);
-          if (isSamePlace(mount, this.#known.get(prefix)) || this.#hidden.has(prefix)) continue;
+          if (servesSamePaths(mount, this.#known.get(prefix)) || this.#hidden.has(prefix)) continue;
           if (!backendAt(backends, mount)?.events) continue;
           if (await this.#hasLeft(mount)) this.#listener.changed(mount, this.#sequence);
           await pace();
@@ -91,7 +94,7 @@ export class MountWatch {
     }
   }
 
-  /** Undefined unless this cluster serves the mount now. */
+  /** Returns the mount with this prefix, or undefined unless this cluster serves it now. */
   find(prefix: string): Promise<MountEntry | undefined> {
     if (this.#found.size > REMEMBERED_MAX) this.#found.clear();
     const found = this.#found.get(prefix) ?? this.#lookUp(prefix);
@@ -107,7 +110,7 @@ export class MountWatch {
 
   async #hasLeft(mount: MountEntry): Promise<boolean> {
     const served = await this.find(mountPrefix(mount));
-    if (served !== undefined) return !isSamePlace(mount, served);
+    if (served !== undefined) return !servesSamePaths(mount, served);
     if (!(await this.#core.store.read((tx) => ofPartWith(tx, mount, 'uuid', mount.uuid)))) return true;
     if (this.#hidden.size > REMEMBERED_MAX) this.#hidden.clear();
     this.#hidden.add(mountPrefix(mount));
@@ -161,7 +164,7 @@ export class MountWatch {
     if (before === undefined) {
       const bringsData = this.#absent.delete(prefix) || mount.formerUuids !== undefined;
       if (bringsData) this.#listener.changed(mount, this.#sequence);
-    } else if (!isSamePlace(mount, before)) {
+    } else if (!servesSamePaths(mount, before)) {
       for (const place of [before, mount]) this.#listener.changed(place, this.#sequence);
     }
   }
@@ -176,7 +179,7 @@ export class MountWatch {
 }
 
 /** Whether both serve their secrets at the same paths. */
-function isSamePlace(one: MountEntry, other: MountEntry | undefined): boolean {
+function servesSamePaths(one: MountEntry, other: MountEntry | undefined): boolean {
   return (
     other !== undefined &&
     mountRequestPath(one) === mountRequestPath(other) &&

@@ -1,6 +1,6 @@
 /**
- * Members by path patterns, written as in policies. Unlike a `RuleIndex` it changes, and finds all matches. It may find too
- * many, because a long pattern is cut short, and never too few.
+ * An index of members by path pattern, in policy syntax. Unlike a `RuleIndex` it is mutable, and finds all matches. It may find
+ * too many, because a long pattern is cut short, and never too few.
  */
 
 const SEGMENTS_MAX = 16;
@@ -61,7 +61,7 @@ function visit<T>(node: Node<T> | undefined, path: string, from: number, found: 
   visit(node.children.get('+'), path, from + segment.length + 1, found);
 }
 
-/** Whether `node` is empty afterwards. */
+/** Removes a member, and returns whether `node` is empty afterwards. */
 function remove<T>(node: Node<T>, [name, ...rest]: readonly string[], member: T): boolean {
   const child = name === undefined ? undefined : node.children?.get(name);
   if (name === undefined) node.members?.delete(member);

@@ -1,6 +1,6 @@
 /**
- * What the end of the WAL has changed, for all catch-ups of a node. The WAL outlasts an election, a restart and a promotion.
- * One task calls it.
+ * The changes in the newest WAL entries, shared by all catch-ups of a node. The WAL survives an election, a restart and a
+ * promotion. Only one task calls this.
  */
 import { paceOf } from '../../../base/pace.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
@@ -8,7 +8,7 @@ import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { EncodedRecord, Op } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import type { Core } from '../core.ts';
-import { OF_ENGINE } from './committed-writes.ts';
+import { ENGINE_PREFIX_PATTERN } from './committed-writes.ts';
 import { isSecretLeaseKey, type LeaseChange, LeaseWatch } from './lease-events.ts';
 
 const ENTRIES_MAX = 10_000;
@@ -23,7 +23,7 @@ export class RecentChanges {
   readonly #written = new Map<string, Map<string, number>>();
   readonly #ended = new Map<string, LeaseChange>();
   #leases: LeaseWatch;
-  /** Of the last entry that has been read. */
+  /** The index of the last entry that has been read. */
   #index = 0;
   #bytes = 0;
 
@@ -36,7 +36,7 @@ export class RecentChanges {
     return this.#written.get(prefix);
   }
 
-  /** Newest first. */
+  /** Returns the leases that ended recently, newest first. */
   endedLeases(): readonly LeaseChange[] {
     return [...this.#ended.values()].reverse();
   }
@@ -63,7 +63,7 @@ export class RecentChanges {
     this.#index = head;
   }
 
-  /** The last entries behind `after`, oldest first and without a gap. */
+  /** Reads the last entries after `after`, oldest first and without a gap. */
   async #read(after: number, head: number): Promise<readonly EncodedRecord[]> {
     const pace = paceOf(this.#core.env);
     const blocks: EncodedRecord[][] = [];
@@ -86,7 +86,7 @@ export class RecentChanges {
   }
 
   #noteWrite({ key, value }: Op, index: number): void {
-    const prefix = OF_ENGINE.exec(key)?.[0];
+    const prefix = ENGINE_PREFIX_PATTERN.exec(key)?.[0];
     if (prefix === undefined) return;
     const keys = this.#written.get(prefix) ?? new Map<string, number>();
     this.#written.set(prefix, keys);

@@ -26,9 +26,10 @@ import type { Core } from '../core.ts';
 import { tokenDeps } from '../matrix/steps.ts';
 import { confirmNamespace } from '../namespaces/enter.ts';
 
+/** The events that a subscriber has asked for. */
 export type Interest = {
   readonly request: Request;
-  /** The token's policies must go on allowing it. */
+  /** The policy check of the subscribe request, which the token must continue to pass. */
   readonly question: AccessQuestion;
   readonly type: string;
   /** Patterns for descendants of the request's namespace, relative to it and without a trailing slash. */
@@ -39,24 +40,24 @@ export type Interest = {
   readonly cachesVersions?: boolean;
 };
 
-/** For the paths of one namespace. */
+/** A token's access to the paths of one namespace. */
 export type Grant = { readonly acl: Acl; readonly isLocked: boolean };
 
 export type Rights = {
   readonly token: TokenEntry;
   /** The token and its ancestors, with the times at which they end. */
   readonly lifetimes: readonly TokenEntry[];
-  /** From the root namespace. No event that matches none of them is allowed. */
+  /** Path patterns, relative to the root namespace. An event that matches none of them is not allowed. */
   readonly patterns: readonly string[];
   /** By namespace ID. The descendants are added as their events come. */
   readonly grants: Map<string | undefined, Grant>;
 };
 
-/** A token with more is a candidate for every event of its namespaces. */
+/** A token with more patterns is a candidate for every event of its namespaces. */
 const PATTERNS_MAX = 256;
 const GROUP_NAMESPACES_MAX = 16;
 
-/** `tx` is in the root namespace. Refusal when the subscription must end. */
+/** Loads a subscriber's rights. `tx` is in the root namespace. Throws Refusal if the subscription must end. */
 export async function loadRights(tx: ReadTx, core: Core, interest: Interest): Promise<Rights> {
   const { request, question } = interest;
   const { namespace, remoteAddress } = request;
@@ -78,7 +79,7 @@ export async function loadRights(tx: ReadTx, core: Core, interest: Interest): Pr
   };
 }
 
-/** It grants nothing where a request of the token would be refused whatever its path. */
+/** Loads a token's access to one namespace. It grants nothing where a request with the token would be refused whatever its path. */
 export async function loadGrant(
   tx: ReadTx,
   { memory, env }: Core,
@@ -97,7 +98,10 @@ export function hasExpired(core: Core, { lifetimes, grants }: Rights): boolean {
   return lifetimes.some((token) => isExpired(token, tokenNow(core, token)));
 }
 
-/** A rule for `data_path` covers all events with that path, so a reader of `data/` learns of a `destroy/` too. A denial there hides them. */
+/**
+ * Whether the ACL allows an event. A rule for `data_path` covers all events with that path, so a reader of `data/` learns of a
+ * `destroy/` too. A denial there hides them.
+ */
 export function allows(
   acl: Acl,
   { type, metadata: { path = '', data_path: dataPath = path, lease_id: lease } }: Event,

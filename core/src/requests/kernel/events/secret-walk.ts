@@ -20,7 +20,7 @@ import type { Interest } from './rights.ts';
 export type Walk = Interest & {
   readonly kind: CatchUpKind;
   readonly engines: readonly string[];
-  /** From the root namespace. */
+  /** Path patterns, relative to the root namespace. */
   readonly patterns: readonly string[];
 };
 
@@ -32,7 +32,7 @@ export type Page =
       readonly items: readonly LeaseChange[];
     };
 
-/** Of the names in a mount. */
+/** A range of the secret names in a mount. */
 type Range = { readonly prefix: string; readonly isExact: boolean };
 
 /** The part of a mount that a walk covers. */
@@ -43,15 +43,18 @@ type Part = {
   readonly ranges: readonly Range[];
 };
 
-/** `index` is that of its WAL entry. */
+/** A recently changed secret. `index` is that of its WAL entry. */
 type Changed = { readonly part: Part; readonly name: string; readonly index: number };
 
-/** Secrets, or mounts that are passed over. */
+/** Maximum number of secrets, or of skipped mounts, in one step. */
 const STEP_ITEMS_MAX = 64;
-/** Secrets that come ahead of the others. */
+/** Maximum number of recently changed secrets, which are sent first. */
 const CHANGED_MAX = 1024;
 
-/** The latest changes come first. Each step is little work. One that has only passed over mounts gives undefined. */
+/**
+ * Yields pages of secrets, the latest changes first. Each step does little work. A step that has only skipped mounts yields
+ * undefined.
+ */
 export async function* secretPages(
   core: Core,
   walk: Walk,
@@ -133,7 +136,7 @@ function* grouped<T, Key>(items: readonly T[], keyOf: (item: T) => Key): Generat
     yield* Map.groupBy(items.slice(from, from + STEP_ITEMS_MAX), keyOf);
 }
 
-/** The paths that the filter names, if any. Never beyond the policy, or the time of the walk would tell of hidden secrets. */
+/** The paths that the filter names, if any. Never beyond the policy, or the time of the walk would reveal hidden secrets. */
 function narrowed({ patterns, filter: { dataPaths }, namespaces, request }: Walk): readonly string[] {
   if (dataPaths === undefined || namespaces.length > 0 || dataPaths.some((path) => /[*+]/.test(path)))
     return patterns;
@@ -195,7 +198,7 @@ async function pageOf(
   return { kind: 'secrets', mount, items };
 }
 
-/** A scan takes only a folder, and begins behind a key. */
+/** Yields the keys with a prefix. A storage scan accepts only a folder, and begins after a key. */
 async function* keysOf(
   read: Store['read'],
   prefix: string,
@@ -211,7 +214,7 @@ async function* keysOf(
   }
 }
 
-/** No two of them overlap. */
+/** Returns the ranges below `folder` that the patterns may match. They do not overlap. */
 function rangesBelow(folder: string, patterns: readonly Pattern[]): readonly Range[] {
   const parts = folder.split('/').slice(0, -1);
   const ranges: Range[] = [];

@@ -19,7 +19,7 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 
-/** On the secondary. */
+/** On the secondary: describes the caller for the primary. */
 export async function describeCaller(tx: ReadTx, caller: Caller): Promise<ForwardedCaller> {
   const { type, policies, entityId, noIdentityPolicies, creationTime, expireTime, mountPath, namespace } =
     caller.token;
@@ -40,7 +40,7 @@ export async function describeCaller(tx: ReadTx, caller: Caller): Promise<Forwar
   };
 }
 
-/** On the primary. Refusal 403 when the entity is disabled or gone. */
+/** On the primary: rebuilds the caller. Throws Refusal 403 if the entity is disabled or deleted. */
 export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCaller): Promise<Caller> {
   const { type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace } =
     forwarded;
@@ -70,7 +70,7 @@ const NO_TOKEN = {
   lastRenewalTime: undefined,
 } as const;
 
-/** A local alias leaves its cluster only for a policy that has it in a template. */
+/** Returns the aliases to send to the primary. A local alias leaves its cluster only for a policy that has it in a template. */
 async function aliasesToSend(
   tx: ReadTx,
   { token, policies, memberships = [] }: Caller,
@@ -90,7 +90,10 @@ async function aliasesToSend(
   return sent;
 }
 
-/** Shared aliases are the primary's, with the metadata of the token's login. Local ones are the secondary's. */
+/**
+ * Builds the caller's identity on the primary. Shared aliases are the primary's, with the metadata of the token's login. Local
+ * ones are the secondary's.
+ */
 async function identityFrom(
   anywhere: ReadTx,
   { namespace, entityId, aliases: sent }: Pick<ForwardedCaller, 'namespace' | 'entityId' | 'aliases'>,

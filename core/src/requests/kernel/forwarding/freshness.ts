@@ -1,5 +1,5 @@
 /**
- * When a performance secondary must not answer from its own data: during its initial sync, while that data is a mixture of
+ * Decides when a performance secondary must not serve from its own data: during its initial sync, while that data is a mixture of
  * older and newer entries, and for a client whose forwarded write has not arrived yet.
  */
 import { toHex, utf8 } from '../../../base/bytes.ts';
@@ -26,10 +26,10 @@ const WRITERS_MAX = 10_000;
 /** Whether the last write of a token has arrived, by the UUID of the mount. */
 type OwnWrites = Map<string, () => boolean>;
 
-/** By the hash of the token. Only writes that outlasted their wait are here. */
+/** Pending writes, by the hash of the token. Only writes that had not arrived when their wait ended are here. */
 const WRITERS: Slot<{ byToken?: SharedCache<OwnWrites> }> = { create: () => ({}) };
 
-/** Whether each of the same writes has arrived, oldest first. They arrive in order, so the newest stand for any that are dropped. */
+/** Whether each of the same writes has arrived, oldest first. They arrive in order, so the newest cover any that are dropped. */
 const LATE_WRITES: Slot<(() => boolean)[]> = { create: () => [] };
 
 export function walWaitMs(core: Core): number {
@@ -57,7 +57,7 @@ export function noteOwnWrite(
   core.workers?.reviewGrant();
 }
 
-/** Only the main thread knows whose they are, so request workers serve nothing meanwhile. */
+/** Whether a late write is pending. Only the main thread knows which token made it, so request workers serve nothing meanwhile. */
 export function hasLateWrites({ memory }: Core): boolean {
   const late = memory.of(LATE_WRITES);
   while (late[0]?.()) late.shift();
@@ -88,7 +88,7 @@ export function awaitFreshData(
   return stepAside(() => until(core, walWaitMs(core), () => pendingMounts(core, request).length === 0));
 }
 
-/** Refusal 412 for a request that would be answered without the client's own write. */
+/** Throws Refusal 412 for a request that would be served without the client's own write. */
 export function refuseStale({ core, request, target, placement }: Pass): void {
   if (placement === undefined || isClusterLocal({ path: request.path, declaration: target.declaration }))
     return;
@@ -97,13 +97,13 @@ export function refuseStale({ core, request, target, placement }: Pass): void {
     throw new Refusal(412, FORWARDING_TEXT.ownWritePending);
 }
 
-/** After a handler: a resynchronization may have begun while it ran. */
-export function confirmWhole({ core, request, target, placement }: Pass): void {
+/** Checks again after a handler that the data is consistent: a resynchronization may have begun while it ran. */
+export function confirmConsistent({ core, request, target, placement }: Pass): void {
   if (placement !== undefined && !isClusterLocal({ path: request.path, declaration: target.declaration }))
     refuseUnservable(core, request);
 }
 
-/** Why the request is not served now. During the initial sync the data here is about to be replaced. */
+/** Returns why the request cannot be served now, if so. During the initial sync the data here is about to be replaced. */
 function unservable(core: Core, request: Request): string | undefined {
   const { performance } = core.replication;
   // A DR secondary must be able to unwrap its activation token: a resynchronization lasts as long as the primary is away.

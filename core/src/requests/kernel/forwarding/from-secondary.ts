@@ -17,16 +17,16 @@ import { loginOf } from '../../../model/logical/grant.ts';
 import type { Json, Request } from '../../../model/logical/request.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
 import type { PeerCall } from '../../../replication/performance/deps.ts';
-import type { HttpAnswer } from '../answer.ts';
+import type { HttpResult } from '../answer.ts';
 import type { Core } from '../core.ts';
 import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { callerFrom } from './caller.ts';
-import { originOf, readIdentityMessage, readRequestMessage, writeAnswer } from './messages.ts';
+import { encodeReply, originOf, readIdentityMessage, readRequestMessage } from './messages.ts';
 import { isReplicatedIn } from './placement.ts';
 import { FORWARDING_TEXT as TEXT } from './texts.ts';
 
-export type Handle = (request: Request) => Promise<HttpAnswer>;
+export type Handle = (request: Request) => Promise<HttpResult>;
 
 /** The path under which the audit log shows an identity change. No client can request it. */
 const IDENTITY_PATH = 'identity/replicated-login';
@@ -66,7 +66,7 @@ export function serveIdentityCall(core: Core, call: PeerCall, handle: Handle): P
   return replyTo(core, handle({ ...UNSET, ...originOf(message), ...asked, forwarded }));
 }
 
-/** Takes the caller that the secondary has authenticated. */
+/** Sets the caller to the one that the secondary has authenticated. */
 export async function adoptCaller(pass: Pass): Promise<void> {
   const { tx, core, request } = pass;
   assert(tx !== undefined, 'a caller is adopted in a transaction');
@@ -95,14 +95,14 @@ export async function writeIdentity(pass: Pass): Promise<void> {
   pass.identityChanged = await applyIdentityChange(tx, core.env, change);
 }
 
-/** The body of the answer to a forwarded request. */
-export function forwardedAnswer(
+/** The body of the response to a forwarded request. */
+export function forwardedResponseBody(
   { envelope, durability, identityChanged }: Pass,
   response: Pass['response'],
 ): Json {
   assert(response !== undefined, 'the handler has answered');
   const composed = envelope?.['warnings'];
-  return writeAnswer({
+  return encodeReply({
     response: {
       ...response,
       ...(Array.isArray(composed) && { warnings: composed }),
@@ -112,7 +112,7 @@ export function forwardedAnswer(
   });
 }
 
-async function replyTo({ env }: Core, answering: Promise<HttpAnswer>): Promise<Json> {
+async function replyTo({ env }: Core, answering: Promise<HttpResult>): Promise<Json> {
   const { status, body } = await answering;
   const document = await runPaced(readJsonExact(text(body)), paceOf(env));
   assert(isObject(document), 'the answer to a forwarded request is a JSON object');

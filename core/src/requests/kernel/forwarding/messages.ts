@@ -23,7 +23,7 @@ export type RequestMessage = Origin &
 
 export type IdentityMessage = Origin & { readonly change: IdentityChange };
 
-export type Answer = { readonly response: Response; readonly identity: IdentityChanged | undefined };
+export type PrimaryReply = { readonly response: Response; readonly identity: IdentityChanged | undefined };
 
 type Check = (value: unknown) => boolean;
 
@@ -114,13 +114,15 @@ export function readIdentityMessage(body: Json): IdentityMessage {
   return body as IdentityMessage;
 }
 
-export function writeAnswer({ response: { raw, ...response }, identity }: Answer): Json {
+export function encodeReply({ response: { raw, ...response }, identity }: PrimaryReply): Json {
   return { response, identity, raw: raw && { contentType: raw.contentType, base64: toBase64(raw.bytes) } };
 }
 
-export function readAnswer(body: Json): Answer {
-  // The primary wrote it with `writeAnswer`, and a secondary trusts its primary with all its data.
-  const { response, identity, raw } = body as Answer & { raw?: { contentType: string; base64: string } };
+export function decodeReply(body: Json): PrimaryReply {
+  // The primary wrote it with `encodeReply`, and a secondary trusts its primary with all its data.
+  const { response, identity, raw } = body as PrimaryReply & {
+    raw?: { contentType: string; base64: string };
+  };
   if (raw === undefined) return { response, identity };
   const bytes = fromBase64(raw.base64) ?? EMPTY;
   return { response: { ...response, raw: { contentType: raw.contentType, bytes } }, identity };

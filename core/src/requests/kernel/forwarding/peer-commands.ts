@@ -1,16 +1,19 @@
-/** Requests that another cluster of the set brings for an operator. They pass the same steps as those that come over HTTP. */
+/**
+ * Requests that another cluster of the replication set relays for an operator. They pass the same steps as those that come over
+ * HTTP.
+ */
 import { text } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Json, Request } from '../../../model/logical/request.ts';
 import type { Relay, Relayed } from '../../../replication/dr/deps.ts';
-import type { HttpAnswer } from '../answer.ts';
+import type { HttpResult } from '../answer.ts';
 import type { Core } from '../core.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 
 export function createRelay(
   { env, audit }: Pick<Core, 'env' | 'audit'>,
-  handle: (request: Request) => Promise<HttpAnswer>,
+  handle: (request: Request) => Promise<HttpResult>,
 ): Relay {
   const requestOf = ({ path, body, token, from }: Relayed): Request => ({
     id: uuid(env.entropy),

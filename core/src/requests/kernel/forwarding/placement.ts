@@ -1,4 +1,7 @@
-/** The steps that hold a request to its placement, on a performance secondary and again on the primary. */
+/**
+ * The steps that enforce a request's placement (the cluster that must run it), on a performance secondary and again on the
+ * primary.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -25,7 +28,10 @@ async function placeBySubject(pass: Pass): Promise<void> {
   pass.placement = 'local';
 }
 
-/** On the primary, before anything of the mount is read: even a denial could tell whether an entry exists. */
+/**
+ * On the primary: checks that the mount is replicated to the secondary. It runs before anything of the mount is read, because
+ * even a denial could reveal whether an entry exists.
+ */
 export async function confirmReplicated({ core, request, target: { mount }, tx }: Pass): Promise<void> {
   const { forwarded } = request;
   assert(forwarded !== undefined && tx !== undefined, 'a forwarded request is in a transaction');
@@ -38,7 +44,7 @@ export async function confirmReplicated({ core, request, target: { mount }, tx }
     throw new Refusal(503, TEXT.mountChanged);
 }
 
-/** On the primary, which trusts no secondary to have decided right: refuses what it may not ask for. */
+/** On the primary, which does not trust the secondary's decision: refuses a request that may not be forwarded. */
 export async function admitForwarded(pass: Pass): Promise<void> {
   const { forwarded, operation } = pass.request;
   assert(forwarded !== undefined, 'a secondary has sent the request');

@@ -18,19 +18,19 @@ import type { StepAside } from '../routing/gate.ts';
 import { describeCaller } from './caller.ts';
 import { noteOwnWrite, walWaitMs } from './freshness.ts';
 import {
+  decodeReply,
   IDENTITY_CALL,
   type IdentityMessage,
   originOf,
   REQUEST_CALL,
   type RequestMessage,
-  readAnswer,
 } from './messages.ts';
 import { FORWARDING_TEXT as TEXT } from './texts.ts';
 
 /** A token is useless until its entity is here, so a login waits at least this long for it, ms. */
 const IDENTITY_WAIT_MS = 10_000;
 
-/** Writes down what the primary will get, in the transaction that authorized the request. */
+/** Builds the message for the primary, in the transaction that authorized the request. */
 export async function describe(pass: Pass): Promise<void> {
   const { request, target, tx } = pass;
   assert(tx !== undefined, 'a request is described in a transaction');
@@ -51,7 +51,7 @@ export async function describe(pass: Pass): Promise<void> {
   pass.forwarding = { kind: 'described', message };
 }
 
-/** Has the primary serve the request. Throws its refusal. */
+/** Sends the request to the primary, and throws the primary's refusal, if any. */
 export async function forward(pass: Pass, stepAside: StepAside): Promise<void> {
   const { core, request, target, forwarding } = pass;
   assert(forwarding?.kind === 'described', 'a request is described before it is forwarded');
@@ -59,7 +59,7 @@ export async function forward(pass: Pass, stepAside: StepAside): Promise<void> {
   pass.forwarding = { kind: 'sent' };
   const result = await call(pass, stepAside, REQUEST_CALL, forwarding.message, waitMs);
   if (core.nodeState() !== 'active') throw new Refusal(502, TEXT.interrupted);
-  const { response, identity } = readAnswer(result.body);
+  const { response, identity } = decodeReply(result.body);
   const late = result.isApplied ? [] : [TEXT.notArrived];
   const warnings = [...(response.warnings ?? []), ...late];
   // The primary has moved the warnings of a 204 into a header. Any others belong in a body.
@@ -91,7 +91,7 @@ export function takeResponse(pass: Pass): void {
   pass.warnings = [...new Set(warnings)];
 }
 
-/** Has the primary make the identity change that `needed` names. Throws `needed` if that does not arrive in time. */
+/** Asks the primary for the identity change that `needed` names. Throws `needed` if the change is not replicated here in time. */
 export async function changeIdentity(pass: Pass, needed: IdentityWrite, stepAside: StepAside): Promise<void> {
   const { core, request } = pass;
   const change =
@@ -111,7 +111,7 @@ export async function changeIdentity(pass: Pass, needed: IdentityWrite, stepAsid
   );
   readmit(pass);
   if (!result.isApplied) throw needed;
-  pass.identityChanged = readAnswer(result.body).identity;
+  pass.identityChanged = decodeReply(result.body).identity;
 }
 
 async function call(

@@ -11,11 +11,12 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Core, SystemContext } from '../core.ts';
 
-/** Put-back returns nothing at these paths. */
+/** Paths whose deletions are not recorded, because put-back restores nothing there. */
 const UNMARKED = /^(?:cubbyhole|sys\/raw)\//;
 /** The only items of put-back that are deleted outside the request's transaction. */
 const BACKUP_CONFIG = /^sys\/(?:replication\/dr\/backup|storage\/raft\/snapshot-auto)\/config\//;
 
+/** Records that a client revoked or deleted `item`, if the cluster may have stranded sets. */
 export async function markEnded(core: Core, whole: Tx, item: Ended): Promise<void> {
   const tx = inNamespace(whole, undefined);
   if (!(await mayHaveStrandedSets({ tx, epochs: core.epochs }))) return;
@@ -26,7 +27,7 @@ export async function markEnded(core: Core, whole: Tx, item: Ended): Promise<voi
   if (await knowsStrandedWrites(tx)) await core.replication.versionGate.useIfSupported(tx, MARKS_FEATURE);
 }
 
-/** For every successful DELETE, also of an item that exists: a client may have created a lost one again. */
+/** Records a successful DELETE. This also applies to an item that existed, because a client may have recreated a lost one. */
 export async function markDeleted(
   { core, request: { path }, mount }: SystemContext,
   tx: Tx | undefined,

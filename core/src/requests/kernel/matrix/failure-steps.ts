@@ -1,4 +1,4 @@
-/** The steps of the matrix's `failed` column. Each takes the refusal so far, and returns the one to answer with. */
+/** The steps of the matrix's `failed` column. Each takes the refusal so far, and returns the one to send. */
 
 import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
@@ -35,9 +35,12 @@ async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Prom
   return refusal;
 }
 
-/** The same for a plugin's secret, which has a lease only once the request is committed. The client does not wait for the plugin. */
+/**
+ * Revokes a plugin's secret that no client will get. It has a lease only once the request is committed. The client does not wait
+ * for the plugin.
+ */
 async function abandonSecret(pass: Pass, refusal: Refusal): Promise<Refusal> {
-  const { core, target, request, forwarding, finding, leaseId } = pass;
+  const { core, target, request, forwarding, callResult: finding, leaseId } = pass;
   const lease = forwarding?.kind === 'answered' ? forwarding.response.lease : undefined;
   if (target.delegate === undefined || (finding ?? lease) === undefined) return refusal;
   if (pass.phase !== 'committed' || leaseId === '') {
@@ -51,7 +54,7 @@ async function abandonSecret(pass: Pass, refusal: Refusal): Promise<Refusal> {
   return refusal;
 }
 
-/** A refused request still takes one use of its token. One that the write guard refused has done so, or may not write. */
+/** Spends one token use for a refused request. A request that the write guard refused has already spent it, or may not write. */
 async function spendUse(pass: Pass, refusal: Refusal): Promise<Refusal> {
   const { core, caller, forwarding } = pass;
   if (pass.settledCaller !== undefined) return refusal;
@@ -62,7 +65,7 @@ async function spendUse(pass: Pass, refusal: Refusal): Promise<Refusal> {
     caller.token.numUses > 0 &&
     !(refusal instanceof UnconfirmedWrite)
   ) {
-    // Its use cannot be stored, so it learns nothing.
+    // The token use cannot be stored, so the caller must not learn the real result.
     const held = refusalByExport(pass);
     if (held !== undefined) return held;
     await core.store.transact((tx) => consumeUse(tx, tokenDeps(core), caller.token)).catch(() => undefined);
@@ -84,7 +87,7 @@ async function auditRefusal(pass: Pass, refusal: Refusal): Promise<Refusal> {
   return refusal;
 }
 
-/** A node that was sealed while the request reached outside has no audit devices any more. */
+/** Whether the refusal can be audited. A node that was sealed during the request's external call has no audit devices any more. */
 function isAudited(pass: Pass): boolean {
   const isServed =
     pass.standby !== undefined || (pass.state === 'active' && pass.core.nodeState() === 'active');

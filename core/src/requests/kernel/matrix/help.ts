@@ -1,6 +1,6 @@
 /**
- * `?help=1`: what a path is for. Answered to anyone with a live token, whatever its policies say, as in Vault;
- * it tells what exists in this program, and of mounts no more than that there is one.
+ * Path help (`?help=1`). As in Vault, any valid token may read it, whatever its policies. It describes this program's endpoints,
+ * and reveals only that a mount exists.
  */
 
 import { badRequest, notFound } from '../../../base/refusal.ts';
@@ -14,7 +14,7 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Core } from '../core.ts';
 import type { Router } from '../routing/path-router.ts';
 import { isWithheldFromPlugin, NOT_CANONICAL } from '../validation/strict-parsing.ts';
-import { type Target, undeclared } from './pass.ts';
+import { type Target, undeclaredTarget } from './pass.ts';
 
 export type HelpDeps = {
   readonly core: Core;
@@ -29,7 +29,7 @@ export function asksForHelp(request: Request): boolean {
   return request.operation === 'read' && help !== undefined && help !== '' && help !== '0';
 }
 
-/** Where the page is answered: refusal 403 without a live token, 404 where nothing is. */
+/** Returns the target that serves the help page. It refuses with 403 without a valid token, and with 404 for an unknown path. */
 export async function helpTarget({ core, router, help }: HelpDeps, request: Request): Promise<Target> {
   const found = await core.store.read((tx) => findMount(inNamespace(tx, request.namespace), request.path));
   const delegate = found && !found.mount.closed && backendAt(core.backends, found.mount)?.delegate;
@@ -42,7 +42,7 @@ export async function helpTarget({ core, router, help }: HelpDeps, request: Requ
       call: (mount: MountEntry, world) => delegate.help(world, mount, request),
       handle: async (_context, bare: Json) => ({ bare }),
     });
-    return { ...undeclared(request.operation, found.mount, ofPlugin), kind: 'help' };
+    return { ...undeclaredTarget(request.operation, found.mount, ofPlugin), kind: 'help' };
   }
   const page = async (): Promise<Response> => {
     if (found === undefined) throw notFound();
@@ -53,5 +53,5 @@ export async function helpTarget({ core, router, help }: HelpDeps, request: Requ
     if (bare === undefined) throw notFound();
     return { bare };
   };
-  return { ...undeclared(request.operation, found?.mount, page), kind: 'help' };
+  return { ...undeclaredTarget(request.operation, found?.mount, page), kind: 'help' };
 }

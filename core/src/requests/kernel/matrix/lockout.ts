@@ -1,4 +1,4 @@
-/** Where the request matrix keeps users out whose credentials were wrong too often (auth/lockout). */
+/** The steps of the request matrix that lock users out after too many failed logins (auth/lockout). */
 import type { Attempt } from '../../../backends/auth/lockout/lockout.ts';
 import { lockoutSettings } from '../../../backends/auth/lockout/settings.ts';
 import { WrongCredentials } from '../../../backends/auth/lockout/wrong-credentials.ts';
@@ -9,7 +9,7 @@ import { publicType } from '../../../model/mounts/mount.ts';
 import { refusalByExport } from '../durability/await-secondaries.ts';
 import type { Pass } from './pass.ts';
 
-/** The login that a pass is; undefined for everything else, and where nobody is locked out. */
+/** Returns the login attempt of a pass; undefined for other requests, and for mounts without lockout. */
 function attemptOf({ core, target: { declaration, mount }, validated, probe }: Pass): Attempt | undefined {
   if (declaration.access !== 'login' || validated === undefined) return undefined;
   const backend = core.backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
@@ -23,7 +23,10 @@ function attemptOf({ core, target: { declaration, mount }, validated, probe }: P
     : { namespace: mount.namespace, accessor: mount.accessor, user, settings };
 }
 
-/** As in Vault, a plugin locks users out only under the name of a built-in method that does. */
+/**
+ * Whether the target's mount has user lockout. As in Vault, a plugin locks users out only under the name of a built-in method
+ * that does.
+ */
 export function locksOut({ core, target: { declaration, mount } }: Pass): boolean {
   return (
     declaration.access === 'login' &&
@@ -31,7 +34,10 @@ export function locksOut({ core, target: { declaration, mount } }: Pass): boolea
   );
 }
 
-/** Refusal 403 for a user that is locked out, whatever it brings. An export refuses every login, since a failed one could store a lock. */
+/**
+ * Throws Refusal 403 for a user who is locked out, even with correct credentials. An export refuses every login, since a failed
+ * one could store a lock.
+ */
 export async function refuseLocked(pass: Pass): Promise<void> {
   const held = pass.target.declaration.access === 'login' ? refusalByExport(pass) : undefined;
   if (held !== undefined) throw held;
@@ -40,7 +46,7 @@ export async function refuseLocked(pass: Pass): Promise<void> {
   if (attempt !== undefined && (await pass.core.lockout.isLocked(pass.tx, attempt))) throw permissionDenied();
 }
 
-/** A login that succeeds ends what was counted against its user. */
+/** Resets the user's count of failures after a successful login. */
 export async function forgetFailures(pass: Pass): Promise<void> {
   const attempt = pass.response?.grant === undefined ? undefined : attemptOf(pass);
   assert(pass.tx !== undefined, 'locks are ended in a transaction');

@@ -19,6 +19,7 @@
 import type { FailureStep } from './failure-steps.ts';
 import type { Step } from './steps.ts';
 
+/** The steps for one kind of request, by column. */
 export type Row = {
   readonly before: readonly Step[];
   readonly probe: readonly Step[];
@@ -40,11 +41,11 @@ export type Kind =
   | 'standby-read'
   /** An ordinary request on a performance secondary, whose handler runs on the primary. */
   | 'forward'
-  /** The same on the performance primary. */
+  /** A forwarded request on the performance primary. */
   | 'forwarded'
   /** Changes the node itself with a token: role changes, seal, step-down. */
   | 'control'
-  /** With a token, about a standby node itself. That may have no audit devices, so it keeps a local record. */
+  /** An authenticated request about a standby node itself. The node may have no audit devices, so it keeps a local record. */
   | 'standby-control'
   /** On a DR secondary with a DR operation token. */
   | 'dr-operation'

@@ -1,4 +1,4 @@
-/** Where the request matrix holds a login back until it has shown its second factor (engines/identity/mfa). */
+/** The steps of the request matrix that enforce login MFA (engines/identity/mfa). */
 
 import { admitLogin } from '../../../backends/engines/identity/mfa/login.ts';
 import { assert } from '../../../base/assert.ts';
@@ -6,10 +6,13 @@ import { entityOfLogin } from '../../../model/identity/login.ts';
 import { boundToAddress, loginOf } from '../../../model/logical/grant.ts';
 import type { Pass } from './pass.ts';
 
-/** Finds the entity of a login, then admits it, or answers in its place. `grantToken` takes only an admitted login. */
+/**
+ * Finds the entity of a login, then admits it, or replaces its response with an MFA requirement. `grantToken` takes only an
+ * admitted login.
+ */
 export async function requireMfa(pass: Pass): Promise<void> {
   const { core, request, response, tx, identityChanged } = pass;
-  // sys/mfa/validate has admitted its own.
+  // sys/mfa/validate has already admitted its login.
   if (response?.grant === undefined || response.admitted !== undefined) return;
   assert(tx !== undefined, 'a login is admitted in a transaction');
   // The second factor may come from another address.
@@ -23,7 +26,7 @@ export async function requireMfa(pass: Pass): Promise<void> {
   pass.warnings.push(...(pass.response.warnings ?? []).filter((warning) => !pass.warnings.includes(warning)));
 }
 
-/** A wrong passcode is refused only now, so that its attempt is counted. */
+/** Refuses a wrong passcode after the commit, so that the failed attempt is counted. */
 export function refuseCommitted({ response }: Pass): void {
   if (response?.refusal !== undefined) throw response.refusal;
 }

@@ -1,4 +1,4 @@
-/** One request on its way through the matrix. Steps read and fill it; nobody else keeps it. */
+/** A `Pass` is the state of one request as it runs through the matrix. Steps read and update it; nothing else keeps a reference. */
 
 import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
 import { AssertionError } from '../../../base/assert.ts';
@@ -30,18 +30,19 @@ import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import type { Validated } from '../validation/fields.ts';
 import { markEnded } from './endings.ts';
 
+/** The mount, route and operation that a request was routed to. */
 export type Target = {
   readonly mount: MountEntry;
   readonly route: Route;
   readonly declaration: OperationDeclaration;
   readonly parameters: Readonly<Record<string, string>>;
-  /** Whatever the declaration says, it needs no token, or is a request for path help. */
+  /** Overrides the declaration: the request needs no token, or asks for path help. */
   readonly kind?: 'open' | 'help';
   /** The path leads to no mount; `mount` stands in for one. */
   readonly unmounted?: true;
   /** The request names a loaded snapshot. With `read-removed`, `mount` exists only there. */
   readonly snapshot?: 'read' | 'read-removed' | 'recover' | 'malformed';
-  /** Of a mount whose requests another process serves. */
+  /** Set for a mount whose requests a plugin process serves. */
   readonly delegate?: Delegate;
   /** What the policies must grant besides the request itself. */
   readonly isGranted?: (acl: Acl) => boolean;
@@ -60,7 +61,7 @@ export type Phase =
   | 'handled'
   | 'committed';
 
-/** How far a request has got on its way from a performance secondary to the primary. */
+/** The progress of a request that a performance secondary forwards to the primary. */
 export type Forwarding =
   | { readonly kind: 'begun' }
   | { readonly kind: 'described'; readonly message: RequestMessage }
@@ -78,6 +79,7 @@ type Site = {
   readonly store: Store;
 };
 
+/** The mutable state of one request in the matrix. */
 export type Pass = Site & {
   readonly request: Request;
   readonly core: Core;
@@ -85,7 +87,7 @@ export type Pass = Site & {
   /** Only an unresolved route is ever replaced, before the first step. */
   target: Target;
   phase: Phase;
-  /** A standby read can no longer go to the active node. */
+  /** Once true, a standby read can no longer be forwarded to the active node. */
   isReadConfirmed: boolean;
   /** Undefined unless this cluster is a performance secondary and a client sent the request. */
   placement: Placement | undefined;
@@ -99,22 +101,25 @@ export type Pass = Site & {
   /** The storage of the target's mount in that transaction. */
   view: Tx | undefined;
   caller: Caller | undefined;
-  /** Its token use is committed, perhaps the last one, so later transactions do not look it up again. */
+  /**
+   * The caller, once its token use is committed. That may have been the last use, so later transactions do not look the token up
+   * again.
+   */
   settledCaller: Caller | undefined;
   probe: Probe | undefined;
-  /** What the policies were asked for, and whether they granted it. */
+  /** The operation and input of the policy check, and its result. */
   operation: AuditRecord['operation'];
-  asked: AccessQuestion | undefined;
+  policyInput: AccessQuestion | undefined;
   allowed: boolean | undefined;
   /** When the lookup of its token began, on the monotonic clock. */
   checkBegun: number | undefined;
   validated: Validated | undefined;
-  /** Input and result of the handler's call to the outside. */
-  question: unknown;
-  finding: unknown;
+  /** Input and result of the handler's external call. */
+  callInput: unknown;
+  callResult: unknown;
   /** The lease of a dynamic secret, stored before the handler creates it. */
   intent: SecretLease | undefined;
-  /** The handler has stored an intent during its call to the outside. */
+  /** The handler has stored an intent during its external call. */
   intended: boolean;
   /** The durability demands under which the write guard admitted it, and the durability reached. */
   admitted: readonly DurabilityDemand[] | undefined;
@@ -126,24 +131,24 @@ export type Pass = Site & {
   leaseId: string;
   /** The tokens that the running transaction has created. */
   newTokens: TokenEntry[];
-  /** Its room under the lease count quotas. */
+  /** Its reservations under the lease count quotas. */
   reserved: readonly NewLease[] | undefined;
   /** What it holds of its tenant's shares. */
   slot: Release | undefined;
   bodyShare: Release | undefined;
   callShare: Release | undefined;
   attempt: Attempt | undefined;
-  /** The envelope that goes out, or undefined for bare and raw answers. */
+  /** The response envelope, or undefined for bare and raw responses. */
   envelope: Json | undefined;
   /** Warnings that steps add to the handler's. */
   warnings: string[];
   /** The stored settings of `sys/`, if the request is for that mount and they matter to its audit lines. */
   systemConfig: MountConfig | undefined;
   auditedRequest: boolean;
-  /** The request line of a read, on its way to the devices. Every effect and every answer waits for it. */
+  /** The pending write of a read's audit request line. Every effect and every response waits for it. */
   requestLine: Promise<void> | undefined;
   readonly lineHeads: LineHead[];
-  /** Which audit line was refused, if any: such a request fails (fail closed). */
+  /** Whether an audit line could not be written. Such a request fails (fail closed). */
   auditFailed: boolean;
 };
 
@@ -169,12 +174,12 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     settledCaller: undefined,
     probe: undefined,
     operation: undefined,
-    asked: undefined,
+    policyInput: undefined,
     allowed: undefined,
     checkBegun: undefined,
     validated: undefined,
-    question: undefined,
-    finding: undefined,
+    callInput: undefined,
+    callResult: undefined,
     intent: undefined,
     intended: false,
     admitted: undefined,
@@ -208,7 +213,7 @@ export function hasEffect({ phase }: Pass): boolean {
   return phase !== 'no-effect' && phase !== 'committing';
 }
 
-/** For requests that no declared endpoint answers. */
+/** The target of requests that match no declared endpoint. */
 const UNKNOWN_TARGET: Target = {
   mount: SYSTEM_MOUNT,
   route: {
@@ -219,8 +224,8 @@ const UNKNOWN_TARGET: Target = {
   parameters: {},
 };
 
-/** Where `handler` answers in place of an endpoint; without a mount when the path leads to none. */
-export function undeclared(
+/** Builds a target that `handler` serves instead of an endpoint. `mount` is undefined if the path leads to none. */
+export function undeclaredTarget(
   operation: OperationName,
   mount: MountEntry | undefined,
   handler: (context: Context) => Promise<Response>,
@@ -232,7 +237,8 @@ export function undeclared(
   };
 }
 
-export function delegated(
+/** Builds the target for a mount that a plugin serves. */
+export function delegatedTarget(
   operation: OperationName,
   mount: MountEntry,
   delegate: Delegate,
@@ -255,7 +261,7 @@ export function auditedMount({
   return systemConfig === undefined ? system : { ...system, config: systemConfig };
 }
 
-/** What audit lines tell of a pass, and of its `answer` when it has one. */
+/** Builds the audit record of a pass, including its response if `answer` is given. */
 export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' | 'envelope'>): AuditRecord {
   const { core, caller, operation, allowed } = pass;
   const mount = auditedMount(pass);
@@ -266,7 +272,7 @@ export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' 
     running:
       mount?.plugin && core.mounts.plugins.status(mount.uuid).find(({ isRunning }) => isRunning)?.entry,
     operation,
-    asked: pass.asked,
+    asked: pass.policyInput,
     allowed,
     clientId: caller && (() => clientId(core.env.crypto, caller.token)),
     heads: pass.lineHeads,
@@ -283,8 +289,8 @@ export function auditedRequest({ request, target }: Pass): Request {
   return { ...request, body: Object.fromEntries(kept) };
 }
 
-/** Enters a transaction, and forgets the answer that an earlier run of it made. */
-export function enter(pass: Pass, tx: Tx): Tx {
+/** Binds the pass to a transaction, and clears the response of an earlier attempt. */
+export function enterTransaction(pass: Pass, tx: Tx): Tx {
   const tracked = pass.touched === undefined ? tx : new TrackedTx(tx, pass.touched);
   pass.tx = inNamespace(tracked, pass.request.namespace);
   pass.response = undefined;
@@ -296,14 +302,14 @@ export function enter(pass: Pass, tx: Tx): Tx {
   return pass.tx;
 }
 
-/** The same, and forgets the caller and the fields too; the audit line of the request was written already. */
-export async function restart(pass: Pass, tx: Tx): Promise<void> {
+/** As `enterTransaction`, and also clears the caller and the fields. The request's audit line has already been written. */
+export async function restartTransaction(pass: Pass, tx: Tx): Promise<void> {
   pass.caller = undefined;
   pass.operation = undefined;
-  pass.asked = undefined;
+  pass.policyInput = undefined;
   pass.allowed = undefined;
   pass.validated = undefined;
-  pass.view = await pass.core.mounts.of(pass.target.mount).view(enter(pass, tx));
+  pass.view = await pass.core.mounts.of(pass.target.mount).view(enterTransaction(pass, tx));
 }
 
 function outside(): never {
@@ -320,7 +326,7 @@ const NO_TX: Tx = {
   afterCommit: outside,
 };
 
-/** TTLs in force for a mount: its own tuning inside of the system's. */
+/** The effective TTLs of a mount: its own tuning, within the system's limits. */
 export function effectiveTtls(
   core: Core,
   mount: MountEntry,
@@ -338,7 +344,7 @@ export function contextOf(
   pass: Pick<Pass, 'core' | 'request' | 'tx' | 'view' | 'validated' | 'caller' | 'identityChanged'> & {
     readonly target: Pick<Target, 'mount' | 'route'>;
     readonly probe?: Pass['probe'];
-    readonly asked?: Pass['asked'];
+    readonly asked?: Pass['policyInput'];
   },
 ): SystemContext<Endpoint> {
   const { core, target, request } = pass;

@@ -12,12 +12,12 @@ import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
 import { awaitTurn, countOverShare, HELD } from '../bulkheads/request-shares.ts';
 import { clusterState } from '../core.ts';
-import { trackedWorld } from '../durability/await-keys.ts';
+import { trackedExternalContext } from '../durability/await-keys.ts';
 import {
   admitWrites,
   awaitSecondaries,
   beforeCommit,
-  coveredWorld,
+  coveredExternalContext,
   isCovered,
 } from '../durability/await-secondaries.ts';
 import { refuseStale } from '../forwarding/freshness.ts';
@@ -30,7 +30,7 @@ import { reroute } from '../routing/reroute.ts';
 import { FAILURE_STEPS } from './failure-steps.ts';
 import { locksOut } from './lockout.ts';
 import { type Kind, MATRIX, type Row } from './matrix.ts';
-import { delegated, enter, type Pass, restart } from './pass.ts';
+import { delegatedTarget, enterTransaction, type Pass, restartTransaction } from './pass.ts';
 import { inItsTurn } from './serial.ts';
 import { handlerOf, keepIntent, STEPS, type Step } from './steps.ts';
 
@@ -168,11 +168,11 @@ function transactionOf(pass: Pass, steps: readonly Step[]): (tx: Tx) => Promise<
   return async (tx) => {
     if (pass.forwarding?.kind === 'answered') {
       // The caller was authorized before the call. The request itself may have ended its token, or its policy.
-      enter(pass, tx);
+      enterTransaction(pass, tx);
       // A token or lease of a disabled mount would never be revoked.
       if (pass.forwarding.response.grant ?? pass.forwarding.response.lease) await confirmMount(pass, tx);
     } else {
-      await restart(pass, tx);
+      await restartTransaction(pass, tx);
       await confirmMount(pass, tx);
     }
     await runSteps(pass, steps);
@@ -205,12 +205,12 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
     core.mounts.of(target.mount).reach(
       (world) => {
         keepIntent(pass, world);
-        return ahead.call(pass.question, worldOf(pass, world));
+        return ahead.call(pass.callInput, worldOf(pass, world));
       },
       { onlyLooks: ahead.onlyLooks, isCovered: isCovered(pass), requestMsMax: request.listener.requestMsMax },
     ),
   );
-  pass.finding = await (pass.attempt?.watch(call) ?? call);
+  pass.callResult = await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
   readmit(pass);
 }
@@ -221,7 +221,7 @@ async function resolveRoute(pass: Pass, delegate: Delegate, stepAside: StepAside
   const route = await callDelegate(pass, stepAside, (world) =>
     delegate.resolve(world, target.mount, request),
   );
-  pass.target = delegated(request.operation, target.mount, delegate, route);
+  pass.target = delegatedTarget(request.operation, target.mount, delegate, route);
   readmit(pass);
 }
 
@@ -234,7 +234,7 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   if (request.operation === 'update' || wantsUser) {
     await store.read((tx) => transactionOf(pass, row.probe)(withoutWrites(tx)));
     pass.probe = await callDelegate(pass, stepAside, (world) =>
-      delegate.probe(world, pass.question, wantsUser),
+      delegate.probe(world, pass.callInput, wantsUser),
     );
     readmit(pass);
   }
@@ -245,12 +245,12 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   if (!isRead(request)) await admitWrites(pass);
   const call = callDelegate(pass, stepAside, async (world) => {
     // Kept at once, so that no later failure loses track of a secret.
-    pass.finding = await ahead.call(pass.question, world);
+    pass.callResult = await ahead.call(pass.callInput, world);
   });
   await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
   readmit(pass);
-  pass.intended = delegate.mayHaveWritten(pass.finding);
+  pass.intended = delegate.mayHaveWritten(pass.callResult);
   if (pass.intended) await admitWrites(pass);
   await runInside(pass, row.inside);
 }
@@ -268,8 +268,10 @@ function callDelegate<T>(
 }
 
 function worldOf(pass: Pass, world: ExternalContext): ExternalContext {
-  const tracked = trackedWorld(pass, world);
-  return pass.standby ? { ...tracked, write: notActive, writeAll: notActive } : coveredWorld(pass, tracked);
+  const tracked = trackedExternalContext(pass, world);
+  return pass.standby
+    ? { ...tracked, write: notActive, writeAll: notActive }
+    : coveredExternalContext(pass, tracked);
 }
 
 async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {

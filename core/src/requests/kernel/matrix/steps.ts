@@ -37,13 +37,13 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { accessQuestion } from '../authorization/access-question.ts';
 import { handleStream } from '../authorization/streams.ts';
-import { REACH_MS_MAX } from '../bulkheads/reach.ts';
+import { EXTERNAL_CALL_MS_MAX } from '../bulkheads/external-runner.ts';
 import { takeCall } from '../bulkheads/request-shares.ts';
 import { confirmRead, confirmSharedData } from '../consistency/standby-read.ts';
 import { clusterState } from '../core.ts';
 import { awaitKeys } from '../durability/await-keys.ts';
 import { awaitSecondaries } from '../durability/await-secondaries.ts';
-import { confirmWhole } from '../forwarding/freshness.ts';
+import { confirmConsistent } from '../forwarding/freshness.ts';
 import { adoptCaller, writeIdentity } from '../forwarding/from-secondary.ts';
 import { admitForwarded, confirmReplicated, place } from '../forwarding/placement.ts';
 import { describe, takeResponse } from '../forwarding/to-primary.ts';
@@ -63,7 +63,7 @@ export function tokenDeps(core: Pass['core']): TokenDeps {
 }
 
 /** A secret whose request has died with its node is revoked after this time. A live request extends it at each interval. */
-const UNCONFIRMED_MS = 2 * REACH_MS_MAX;
+const UNCONFIRMED_MS = 2 * EXTERNAL_CALL_MS_MAX;
 const EXTENSION_INTERVAL_MS = 40_000;
 
 function txOf(pass: Pass): Tx {
@@ -175,7 +175,7 @@ function decide(pass: Pass, caller: Caller, operation: NonNullable<Pass['operati
   const { target } = pass;
   const question = accessQuestion(target.route.endpoint, target.parameters, ownRequest(pass), operation);
   const answer = caller.acl.decide(question);
-  pass.asked = question;
+  pass.policyInput = question;
   pass.operation = operation;
   pass.allowed = answer.allowed && (target.declaration.access !== 'sudo' || answer.sudo);
   if (target.isGranted?.(caller.acl) === false) pass.allowed = false;
@@ -259,7 +259,7 @@ export function handlerOf({ target, request }: Pass): Handler<Endpoint> {
 }
 
 async function ask(pass: Pass): Promise<void> {
-  pass.question = await handlerOf(pass).ahead?.prepare(contextOf(pass));
+  pass.callInput = await handlerOf(pass).ahead?.prepare(contextOf(pass));
 }
 
 async function handle(pass: Pass): Promise<void> {
@@ -267,8 +267,10 @@ async function handle(pass: Pass): Promise<void> {
   const context = contextOf(pass);
   if (setsGatedField(pass.target.route.endpoint, context)) await useMountFeature(context);
   pass.response = await (pass.target.declaration.stream === undefined
-    ? handler(context, pass.finding)
-    : handleStream(pass, tokenDeps(pass.core), (request) => handler({ ...context, request }, pass.finding)));
+    ? handler(context, pass.callResult)
+    : handleStream(pass, tokenDeps(pass.core), (request) =>
+        handler({ ...context, request }, pass.callResult),
+      ));
   pass.warnings.push(...(pass.response.warnings ?? []));
   if (
     pass.request.operation === 'delete' &&
@@ -335,7 +337,7 @@ async function intend(pass: Pass): Promise<void> {
     ttlMs: UNCONFIRMED_MS,
     maxTtlMs: 0,
     renewable: false,
-    internal: makes(pass.question),
+    internal: makes(pass.callInput),
     unconfirmed: true,
   });
 }
@@ -522,7 +524,7 @@ export const STEPS = {
   reserveAhead,
   handle,
   takeResponse,
-  confirmWhole,
+  confirmWhole: confirmConsistent,
   confirmSharedData,
   confirmRead,
   writeIdentity,

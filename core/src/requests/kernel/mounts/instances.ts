@@ -23,12 +23,16 @@ import { mountView } from '../../../model/mounts/split-view.ts';
 import { mountByUuid } from '../../../model/mounts/table.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
-import { type ReachDeps, reachFrom, roleLeft } from '../bulkheads/reach.ts';
+import {
+  createExternalRunner,
+  type ExternalRunnerDeps,
+  roleChangeRefusal,
+} from '../bulkheads/external-runner.ts';
 import type { EventBus } from '../events/bus.ts';
 import { NO_PLUGINS, type Supervisor } from '../plugins/supervisor.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 
-export type MountInstancesDeps = ReachDeps & {
+export type MountInstancesDeps = ExternalRunnerDeps & {
   /** Holds the mount tables and the data of every mount. */
   readonly store: Store;
   /** Aborted when this node stops serving. */
@@ -107,10 +111,10 @@ export class Instance implements MountInstance {
 
   async reach<T>(work: (world: ExternalContext) => Promise<T>, options?: ExternalOptions): Promise<T> {
     const state = this.#state;
-    if (state.kind === 'ended') throw roleLeft();
+    if (state.kind === 'ended') throw roleChangeRefusal();
     state.calls += 1;
     try {
-      return await reachFrom(state.deps, this, state.deps.role)(work, options);
+      return await createExternalRunner(state.deps, this, state.deps.role)(work, options);
     } finally {
       state.calls -= 1;
     }
@@ -132,7 +136,7 @@ export class Instance implements MountInstance {
     const scope = createScope(state.deps.role);
     state.jobs = [...state.jobs, scope];
     try {
-      return await task(scope.signal, reachFrom(state.deps, this, scope.signal));
+      return await task(scope.signal, createExternalRunner(state.deps, this, scope.signal));
     } catch (failure) {
       if (scope.signal.aborted) return undefined;
       throw failure;

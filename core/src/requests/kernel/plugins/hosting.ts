@@ -4,7 +4,7 @@ import { REPLICATION_STATE } from '../../../base/plugins.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Hosting } from '../../../model/logical/delegate.ts';
 import { localPrefix, parseMountPrefix } from '../../../model/mounts/mount.ts';
-import type { OutsideCalls } from '../bulkheads/outside-calls.ts';
+import type { ExternalCallTracker } from '../bulkheads/outside-calls.ts';
 import type { Core } from '../core.ts';
 import { demandOfMount } from '../durability/mount-demands.ts';
 import { effectiveTtls } from '../matrix/pass.ts';
@@ -19,7 +19,7 @@ const PERFORMANCE_STATES = {
   secondary: REPLICATION_STATE.performanceSecondary,
 } as const;
 
-export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
+export function hostingOf(core: Core, calls: ExternalCallTracker): Hosting {
   const { guard, keys, performance } = core.replication;
   return {
     env: core.env,

@@ -6,7 +6,7 @@ import { MemoryPlugins } from '../../../base/testing/plugins.ts';
 import type { PluginUser } from '../../../model/logical/supervision.ts';
 import { putCatalogEntry } from '../../../model/mounts/external-plugins.ts';
 import { stage } from '../../../testing/stage.ts';
-import { OutsideCalls } from '../bulkheads/outside-calls.ts';
+import { ExternalCallTracker } from '../bulkheads/outside-calls.ts';
 import { Supervisor } from './supervisor.ts';
 
 test('a mount has one session, which ends with the write lease and returns without a request', async () => {
@@ -29,7 +29,7 @@ test('a mount has one session, which ends with the write lease and returns witho
     store,
     plugins,
     mayWrite: () => hasLease,
-    calls: new OutsideCalls(env, store),
+    calls: new ExternalCallTracker(env, store),
   });
   const user: PluginUser<PluginBackend> = {
     plugin,

@@ -39,8 +39,8 @@ import {
 import { type CatalogEntry, notRegistered, resolvePlugin } from '../../../model/mounts/external-plugins.ts';
 import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import type { OutsideCalls } from '../bulkheads/outside-calls.ts';
-import { roleLeft } from '../bulkheads/reach.ts';
+import { roleChangeRefusal } from '../bulkheads/external-runner.ts';
+import type { ExternalCallTracker } from '../bulkheads/outside-calls.ts';
 import { GlobalReloads } from './global-reloads.ts';
 import { labelsOf, Processes, Restarts, type Run } from './processes.ts';
 
@@ -50,7 +50,7 @@ export type SupervisorDeps = {
   /** Absent without `plugin_directory`, and in the copy of a drill or restore test. */
   readonly plugins: Plugins | undefined;
   readonly mayWrite: () => boolean;
-  readonly calls: OutsideCalls;
+  readonly calls: ExternalCallTracker;
 };
 
 type Mount = Pick<MountInstance, 'uuid' | 'prefix' | 'namespace'>;
@@ -89,12 +89,12 @@ const NO_LEASE = 'the write lease of this primary has lapsed: it runs no plugin'
 
 /** Of a node, thread or instance that runs none. */
 export const NO_PLUGINS: MountPlugins & Supervision = {
-  use: () => Promise.reject(roleLeft()),
+  use: () => Promise.reject(roleChangeRefusal()),
   keys: () => [],
   release: async () => undefined,
   status: () => [],
-  reload: () => Promise.reject(roleLeft()),
-  reloaded: () => Promise.reject(roleLeft()),
+  reload: () => Promise.reject(roleChangeRefusal()),
+  reloaded: () => Promise.reject(roleChangeRefusal()),
   closeSessions: async () => undefined,
 };
 
@@ -124,7 +124,7 @@ export class Supervisor implements Supervision {
         // Earlier reloads pass while they have nothing to restart.
         if (this.#seats.size === 0) await this.#reloads.follow();
         const entry = await this.#resolve(user);
-        if (hasEnded()) throw roleLeft();
+        if (hasEnded()) throw roleChangeRefusal();
         return this.#use(this.#seat(mount, user, entry), signal, work);
       },
       keys: () => [...(this.#seats.get(mount.uuid)?.keys() ?? [])],
@@ -206,7 +206,7 @@ export class Supervisor implements Supervision {
   }
 
   #mustBeActive(): void {
-    if (this.#scope.signal.aborted || this.#deps.calls.isClosed) throw roleLeft();
+    if (this.#scope.signal.aborted || this.#deps.calls.isClosed) throw roleChangeRefusal();
     if (!this.#deps.mayWrite()) throw new UnconfirmedWrite(503, NO_LEASE);
   }
 

@@ -15,7 +15,7 @@ import {
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
-import type { HttpAnswer } from '../answer.ts';
+import type { HttpResult } from '../answer.ts';
 import type { Core } from '../core.ts';
 import { auditEarlyRefusal } from '../response/early-refusal.ts';
 import { jsonBody } from '../response/respond.ts';
@@ -120,7 +120,7 @@ export async function refuseOverLimit(
   { core, read }: Omit<ChargeDeps, 'router'>,
   request: Request,
   { refusedBy, isAudited, headers }: RateDecision,
-): Promise<HttpAnswer> {
+): Promise<HttpResult> {
   core.env.metrics.increment('vault.quota.rate_limit.violation', 1, refusedBy);
   const errors = [`request path ${JSON.stringify(request.path)}: rate limit quota exceeded`];
   if (isAudited || request.handedOver?.isAudited)

@@ -8,11 +8,11 @@ import { NotActive, NotServing, Refusal, RefusalWithHeaders } from '../../../bas
 import { OverShare } from '../../../base/shares.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
-import type { HttpAnswer } from '../answer.ts';
+import type { HttpResult } from '../answer.ts';
 import { redactedFields } from '../authorization/status-reader.ts';
 import type { Core } from '../core.ts';
 import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
-import { forwardedAnswer } from '../forwarding/from-secondary.ts';
+import { forwardedResponseBody } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { withNamespaceWarning } from '../namespaces/ignored.ts';
 import { ForSuccessor } from '../routing/admission.ts';
@@ -24,11 +24,11 @@ const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retr
 /** These need no token, so a listener may redact fields of them. */
 export const STATUS_PATHS: ReadonlySet<string> = new Set(['sys/health', 'sys/leader', 'sys/seal-status']);
 
-export async function answerOf(pass: Pass): Promise<HttpAnswer> {
+export async function answerOf(pass: Pass): Promise<HttpResult> {
   const { core, envelope, durability } = pass;
   const response = withHeaderWarnings(pass);
   if (pass.request.forwarded !== undefined) {
-    const body = await runPaced(jsonBytes(forwardedAnswer(pass, response)), paceOf(core.env));
+    const body = await runPaced(jsonBytes(forwardedResponseBody(pass, response)), paceOf(core.env));
     return { status: 200, headers: JSON_HEADERS, body };
   }
   const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
@@ -74,7 +74,7 @@ export function internalError(failure: unknown): Refusal {
   return new Refusal(500, failure instanceof DamagedData ? DAMAGED : 'internal error');
 }
 
-export function errorAnswer(refusal: Refusal): HttpAnswer {
+export function errorAnswer(refusal: Refusal): HttpResult {
   return {
     ...(refusal instanceof NotActive && { misdirected: true }),
     ...(refusal instanceof ForSuccessor && { successor: refusal.successor }),
@@ -84,7 +84,7 @@ export function errorAnswer(refusal: Refusal): HttpAnswer {
   };
 }
 
-function errorHeaders(refusal: Refusal): HttpAnswer['headers'] {
+function errorHeaders(refusal: Refusal): HttpResult['headers'] {
   if (refusal instanceof RefusalWithHeaders) return { ...refusal.headers, ...JSON_HEADERS };
   if (refusal instanceof NotServing) return { ...JSON_HEADERS, connection: 'close' };
   return refusal instanceof OverShare && refusal.resource !== 'mount_table' ? RETRY_HEADERS : JSON_HEADERS;

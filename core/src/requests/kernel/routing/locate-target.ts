@@ -15,7 +15,7 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
-import { delegated, type Pass, type Target, undeclared } from '../matrix/pass.ts';
+import { delegatedTarget, type Pass, type Target, undeclaredTarget } from '../matrix/pass.ts';
 import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
 import { snapshotTarget } from '../snapshots/target.ts';
 import { isWithheldFromPlugin, NOT_CANONICAL } from '../validation/strict-parsing.ts';
@@ -126,7 +126,7 @@ async function targetOf(
     if (isWithheldFromPlugin(core.config, mount, request))
       return missing(operation, mount, 400, NOT_CANONICAL);
     const route = delegate.routeOf(core.mounts.of(mount), mount, request) ?? delegate.unresolved;
-    return delegated(operation, mount, delegate, route);
+    return delegatedTarget(operation, mount, delegate, route);
   }
   const match = router.find(backendOf(mount), rest);
   if (mount.closed !== undefined && !isConfiguration(mount, match?.route.endpoint.operations[operation]))
@@ -180,7 +180,7 @@ export function loadSystemConfig(pass: Pass): Promise<void> | undefined {
 
 /** The step `writeIdentity` does the work of this call. */
 function identityCall(mount: MountEntry): Target {
-  return { ...undeclared('update', mount, async () => NO_CONTENT), kind: 'open' };
+  return { ...undeclaredTarget('update', mount, async () => NO_CONTENT), kind: 'open' };
 }
 
 /** Whether an endpoint needs no token in this state. Then anyone may learn which methods it has. */
@@ -229,5 +229,5 @@ function missing(
   status: number,
   text: string | readonly string[],
 ): Target {
-  return undeclared(operation, mount, () => Promise.reject(new Refusal(status, text)));
+  return undeclaredTarget(operation, mount, () => Promise.reject(new Refusal(status, text)));
 }

@@ -12,7 +12,7 @@ import { IdentityWrite } from '../../../model/identity/change.ts';
 import type { HandedOver, Request } from '../../../model/logical/request.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
-import type { HttpAnswer } from '../answer.ts';
+import type { HttpResult } from '../answer.ts';
 import { hasEffect, type Pass } from '../matrix/pass.ts';
 import { handlerOf } from '../matrix/steps.ts';
 import { ACTIVE_NODE, MAIN_THREAD, type Routing, SERVE, toPerformancePrimary } from './route-request.ts';
@@ -34,7 +34,7 @@ export function handOver(
   { id }: Request,
   isAudited = false,
   rateHeaders?: HandedOver['rateHeaders'],
-): HttpAnswer {
+): HttpResult {
   return { status: 421, headers: {}, body: EMPTY, handedOver: { id, isAudited, rateHeaders } };
 }
 

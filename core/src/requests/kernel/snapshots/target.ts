@@ -16,7 +16,7 @@ import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { accessQuestion } from '../authorization/access-question.ts';
 import type { Core } from '../core.ts';
 import type { HelpDeps } from '../matrix/help.ts';
-import { type Target, undeclared } from '../matrix/pass.ts';
+import { type Target, undeclaredTarget } from '../matrix/pass.ts';
 import { inactiveMounts } from '../mounts/instances.ts';
 import type { Entered } from '../namespaces/enter.ts';
 import { AFTER_MOVE, admitReturn } from '../provenance.ts';
@@ -38,7 +38,7 @@ export async function snapshotTarget(deps: HelpDeps, entered: Entered, use: Snap
       : recoverTarget(deps, entered, use.sourcePath);
   } catch (failure) {
     if (!(failure instanceof Refusal)) throw failure;
-    const refusing = undeclared(entered.request.operation, entered.found?.mount, () =>
+    const refusing = undeclaredTarget(entered.request.operation, entered.found?.mount, () =>
       Promise.reject(failure),
     );
     return { ...refusing, snapshot: use.kind };

@@ -8,7 +8,7 @@ import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { mountOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { revokeSecret } from '../../kernel/bulkheads/secret-reach.ts';
+import { revokeSecret } from '../../kernel/bulkheads/lease-runner.ts';
 import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 

@@ -22,7 +22,7 @@ import type { Response } from '../../../model/logical/request.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_LEASE, UNCONVERTED } from '../../../model/mounts/closed.ts';
 import { markUnassumable } from '../../../model/tokens/assumed-renewal.ts';
-import { reachOfLease } from '../../kernel/bulkheads/secret-reach.ts';
+import { externalRunnerForLease } from '../../kernel/bulkheads/lease-runner.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/matrix/pass.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
@@ -85,7 +85,7 @@ async function reach(
     return { told: renewed };
   };
   // What an engine notes of the new end is part of the renewal.
-  return (await reachOfLease(core, lease)).reach(tell, { isCovered: true }).catch(notRenewed);
+  return (await externalRunnerForLease(core, lease)).reach(tell, { isCovered: true }).catch(notRenewed);
 }
 
 /**

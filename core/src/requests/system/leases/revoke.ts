@@ -25,8 +25,8 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { REACH_MS_MAX } from '../../kernel/bulkheads/reach.ts';
-import { revokeSecret } from '../../kernel/bulkheads/secret-reach.ts';
+import { EXTERNAL_CALL_MS_MAX } from '../../kernel/bulkheads/external-runner.ts';
+import { revokeSecret } from '../../kernel/bulkheads/lease-runner.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 
@@ -56,7 +56,7 @@ async function reach(
   world: ExternalContext,
 ): Promise<SecretLease | undefined> {
   if (secret === undefined) return undefined;
-  await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, REACH_MS_MAX));
+  await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, EXTERNAL_CALL_MS_MAX));
   try {
     const revoked = stopwatch(core.env, 'vault.expire.revoke');
     await revokeSecret(core, secret);

@@ -7,7 +7,7 @@ import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { beginStaging, endStaging, STAGED } from '../../../model/mounts/staging.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { roleLeft } from '../../kernel/bulkheads/reach.ts';
+import { roleChangeRefusal } from '../../kernel/bulkheads/external-runner.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
 import type { Run } from './task.ts';
 
@@ -40,7 +40,7 @@ export async function stage(
         throw new Refusal(409, 'performance replication was enabled during the recovery; try again');
       const result = await work(tx);
       // A change of role empties the memory.
-      if (core.memory.of(STAGED) !== staged) throw roleLeft();
+      if (core.memory.of(STAGED) !== staged) throw roleChangeRefusal();
       return result;
     });
   };

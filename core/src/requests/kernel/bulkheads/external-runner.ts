@@ -1,4 +1,4 @@
-/** Runs what reaches beyond the cluster: with a deadline, and no longer than this node has its role. */
+/** Runs work that calls an external service. The work has a deadline, and is aborted when this node leaves its role. */
 
 import { type Aws, isReadOnlyAction } from '../../../base/aws.ts';
 import type { ConnectionOwner } from '../../../base/connection-owner.ts';
@@ -18,32 +18,32 @@ import type { Store } from '../../../storage/barrier/store.ts';
 import { envOf } from '../mounts/env.ts';
 import { mayBeOfTenant, type OutsideDeps, outsideOf } from '../namespaces/outside.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
-import type { OutsideCalls } from './outside-calls.ts';
+import type { ExternalCallTracker } from './outside-calls.ts';
 
 /** The deadline unless `max_request_duration` allows more. A shorter setting ends the client's wait, and lets the work finish. */
-export const REACH_MS_MAX = 30_000;
-/** The work ends so long before its request does, so that the client learns the reason. */
-const ANSWER_MS = 1000;
+export const EXTERNAL_CALL_MS_MAX = 30_000;
+/** The work times out this long before its request does, so that the client learns the reason. */
+const RESPONSE_MARGIN_MS = 1000;
 
 const NO_LEASE_FOR_AWS = 'the write lease of this primary has lapsed: it changes nothing in AWS';
 
 const NO_LEASE_FOR_LDAP = 'the write lease of this primary has lapsed: it changes nothing in a directory';
 
-const tooLate = (ms: number) =>
+const timeoutMessage = (ms: number) =>
   `the request took longer than ${Math.floor(ms / 1000)} s: a server outside of this cluster is slow, or this one is busy`;
 
 const NO_LEASE = 'the write lease of this primary has lapsed: it sends no statement to a database';
 
 const MOVED = 'the mount has moved into a namespace, or this cluster is resynchronizing; try again';
 
-export type ReachDeps = OutsideDeps & {
+export type ExternalRunnerDeps = OutsideDeps & {
   readonly env: Env;
   /** `default_max_request_duration`, ms. */
   readonly requestMsMax?: number | undefined;
   /** Wraps the store, so that a write of key material returns when the secondaries have it. */
   readonly reachStore: (store: Store, coverage: Coverage) => Store;
   /** Only on the main thread of the active node. */
-  readonly calls?: OutsideCalls;
+  readonly calls?: ExternalCallTracker;
   /** Absent where this node stores nothing. */
   readonly areKeysReplicated?: ExternalContext['areKeysReplicated'];
   readonly epochs: () => readonly EpochStart[];
@@ -51,12 +51,12 @@ export type ReachDeps = OutsideDeps & {
   readonly mayWrite: () => boolean;
 };
 
-/** Makes a change outside, if it may begin. The work counts as a call from its first change on. */
+/** Performs an external change if the write lease allows it. The work is tracked as an external call from its first change on. */
 type Admit = <T>(noLease: string, change: () => Promise<T>) => Promise<T>;
 
-/** The `RunExternal` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
-export function reachFrom(
-  deps: ReachDeps & { readonly store: Store; readonly role: Signal },
+/** Creates the `RunExternal` of one mount. Its work is aborted by `owner`, the signal of the role or of a job. */
+export function createExternalRunner(
+  deps: ExternalRunnerDeps & { readonly store: Store; readonly role: Signal },
   instance: MountInstance,
   owner: Signal,
 ): RunExternal {
@@ -65,8 +65,8 @@ export function reachFrom(
     work,
     { onlyLooks, asServer, isCovered = false, requestMsMax = deps.requestMsMax ?? 0 } = {},
   ) => {
-    if (owner.aborted) throw roleLeft();
-    const kept = keptFor(deps.outside, { owner: ownerOfMount(instance), until: deps.role });
+    if (owner.aborted) throw roleChangeRefusal();
+    const kept = withConnectionOwner(deps.outside, { owner: ownerOfMount(instance), until: deps.role });
     const whole = outsideOf(
       { outside: kept, sharesCredentials },
       asServer ?? instance.namespace === undefined,
@@ -81,7 +81,7 @@ export function reachFrom(
     };
     const outside = onlyLooks
       ? whole
-      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, admit), whole);
+      : [guardDatabases, guardAws, guardDirectories].reduce((all, guard) => guard(all, admit), whole);
     const coverage = { isCovered, hasActed: () => endCall !== undefined };
     const store = storeInNamespace(deps.reachStore(deps.store, coverage), instance.namespace);
     // The work keeps the rights that it began with, so it must not see what a tenant has configured since.
@@ -97,12 +97,12 @@ export function reachFrom(
     const writeAll: ExternalContext['writeAll'] = (writing) => store.transact(writing);
     const write: ExternalContext['write'] = (writing) =>
       store.transact(async (tx) => writing(await instance.view(tx)));
-    const msMax = Math.max(REACH_MS_MAX, requestMsMax - ANSWER_MS);
+    const msMax = Math.max(EXTERNAL_CALL_MS_MAX, requestMsMax - RESPONSE_MARGIN_MS);
     let late = false;
     const deadline = env.timers.sleep(msMax, signal).then(
       () => {
         late = true;
-        throw new Refusal(504, tooLate(msMax));
+        throw new Refusal(504, timeoutMessage(msMax));
       },
       () => new Promise<never>(() => undefined),
     );
@@ -127,7 +127,7 @@ export function reachFrom(
         deadline,
       ]);
     } catch (failure) {
-      if (owner.aborted && !late) throw roleLeft();
+      if (owner.aborted && !late) throw roleChangeRefusal();
       throw failure;
     } finally {
       await scope.end();
@@ -136,28 +136,28 @@ export function reachFrom(
   };
 }
 
-/** The kernel names the keeper, so that no mount can get the connections of another. */
-function keptFor(outside: Outside, keeper: ConnectionOwner): Outside {
+/** Binds pooled connections to their owner. The kernel chooses the owner, so that no mount can get the connections of another. */
+function withConnectionOwner(outside: Outside, owner: ConnectionOwner): Outside {
   const { aws, directories } = outside;
   return {
     ...outside,
     podFiles: () => outside.podFiles(),
-    http: (question, signal) => outside.http(question, signal, keeper),
-    ...(aws && { aws: { ...aws, call: (call, signal) => aws.call(call, signal, keeper) } }),
+    http: (request, signal) => outside.http(request, signal, owner),
+    ...(aws && { aws: { ...aws, call: (call, signal) => aws.call(call, signal, owner) } }),
     ...(directories && {
       directories: {
         keyPairProblem: (certificate, key) => directories.keyPairProblem(certificate, key),
-        session: (target, signal, work) => directories.session(target, signal, work, keeper),
+        session: (target, signal, work) => directories.session(target, signal, work, owner),
       },
     }),
   };
 }
 
 /**
- * A successor may own the users of a database by now. So each statement needs the write lease, whichever handler or job sends
- * it, and however long it has waited for its turn.
+ * Requires the write lease for each database statement, whichever handler or job sends it, and however long it was queued. A new
+ * primary may own the database's users by now.
  */
-function leased(outside: Outside, admit: Admit): Outside {
+function guardDatabases(outside: Outside, admit: Admit): Outside {
   const { databases } = outside;
   if (databases === undefined) return outside;
   const session: Databases['session'] = (lane, target, signal, work) =>
@@ -167,8 +167,8 @@ function leased(outside: Outside, admit: Admit): Outside {
   return { ...outside, databases: { session } };
 }
 
-/** The same for each call that changes an AWS account. */
-function leasedAws(outside: Outside, admit: Admit): Outside {
+/** Requires the write lease for each call that changes an AWS account. */
+function guardAws(outside: Outside, admit: Admit): Outside {
   const { aws } = outside;
   if (aws === undefined) return outside;
   const call: Aws['call'] = (one, signal) =>
@@ -176,8 +176,8 @@ function leasedAws(outside: Outside, admit: Admit): Outside {
   return { ...outside, aws: { ...aws, call } };
 }
 
-/** The same for each change of a directory. Binds and searches need no lease. */
-function leasedDirectories(outside: Outside, admit: Admit): Outside {
+/** Requires the write lease for each change to an LDAP directory. Binds and searches need no lease. */
+function guardDirectories(outside: Outside, admit: Admit): Outside {
   const { directories } = outside;
   if (directories === undefined) return outside;
   const session: Directories['session'] = (target, signal, work) =>
@@ -190,7 +190,7 @@ function leasedDirectories(outside: Outside, admit: Admit): Outside {
   return { ...outside, directories: { ...directories, session } };
 }
 
-/** What a request hears that has to be sent again. */
-export function roleLeft(): Refusal {
+/** The 503 for a request that a role change interrupted. The client must retry it. */
+export function roleChangeRefusal(): Refusal {
   return new Refusal(503, 'this node is changing its role; try again');
 }

@@ -1,4 +1,4 @@
-/** How an engine reaches the external system for a lease, whose mount may have become a tenant's since. */
+/** Runs an engine's external calls for a lease, whose mount may since have moved into a tenant's namespace. */
 
 import { AssertionError } from '../../../base/assert.ts';
 import type { Slot } from '../../../base/memory.ts';
@@ -15,11 +15,14 @@ import { mayBeOfTenant } from '../namespaces/outside.ts';
 
 type Deps = { readonly backends: readonly Backend[]; readonly mounts: Mounts; readonly store: Store };
 
-/** By lease ID. The expiry job joins a revocation that a client has begun. */
+/** Revocations in progress, by lease ID. The expiry job joins a revocation that a client has begun. */
 const REVOCATIONS: Slot<SingleFlight<void>> = { create: () => new SingleFlight() };
 
-/** `isConfined`: the root namespace issued the lease, and the mount now gets only a tenant's rights. */
-export async function reachOfLease(
+/**
+ * Returns the mount instance of a lease, and its runner for external calls. `isConfined` means that the root namespace issued the
+ * lease, but the mount now has only a tenant's rights.
+ */
+export async function externalRunnerForLease(
   { mounts, store }: Deps,
   lease: SecretLease,
 ): Promise<{ readonly instance: MountInstance; readonly reach: RunExternal; readonly isConfined: boolean }> {
@@ -35,25 +38,29 @@ export async function reachOfLease(
   };
 }
 
-/** Has the engine of a lease revoke its secret in the external system. */
+/** Revokes the secret of a lease in the external system, through its engine. */
 export async function revokeSecret(deps: Deps, lease: SecretLease): Promise<void> {
   if (lease.mountType === UNCONVERTED) throw badRequest(CLOSED_REVOCATION);
   const secrets = engineNamed(deps.backends, lease.mountType)?.secrets;
   if (secrets === undefined)
     throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
-  const { instance, reach, isConfined } = await reachOfLease(deps, lease);
+  const { instance, reach, isConfined } = await externalRunnerForLease(deps, lease);
   await instance
     .memory(REVOCATIONS)
     .share(lease.id, () =>
       isConfined && secrets.revokeMoved
         ? secrets.revokeMoved(lease.internal, reach)
-        : reach((world) => secrets.revoke(lease.internal, world, lease)),
+        : reach((external) => secrets.revoke(lease.internal, external, lease)),
     );
 }
 
+/** Calls the `promisedUntil` hook of the lease's engine. Returns undefined if the engine has none. */
 export async function promisedUntil(deps: Deps, lease: SecretLease): Promise<number | undefined> {
-  const ask = engineNamed(deps.backends, lease.mountType)?.secrets?.promisedUntil;
+  const query = engineNamed(deps.backends, lease.mountType)?.secrets?.promisedUntil;
   return (
-    ask && (await reachOfLease(deps, lease)).reach((world) => ask(lease.internal, lease.expireTime, world))
+    query &&
+    (await externalRunnerForLease(deps, lease)).reach((external) =>
+      query(lease.internal, lease.expireTime, external),
+    )
   );
 }
