@@ -121,7 +121,7 @@ export function apiPages(endpoints: readonly Endpoint[], examples: readonly Exam
     areas.map(({ name, title }) => `- [${title}](api/${name}.md)`).join('\n'),
   ]);
   const introduction = `Every endpoint of the HTTP API, with its methods and request fields. The most used ones have an [example](#examples). A running server describes its own mounts with
-[\`path-help\`](cli/general.md#path-help), and as OpenAPI at \`sys/internal/specs/openapi\`. [API coverage](../coverage.md) lists the paths of Vault that
+[\`path-help\`](cli/general.md#path-help), and as OpenAPI at \`sys/internal/specs/openapi\`. [API coverage](coverage.md) lists the paths of Vault that
 are missing.`;
   return [
     page('api', 'API reference', [introduction, ...contents, CONVENTIONS]),

@@ -37,10 +37,10 @@ test("a page keeps its text, gets GitHub's anchors, and builds with a broken lin
   }
 });
 
-test('the words of a link in the index of tasks find its target, and not the index', async () => {
+test('the words of a link find its target', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-manual-'));
   const sources = new Map([
-    ['tasks.html', '# Tasks\n\n- [Change the threshold](deep/keys.md#rekey)'],
+    ['CHANGELOG.html', '# Changelog\n\n- [Change the threshold](deep/keys.md#rekey)'],
     ['deep/keys.html', '# Keys\n\n## Rekey\n\nYou get new shares.'],
   ]);
   const search = createSearch(await writePages(folder.path, sources));

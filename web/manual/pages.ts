@@ -9,6 +9,7 @@ import { linkLabels } from './links.ts';
 import { configureMarkdown } from './markdown.ts';
 import { HOME, navigationOf, placeOf } from './navigation.ts';
 import { type Page, type Section, searchable } from './search/content.ts';
+import { SYNONYMS } from './search/synonyms.ts';
 import type { Sources } from './sources.ts';
 
 const MISSING = '404.html';
@@ -57,7 +58,7 @@ export async function writePages(folder: string, sources: Sources): Promise<read
       return {
         ...section,
         ...(entry && { summary: `${entry.label}. ${entry.summary}` }),
-        labels: [...(labels.get(target) ?? [])],
+        labels: [...new Set([...(labels.get(target) ?? []), ...(SYNONYMS[target] ?? [])])],
       };
     });
     // The lists of the home page count for the pages that they lead to.

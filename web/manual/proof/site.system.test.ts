@@ -9,6 +9,7 @@ import { allCode } from '../../../tools/tidy.ts';
 import { HOME, navigationOf, placeOf } from '../navigation.ts';
 import { QUESTIONS } from '../search/questions.ts';
 import { createSearch } from '../search/search.ts';
+import { SYNONYMS } from '../search/synonyms.ts';
 import { buildSite } from '../site.ts';
 import { readSources } from '../sources.ts';
 
@@ -44,6 +45,13 @@ test('every link is relative and leads somewhere, and nothing is loaded from ano
   }
   assert.deepEqual(
     [...broken].map(([link, path]) => `${path}: ${link}`),
+    [],
+  );
+});
+
+test('every synonym belongs to a section', () => {
+  assert.deepEqual(
+    Object.keys(SYNONYMS).filter((link) => isBroken(link)),
     [],
   );
 });

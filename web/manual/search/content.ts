@@ -24,8 +24,8 @@ export type Page = { readonly path: string; readonly prior: number; readonly sec
 /** The anchor of the section whose table rows define words. */
 export const GLOSSARY = 'glossary';
 
-/** Pages for developers, and the index of tasks, whose links count for the sections that they lead to. */
-const TITLE_ONLY = /^(?:decisions\/|formats\/|internals\/|ARCHITECTURE|CONTRIBUTING|STYLE|CHANGELOG|tasks\.)/;
+/** Pages for developers, of which only the title is searched. */
+const TITLE_ONLY = /^(?:decisions\/|formats\/|internals\/|ARCHITECTURE|CONTRIBUTING|STYLE|CHANGELOG)/;
 
 const ONLY_LINKS = /^(?:See also|Related pages|Other incidents|Less common changes)$/;
 
@@ -35,10 +35,10 @@ const PRIORS: readonly (readonly [RegExp, number])[] = [
   [/^reference\//, -3],
   // These use the words of common tasks for something else, so a question means them only if it names them.
   [
-    /^(?:README|index|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|migrat|import|etcd|self-init|oidc-provider|closed-items/,
+    /^(?:README|index|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|import/,
     -1,
   ],
-  [/^troubleshooting\/|^alerts\.|-reference\./, -0.4],
+  [/^(?:troubleshooting|alerts)\.|-reference\./, -0.4],
   [/^(?:concepts|install|deploy|monitoring|backup|failover|runbook)\./, 1.2],
   [/^(?:maintenance|raft|tokens|policies|kv)\./, 0.6],
 ];

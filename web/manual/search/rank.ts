@@ -1,6 +1,6 @@
 /**
  * Orders the sections that have words of a question, by a weighted sum of evidence. Changing the weights for one question
- * loses others. Give its section a label in docs/tasks.md instead, or add a word to the thesaurus.
+ * loses others. Give its section a line in synonyms.ts instead, or add a word to the thesaurus.
  */
 import { GLOSSARY, type Page, type Section } from './content.ts';
 import { literal, termsOf } from './terms.ts';

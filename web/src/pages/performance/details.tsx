@@ -37,7 +37,7 @@ export default function Details() {
             <Notice tone="danger" title="Replication error">
               <p>
                 Correct the cause below, and check that the performance primary serves.{' '}
-                <ManualLink page="performance-runbook" />
+                <ManualLink page="performance-replication" anchor="runbook" />
               </p>
               <p className="api-text">{status.problem}</p>
             </Notice>
