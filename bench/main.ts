@@ -6,7 +6,7 @@ import { argumentsOf, wrongArgument } from '../tools/arguments.ts';
 import { needPrograms } from '../tools/need.ts';
 import { listing } from './catalogue.ts';
 import { type Plan, planOf, USAGE } from './plan.ts';
-import { addResult, type Result, readResults, titleOf, writeWhole } from './results/file.ts';
+import { addResult, type Result, readResults, titleOf, writeAtomically } from './results/file.ts';
 import { pictureOf } from './results/picture.ts';
 import { tableOf } from './results/table.ts';
 import { coresOf, machineOf } from './rig/machine.ts';
@@ -47,17 +47,17 @@ async function runAll({ kind, steps, settings, json, limitS }: Plan): Promise<re
   return results;
 }
 
-async function carryOut(plan: Plan): Promise<void> {
+async function executePlan(plan: Plan): Promise<void> {
   if (plan.kind === 'list') return console.log(listing());
-  // A file of something else is refused before any time is spent.
+  // Read first, so that a file in another format is rejected before any measurement runs.
   const before = readResults(plan.json);
   if (plan.kind === 'show' && before.length === 0) throw new Error(`${plan.json} has no results`);
   const results = plan.kind === 'show' ? before : await runAll(plan);
   if (plan.kind === 'prepare') return;
   console.log(tableOf(results));
   console.error(`\nThe results are in ${plan.json}`);
-  if (plan.svg !== undefined) writeWhole(plan.svg, pictureOf(readResults(plan.json)));
+  if (plan.svg !== undefined) writeAtomically(plan.svg, pictureOf(readResults(plan.json)));
 }
 
 const plan = argumentsOf(COMMAND, () => planOf(process.argv.slice(2), process.env['INIT_CWD'] ?? '.'));
-await carryOut(plan).catch((error: Error) => wrongArgument(COMMAND, error.message));
+await executePlan(plan).catch((error: Error) => wrongArgument(COMMAND, error.message));

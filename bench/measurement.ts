@@ -1,4 +1,4 @@
-/** What a measurement declares, and what it gets while it runs. */
+/** The types that a measurement declares, and the context that it runs with. */
 import type { Figure } from './results/figure.ts';
 
 /** Every size that a flag can set: its meaning, and its value under `--tiny`. */
@@ -32,7 +32,7 @@ export type Settings = {
   readonly peer: string | undefined;
   /** Whether the peers are left out. */
   readonly alone: boolean;
-  /** Whether the sizes are too small for a verdict. */
+  /** Whether the sizes are too small to compare with the targets. */
   readonly tiny: boolean;
   /** Parts of the names of the cases to run, with | between them. */
   readonly only: string;
@@ -44,16 +44,16 @@ export type Settings = {
 export type Cores = {
   readonly server: string;
   readonly load: string;
-  /** Two for a server. On a machine with only two, one of them is the load's. */
+  /** Two cores for a server. On a two-core machine, one of them is shared with the load generator. */
   readonly two: string;
 };
 
 export type Run = Settings & {
   readonly cores: Cores;
   readonly commit: string;
-  /** A folder on the file system of the data sets. It goes away with the measurement. */
+  /** A folder on the file system of the data sets. It is deleted when the measurement ends. */
   readonly scratch: string;
-  /** Ends what the measurement started, also after a failure or a signal. */
+  /** Stops what the measurement started, also after a failure or a signal. */
   readonly cleanup: AsyncDisposableStack;
   say(progress: string): void;
   report(figure: Figure): void;
@@ -68,14 +68,14 @@ export type Measurement<Name extends SizeName = SizeName> = {
   measure(run: Run, sizes: Readonly<Record<Name, number>>): Promise<void>;
 };
 
-/** Lets a measurement read exactly the sizes that it declares. */
+/** Declares a measurement, typed so that it can read only the sizes that it lists. */
 export function measurement<Name extends SizeName>(
   declared: Measurement<Name> & { readonly sizes: Readonly<Record<Name, number>> },
 ): Measurement {
   return declared;
 }
 
-/** The cases that `--only` asks for. */
+/** Returns the cases that `--only` selects. */
 export function chosen<Case extends { readonly name: string }>(run: Run, cases: readonly Case[]): Case[] {
   const found = cases.filter(({ name }) => run.only.split('|').some((part) => name.includes(part)));
   if (found.length > 0) return found;

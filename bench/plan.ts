@@ -19,7 +19,7 @@ export type Plan = {
 // The keys of a literal are exactly those of its type.
 const SIZE_NAMES = Object.keys(SIZES) as readonly SizeName[];
 const DATA = join(tmpdir(), 'holdfast-bench');
-/** A day: timers take no more than 24 of them. */
+/** One day. Node.js timers overflow after 24 days. */
 const LIMIT_S_MAX = 86_400;
 
 export const USAGE = `npm run bench -- [NAME...] [FLAGS]
@@ -43,7 +43,7 @@ Sizes take 5000, 200k or 1m. A list such as 200k,1m runs the measurement once fo
 
 ${SIZE_NAMES.map((name) => `  ${`--${name} N`.padEnd(18)}${SIZES[name].means}`).join('\n')}`;
 
-/** Paths count from `cwd`. */
+/** Parses the arguments into a plan. Paths are relative to `cwd`. */
 export function planOf(args: readonly string[], cwd: string): Plan {
   const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
   const sizes = Object.fromEntries(SIZE_NAMES.map((name) => [name, text])) as Record<SizeName, typeof text>;

@@ -4,10 +4,10 @@ import { messageOf } from '@holdfast/api/values';
 import { MEASUREMENTS } from './catalogue.ts';
 import type { Run, SizeName } from './measurement.ts';
 import { cellsOf } from './results/table.ts';
-import type { Message, Order } from './step.ts';
+import type { Message, StepRequest } from './step.ts';
 
 const [orderText = '', scratch = ''] = process.argv.slice(2);
-const { step, settings, cores, commit, prepareOnly }: Order = JSON.parse(orderText);
+const { step, settings, cores, commit, prepareOnly }: StepRequest = JSON.parse(orderText);
 
 let sent: Promise<unknown> = Promise.resolve();
 let ending = false;

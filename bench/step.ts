@@ -1,4 +1,4 @@
-/** Runs one measurement in a process group of its own: whatever becomes of it, nothing of it meets the next one. */
+/** Runs one measurement in its own process group, so that nothing it leaves behind can affect the next one. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,7 +8,7 @@ import type { Step } from './plan.ts';
 import type { Figure } from './results/figure.ts';
 import type { Result } from './results/file.ts';
 
-export type Order = {
+export type StepRequest = {
   readonly step: Step;
   readonly settings: Settings;
   readonly cores: Cores;
@@ -25,7 +25,7 @@ export type Message =
 const CLEANUP_MS_MAX = 10_000;
 
 export async function runStep(
-  order: Order,
+  order: StepRequest,
   limitS: number,
   interrupt: AbortSignal,
 ): Promise<Pick<Result, 'figures' | 'failure'>> {

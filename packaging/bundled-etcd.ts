@@ -1,4 +1,4 @@
-/** The etcd that the packages include for Raft storage: built from its makers' Go module, at the version in `etcd/go.mod`. */
+/** The etcd that the packages include for Raft storage: built from the upstream Go module, at the version in `etcd/go.mod`. */
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ export function buildEtcd(file: string): void {
 }
 
 /** Adds `libexec/etcd`, where a server looks for it, to an installation. */
-export function layEtcd(installation: string): void {
+export function installEtcd(installation: string): void {
   const folder = join(installation, 'libexec');
   mkdirSync(folder);
   buildEtcd(join(folder, 'etcd'));

@@ -9,7 +9,10 @@ export type Signer = (text: string) => string;
 /** A signature that the same key made for another purpose does not pass as that of a release. */
 const NAMESPACE = 'holdfast-release';
 
-/** Signs once at once, so that an unusable key fails before the build. `keyFile` is a private key, or the public key of one in ssh-agent. */
+/**
+ * Returns a signer. It signs once immediately, so that an unusable key fails before the build. `keyFile` is a private key, or the
+ * public key of one in ssh-agent.
+ */
 export function signerOf(keyFile: string): Signer {
   const sign = (namespace: string, input: string): string => {
     const done = spawnSync('ssh-keygen', ['-Y', 'sign', '-n', namespace, '-f', keyFile], {
@@ -25,7 +28,7 @@ export function signerOf(keyFile: string): Signer {
   return (text) => sign(NAMESPACE, text);
 }
 
-/** Covers every file in `folder`. Returns the report for the releaser. */
+/** Writes the checksums of every file in `folder`, and returns a report for the person who releases. */
 export function writeChecksums(folder: string, sign: Signer | undefined): string {
   const sums = readdirSync(folder)
     .sort()

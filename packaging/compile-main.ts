@@ -1,7 +1,7 @@
 /**
- * Keeps what V8 makes of the built program beside it, in a file named after the release of Node.js: the start is then
- * short for any user, also where nothing can be written. Started by the build with fixed seeds, so that the same program
- * gives the same bytes. V8 numbers functions in the order in which it meets them, so nothing here may wait for a timer or for I/O.
+ * Writes V8's code cache next to the built program, in a file named after the Node.js release. Startup is then fast for any user,
+ * even on a read-only file system. The build runs this with fixed seeds, so that the output is reproducible. V8 numbers functions
+ * in the order in which it compiles them, so nothing here may wait for a timer or for I/O.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -39,7 +39,7 @@ const scripts = Object.keys(parts).map((name) => ({
 const workerFile = join(dirname(PARTS), 'requests.thread');
 const worker = new Script(readFileSync(workerFile, 'latin1'));
 
-// V8 takes compiled code only under the flags that it was written under.
+// V8 accepts a code cache only under the flags that it was written with.
 for (const flag of ['--lazy', '--hash-seed=0', '--random-seed=0']) setFlagsFromString(flag);
 let length = 0;
 const codes = scripts.map(({ name, script }) => {

@@ -15,25 +15,25 @@ import { gzipSync } from 'node:zlib';
 import { load, topLevel } from '@holdfast/cli/commands/registry';
 import { completionScript } from '@holdfast/cli/completion/scripts';
 import { ROOT } from '../tools/layers.ts';
-import { layEtcd } from './bundled-etcd.ts';
-import { FLAT, layManual, manualFiles } from './manual.ts';
+import { installEtcd } from './bundled-etcd.ts';
+import { FLAT, installManual, manualFiles } from './manual.ts';
 import type { Origin } from './origin.ts';
-import { layProgram, readableByAll } from './tree.ts';
+import { installProgram, readableByAll } from './tree.ts';
 
 const SOURCES = join(ROOT, 'packaging', 'debian');
 
-/** Debian's names of processors. */
+/** Debian's architecture names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 
 const SCRIPTS = ['postinst', 'prerm', 'postrm'];
 
-type Facts = Readonly<Record<string, string>>;
+type TemplateValues = Readonly<Record<string, string>>;
 
 /** Writes both packages into `out`; `work` is an empty folder. */
 export async function makeDebianPackages(out: string, work: string, origin: Origin): Promise<void> {
   const architecture = ARCHITECTURES[process.arch];
   if (architecture === undefined) throw new Error(`Debian has no name for the processor ${process.arch}`);
-  const facts: Facts = {
+  const facts: TemplateValues = {
     version: origin.version,
     architecture,
     date: origin.buildDate.slice(0, 10),
@@ -41,9 +41,9 @@ export async function makeDebianPackages(out: string, work: string, origin: Orig
     commands: await commandList(),
   };
   const root = join(work, 'holdfast');
-  layCommand(root);
-  laySettings(root);
-  layDocuments(root, 'holdfast', facts);
+  installCommand(root);
+  installSettings(root);
+  installDocuments(root, 'holdfast', facts);
   build(root, 'holdfast', facts, origin, out);
 
   const alias = join(work, 'vault-is-holdfast');
@@ -52,19 +52,19 @@ export async function makeDebianPackages(out: string, work: string, origin: Orig
   mkdirSync(join(alias, 'usr', 'share', 'man', 'man1'), { recursive: true });
   symlinkSync('holdfast.1.gz', join(alias, 'usr', 'share', 'man', 'man1', 'vault.1.gz'));
   put(alias, 'usr/share/bash-completion/completions/vault', `${completionScript('bash', 'vault')}\n`);
-  layDocuments(alias, 'vault-is-holdfast', facts);
+  installDocuments(alias, 'vault-is-holdfast', facts);
   build(alias, 'vault-is-holdfast', facts, origin, out);
 }
 
-function layCommand(root: string): void {
+function installCommand(root: string): void {
   const installation = join(root, 'usr', 'lib', 'holdfast');
-  layProgram(installation);
-  layEtcd(installation);
+  installProgram(installation);
+  installEtcd(installation);
   mkdirSync(join(root, 'usr', 'bin'), { recursive: true });
   symlinkSync('../lib/holdfast/bin/holdfast', join(root, 'usr', 'bin', 'holdfast'));
 }
 
-function laySettings(root: string): void {
+function installSettings(root: string): void {
   put(root, 'etc/holdfast/holdfast.hcl', source('holdfast.hcl'));
   put(root, 'etc/holdfast/holdfast.env', source('holdfast.env'));
   put(root, 'etc/logrotate.d/holdfast', source('logrotate'));
@@ -72,37 +72,41 @@ function laySettings(root: string): void {
   const fish = completionScript('fish', 'holdfast');
   put(root, 'usr/share/bash-completion/completions/holdfast', `${completionScript('bash', 'holdfast')}\n`);
   put(root, 'usr/share/fish/vendor_completions.d/holdfast.fish', `${fish}\n`);
-  // The first completion of a shell loads this file, which then answers itself.
+  // The shell loads this file at the first completion, so the file must also perform that completion.
   const zsh = `#compdef holdfast\n${completionScript('zsh', 'holdfast')}\n_bash_complete -o default -C holdfast\n`;
   put(root, 'usr/share/zsh/vendor-completions/_holdfast', zsh);
 }
 
-function layDocuments(root: string, name: string, facts: Facts): void {
+function installDocuments(root: string, name: string, facts: TemplateValues): void {
   const folder = `usr/share/doc/${name}`;
   put(root, `${folder}/copyright`, source('copyright'));
   put(
     root,
     `${folder}/changelog.gz`,
-    gzipSync(filled(source('changelog'), { ...facts, name }), { level: 9 }),
+    gzipSync(fillTemplate(source('changelog'), { ...facts, name }), { level: 9 }),
   );
   if (name !== 'holdfast') return;
   put(root, `${folder}/README.Debian`, source('README.Debian'));
   // Debian has the licence in "copyright".
   const pages = manualFiles().filter((path) => path !== 'LICENSE');
-  layManual(join(root, folder), FLAT, pages);
+  installManual(join(root, folder), FLAT, pages);
   // A system may be set to drop /usr/share/doc, so what Prometheus and Grafana load is also outside it.
   for (const file of ['alerts.yml', 'grafana.json']) {
     put(root, `usr/share/holdfast/${file}`, readFileSync(join(ROOT, 'docs', file)));
   }
-  put(root, 'usr/share/man/man1/holdfast.1.gz', gzipSync(filled(source('holdfast.1'), facts), { level: 9 }));
+  put(
+    root,
+    'usr/share/man/man1/holdfast.1.gz',
+    gzipSync(fillTemplate(source('holdfast.1'), facts), { level: 9 }),
+  );
   put(root, 'usr/share/lintian/overrides/holdfast', source('lintian-overrides'));
 }
 
 /** What is in `debian/NAME.control` and beside it makes the package of the laid-out `root`. */
-function build(root: string, name: string, facts: Facts, { buildDate }: Origin, out: string): void {
+function build(root: string, name: string, facts: TemplateValues, { buildDate }: Origin, out: string): void {
   readableByAll(root);
   const kibibytes = String(Math.ceil(sizeOf(root) / 1024));
-  put(root, 'DEBIAN/control', filled(source(`${name}.control`), { ...facts, kibibytes }));
+  put(root, 'DEBIAN/control', fillTemplate(source(`${name}.control`), { ...facts, kibibytes }));
   if (name === 'holdfast') {
     put(root, 'DEBIAN/conffiles', source('conffiles'));
     for (const script of SCRIPTS) put(root, `DEBIAN/${script}`, source(script));
@@ -142,8 +146,8 @@ function source(name: string): string {
   return readFileSync(join(SOURCES, name), 'utf8');
 }
 
-/** Puts facts in the place of their names in braces. */
-export function filled(text: string, facts: Facts): string {
+/** Replaces each `{name}` placeholder with its value. */
+export function fillTemplate(text: string, facts: TemplateValues): string {
   return text.replace(/\{(\w+)\}/g, (whole, name: string) => facts[name] ?? whole);
 }
 

@@ -4,7 +4,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { takeAlong } from './dependencies.ts';
+import { copyUnbundled } from './dependencies.ts';
 
 const PLATFORM = `${process.platform}-${process.arch}`;
 
@@ -18,7 +18,7 @@ const WORKS = [
 
 test('each package of others loads from the files that a release takes along', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-taken-'));
-  takeAlong(join(folder.path, 'node_modules'));
+  copyUnbundled(join(folder.path, 'node_modules'));
   const node = join(folder.path, 'node_modules', `node-${PLATFORM}`, 'bin', 'node');
   for (const code of WORKS) {
     const printed = execFileSync(node, ['--print', code], { cwd: folder.path, env: {}, encoding: 'utf8' });

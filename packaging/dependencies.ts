@@ -1,4 +1,4 @@
-/** Packages of others: those that a package of ours takes along as they are, the list of all, and their licences. */
+/** Third-party packages: those that are shipped unbundled, the list of all shipped packages, and their licences. */
 import { cpSync, existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../tools/layers.ts';
@@ -10,8 +10,8 @@ export const NODE_PACKAGE: string = `node-${PLATFORM}`;
 /** The build lists here the source files whose code is in the program and its threads. */
 export const PROGRAM_MODULES: string = join(ROOT, 'dist', 'program-modules.json');
 
-/** The files that run, of packages that the built program does not contain. */
-const TAKEN_ALONG: Readonly<Record<string, readonly string[]>> = {
+/** The runtime files of the packages that are not bundled into the program. */
+const UNBUNDLED: Readonly<Record<string, readonly string[]>> = {
   [NODE_PACKAGE]: ['bin/node'],
   [`@node-rs/bcrypt-${PLATFORM}-gnu`]: ['*.node'],
   'classic-level': ['binding.js', `prebuilds/${PLATFORM}/classic-level.node`],
@@ -26,9 +26,9 @@ const IN_MANUAL = ['minisearch', 'stemmer'];
 
 const LICENCES = ['LICEN[SC]E*', 'licen[sc]e*'];
 
-/** Fills a folder `node_modules`. */
-export function takeAlong(nodeModules: string): void {
-  for (const [name, files] of Object.entries(TAKEN_ALONG)) {
+/** Copies the unbundled packages into a `node_modules` folder. */
+export function copyUnbundled(nodeModules: string): void {
+  for (const [name, files] of Object.entries(UNBUNDLED)) {
     const from = folderOf(name);
     for (const file of globSync([...files, ...LICENCES, 'package.json'], { cwd: from })) {
       cpSync(join(from, file), join(nodeModules, name, file));
@@ -40,10 +40,10 @@ export type NpmPackage = { readonly name: string; readonly version: string; read
 
 type Manifest = NpmPackage & { readonly dependencies?: Readonly<Record<string, string>> };
 
-/** The packages that are taken along, those in the manual, and those to which the bundled source files `modules` belong. */
+/** Returns the unbundled packages, those in the manual, and those to which the bundled source files `modules` belong. */
 export function shippedPackages(modules: readonly string[]): readonly NpmPackage[] {
   const bundled = modules.flatMap((path) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
-  const whole = [...Object.keys(TAKEN_ALONG), ...IN_MANUAL].map(folderOf);
+  const whole = [...Object.keys(UNBUNDLED), ...IN_MANUAL].map(folderOf);
   return [...new Set([...whole, ...bundled])].map(manifest);
 }
 

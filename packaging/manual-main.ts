@@ -1,5 +1,5 @@
 /** Rewrites the manual in place, in the throwaway clone that npm packs when it installs from a git URL. */
 import { ROOT } from '../tools/layers.ts';
-import { AS_IN_REPOSITORY, layManual } from './manual.ts';
+import { AS_IN_REPOSITORY, installManual } from './manual.ts';
 
-layManual(ROOT, AS_IN_REPOSITORY);
+installManual(ROOT, AS_IN_REPOSITORY);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ROOT } from '../tools/layers.ts';
-import { AS_IN_REPOSITORY, FLAT, installedPage, layManual, manualFiles } from './manual.ts';
+import { AS_IN_REPOSITORY, FLAT, installedPage, installManual, manualFiles } from './manual.ts';
 import { checkManual } from './testing/installed-manual.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -32,18 +32,18 @@ test('a link follows its file to where it is installed, and a link to a source b
 test('the installed manual has no dead link, in either layout', (t) => {
   for (const layout of [AS_IN_REPOSITORY, FLAT]) {
     const folder = scratch(t);
-    layManual(folder, layout);
+    installManual(folder, layout);
     checkManual(folder, layout);
   }
 });
 
 test('two pages are never installed under one name', (t) => {
-  assert.throws(() => layManual(scratch(t), () => 'page.md'), /would overwrite/);
+  assert.throws(() => installManual(scratch(t), () => 'page.md'), /would overwrite/);
 });
 
 test('the files of the Debian package name only pages that it installs', (t) => {
   const folder = scratch(t);
-  layManual(folder, FLAT);
+  installManual(folder, FLAT);
   const named = globSync('packaging/debian/*', { cwd: ROOT }).flatMap((path) =>
     [...read(path).matchAll(/\/usr\/share\/doc\/holdfast\/([\w/-]+\.md)/g)].map(([, page = '']) => page),
   );

@@ -1,5 +1,5 @@
 /**
- * The manual as a package carries it. Pages in the repository link to each other and to source files. A package has the
+ * The manual as it is installed by a package. Pages in the repository link to each other and to source files. A package has the
  * pages but no sources, so each link is either pointed at the installed file or replaced by the path in the source tree.
  */
 import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -27,7 +27,11 @@ export function manualFiles(): readonly string[] {
 }
 
 /** Writes `files` into `folder`. Throws when two of them would be installed under one name. */
-export function layManual(folder: string, layout: Layout, files: readonly string[] = manualFiles()): void {
+export function installManual(
+  folder: string,
+  layout: Layout,
+  files: readonly string[] = manualFiles(),
+): void {
   const taken = new Set<string>();
   for (const path of files) {
     const target = join(folder, layout(path));

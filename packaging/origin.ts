@@ -11,7 +11,10 @@ export type Origin = {
   readonly tagged: boolean;
 };
 
-/** Sources without git (an unpacked archive) say so, and take SOURCE_DATE_EPOCH or the time of now. */
+/**
+ * Returns the origin of this source tree. Without git (an unpacked archive), the commit is marked as unknown and the date is
+ * SOURCE_DATE_EPOCH or the current time.
+ */
 export function origin(): Origin {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
   const head = git('log', '-1', '--format=%H %ct');

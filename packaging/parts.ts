@@ -1,4 +1,4 @@
-/** Cuts the program into parts that load on their own. A part imports only from earlier ones. */
+/** Splits the program into parts that load separately. A part imports only from earlier ones. */
 import { relative } from 'node:path';
 import { ROOT } from '../tools/layers.ts';
 
@@ -19,7 +19,10 @@ const COMMANDS = /\/cli\/src\/(?!index\.ts|commands\/operator\/import\/)/;
 /** An export shares the converters' tables, and nothing else may load it for them. */
 const LAST = /\/core\/src\/convert\/export\//;
 
-/** The name of its part for each module but the entry. Each target of an `import()` begins a part, unless an earlier one has it. */
+/**
+ * Maps each module except the entry point to the name of its part. Each target of an `import()` begins a part, unless an earlier
+ * one contains it.
+ */
 export function partsOf(modules: Modules): ReadonlyMap<string, string> {
   const parts = new Map<string, string>();
   const matching = (pattern: RegExp) => [...modules.keys()].filter((id) => pattern.test(id)).sort();

@@ -57,12 +57,12 @@ export async function buildProgram(origin: Origin): Promise<void> {
         HOLDFAST_ASSETS: JSON.stringify(Object.fromEntries(assets)),
       },
     },
-    // The commands stand in one file, so most of their imports need not be dynamic.
+    // The commands are in one file, so most of their imports need not be dynamic.
     checks: { ineffectiveDynamicImport: false },
   });
   const { output } = await bundle.generate({
     format: 'cjs',
-    // Names stay: an error in a log of somebody else should say where it comes from.
+    // Keep identifiers, so that a stack trace in a user's log is readable.
     minify: false,
     comments: { legal: true, annotation: false, jsdoc: false },
     dynamicImportInCjs: false,
@@ -107,7 +107,7 @@ export async function buildProgram(origin: Origin): Promise<void> {
   }
 }
 
-/** All parts in one file, and a list of where each stands and which others it needs. */
+/** Writes all parts into one file, with an index of their positions and dependencies. */
 function writeParts(folder: string, chunks: readonly OutputChunk[]): void {
   const names = new Set(chunks.map(({ fileName }) => fileName));
   const list: Record<string, unknown> = {};
@@ -124,7 +124,10 @@ function writeParts(folder: string, chunks: readonly OutputChunk[]): void {
   writeFileSync(join(folder, 'parts.json'), JSON.stringify(list));
 }
 
-/** The bundler makes a `require` of each `import()`, which would load a part and all that it needs in one go. */
+/**
+ * Rewrites dynamic imports to load one part at a time. The bundler turns each `import()` into a `require`, which would load a
+ * part and all its dependencies at once.
+ */
 function importingInTurns(code: string): string {
   return code.replace(
     /Promise\.resolve\(\)(?=\.then\(\(\) => [^"\n]*require\(("\.\/[^"]+")\))/g,
@@ -144,7 +147,7 @@ function states(modules: readonly string[], started: number): readonly State[] {
     });
 }
 
-/** What `bin/holdfast.cjs` loads: one function around a module, in ASCII, of which V8 makes no copy. */
+/** Wraps a module in one function for `bin/holdfast.cjs` to load. The text is ASCII, which V8 does not copy. */
 function asFunction(code: string): string {
   const ascii = code.replace(
     /[^\0-\x7f]/g,

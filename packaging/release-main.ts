@@ -8,9 +8,9 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { ROOT } from '../tools/layers.ts';
 import { run } from '../tools/run.ts';
-import { layEtcd, modulesIn } from './bundled-etcd.ts';
+import { installEtcd, modulesIn } from './bundled-etcd.ts';
 import { type Signer, signerOf, writeChecksums } from './checksums.ts';
-import { filled, makeDebianPackages } from './debian-package.ts';
+import { fillTemplate, makeDebianPackages } from './debian-package.ts';
 import { PROGRAM_MODULES, shippedPackages } from './dependencies.ts';
 import { origin } from './origin.ts';
 import { sbom } from './sbom.ts';
@@ -40,7 +40,7 @@ const work = join(ROOT, 'dist', 'work');
 layTree(join(work, name));
 await run('npm package', 'npm', ['pack', '--silent', '--pack-destination', OUT, join(work, name)]);
 console.error('== etcd');
-layEtcd(join(work, name));
+installEtcd(join(work, name));
 readableByAll(join(work, name));
 await run('folder for /opt', 'tar', [
   '--create',
@@ -55,9 +55,9 @@ await run('folder for /opt', 'tar', [
   name,
 ]);
 const recipe = readFileSync(join(ROOT, 'packaging', 'container', 'Containerfile'), 'utf8');
-// Docker looks for the one name, other engines for the other as well.
+// Docker looks for `Dockerfile`; other engines also look for `Containerfile`.
 for (const file of ['Containerfile', 'Dockerfile']) {
-  writeFileSync(join(OUT, file), filled(recipe, { version, processor: process.arch }));
+  writeFileSync(join(OUT, file), fillTemplate(recipe, { version, processor: process.arch }));
 }
 
 console.error('== Debian packages');

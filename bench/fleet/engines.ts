@@ -1,10 +1,11 @@
 /** The workloads of `fleet` on secrets engines other than KV. */
 import type { KeyObject } from 'node:crypto';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
-import { addAuthority, WISH } from '../rig/certificates.ts';
+import { addCa, CERTIFICATE_REQUEST } from '../rig/certificates.ts';
 import type { Clients } from '../rig/clients.ts';
 import type { Stage } from './stage.ts';
 
+/** Returns a workload that repeats one transit operation with a key of the given type. */
 export function transit(operation: string, type: string, body: unknown) {
   return async (stage: Stage): Promise<Clients> => {
     await stage.transit();
@@ -14,13 +15,14 @@ export function transit(operation: string, type: string, body: unknown) {
 }
 
 export async function pkiIssue(stage: Stage): Promise<Clients> {
-  await addAuthority(await stage.cluster.active(), 'ec', { key_type: 'ec' });
-  return stage.repeating('ec/issue/stored', WISH);
+  await addCa(await stage.cluster.active(), 'ec', { key_type: 'ec' });
+  return stage.repeating('ec/issue/stored', CERTIFICATE_REQUEST);
 }
 
 export async function pkiSign(stage: Stage): Promise<Clients> {
-  await addAuthority(await stage.cluster.active(), 'rsa', { key_type: 'rsa' });
-  const { csr } = (await stage.client.json('POST', 'rsa/intermediate/generate/exported', WISH)).data;
+  await addCa(await stage.cluster.active(), 'rsa', { key_type: 'rsa' });
+  const { csr } = (await stage.client.json('POST', 'rsa/intermediate/generate/exported', CERTIFICATE_REQUEST))
+    .data;
   return stage.repeating('rsa/sign/stored', { csr });
 }
 

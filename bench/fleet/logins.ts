@@ -14,7 +14,7 @@ const JWT_USERS = 20;
 const EXTERNAL_GROUPS = 10;
 const GROUPS_PER_JWT = 5;
 const ACCOUNT = { username: 'system:serviceaccount:shop:web', uid: 'account-1' };
-/** That of kube-apiserver. */
+/** The idle timeout of kube-apiserver. */
 const IDLE_TIMEOUT_MS = 90_000;
 
 /** Returning users, whose external groups do not change. */
@@ -62,7 +62,7 @@ export async function certLogin(stage: Stage): Promise<Clients> {
   return { ...anyOf([{ path: 'auth/cert/login', body: JSON.stringify({ name: 'host' }) }]), certificate };
 }
 
-/** A TokenReview API that accepts every token. Gives its settings for the mount. */
+/** Starts a TokenReview API that accepts every token, and returns the mount's settings for it. */
 async function startTokenReviews(run: Run) {
   const tls = await writeTlsFiles(mkdtempSync(join(run.scratch, 'kubernetes-')));
   const review = JSON.stringify({

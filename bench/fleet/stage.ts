@@ -11,7 +11,7 @@ export type StageSizes = Readonly<Record<'policies' | 'entities' | 'keys', numbe
 export class Stage {
   readonly run: Run;
   readonly cluster: RaftCluster;
-  /** With the root token, which no measured request has. */
+  /** A client with the root token, which no measured request uses. */
   readonly client: Client;
   readonly sizes: StageSizes;
   readonly provider = new IdentityProvider();
@@ -23,12 +23,12 @@ export class Stage {
     this.sizes = sizes;
   }
 
-  /** With the policy `all`. */
+  /** A token with the policy `all`. */
   readonly token = once(() =>
     this.#tokenWith('all', 'path "*" { capabilities = ["create", "read", "update", "list"] }'),
   );
 
-  /** One for each team, with its policy. */
+  /** One token for each team, with the team's policy. */
   readonly teamTokens = once(async () => {
     const tokens: string[] = [];
     await this.client.many(this.sizes.policies, async (n) => {
@@ -37,7 +37,7 @@ export class Stage {
     return tokens;
   });
 
-  /** They share a templated policy. */
+  /** Users who share a templated policy. */
   readonly people = once(async () => {
     const { client, provider, sizes } = this;
     await this.post('sys/policies/acl/own', { policy: policyOf('{{identity.entity.id}}') });
@@ -60,7 +60,7 @@ export class Stage {
     return anyOf([{ path, token: await this.token(), body: JSON.stringify(body) ?? '' }]);
   }
 
-  /** Enables an AppRole mount, and gives its login. */
+  /** Enables an AppRole mount, and returns its login request. */
   async appRole(mount: string, policy: string): Promise<Call> {
     const role = `auth/${mount}/role/app`;
     await this.post(`sys/auth/${mount}`, { type: 'approle' });

@@ -10,7 +10,7 @@ import type { Stage } from './stage.ts';
 export type Workload = {
   readonly name: string;
   setUp(stage: Stage): Promise<Clients>;
-  /** A least ratio to OpenBao above that of every workload. */
+  /** The minimum ratio to OpenBao, if it is higher than the default. */
   readonly least?: number;
   /** It is the first to use a large part of the server, and so warms up longer. */
   readonly isCold?: boolean;

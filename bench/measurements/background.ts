@@ -14,7 +14,7 @@ import type { Server } from '../rig/server.ts';
 import { BACKUP, backUp, backupRow, busyClients, loseAndRecover, RATE_KEPT_MIN } from './recover.ts';
 
 const WARM_TURNS = 2;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const SCRUB_END = /^(\S+) .*scrub finished.* ms=(\d+)/m;
 
 type RateDuring = (work: () => Promise<unknown>) => Promise<number>;
@@ -59,7 +59,10 @@ export const background = measurement({
   },
 });
 
-/** A turn that begins when both the backup and the recovery run, and ends early with either. They finish without clients. */
+/**
+ * Runs one turn that starts once both the backup and the recovery run, and ends early when either does. They finish without
+ * client load.
+ */
 async function together(run: Run, server: Server, rateDuring: RateDuring, secret: number, seconds: number) {
   const loading = Promise.withResolvers<void>();
   let loaded = 0;
@@ -78,7 +81,7 @@ async function together(run: Run, server: Server, rateDuring: RateDuring, secret
   let last = first;
   const rate = await rateDuring(async () => {
     do {
-      await sleep(run.tiny ? seconds * 1000 : LOOK_MS);
+      await sleep(run.tiny ? seconds * 1000 : POLL_MS);
       last = await look();
     } while (last.backup < 100 && last.recovery < 100 && last.at - first.at < seconds * 1000);
   });
@@ -88,7 +91,7 @@ async function together(run: Run, server: Server, rateDuring: RateDuring, secret
   return { rate, from: first.at, to: last.at, percents };
 }
 
-/** Waits for the end of every node's first scrub, and gives the times of the active node's. */
+/** Waits for the end of every node's first scrub, and returns the start and end of the active node's. */
 async function scrubOf(run: Run, { client, node }: Server): Promise<Record<'from' | 'to', number>> {
   run.say('waiting for the end of the scrub');
   // The standby nodes replace theirs with a faster one, and report its end.

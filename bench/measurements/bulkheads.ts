@@ -1,6 +1,7 @@
 /**
- * One tenant's database, directory or cloud accepts connections and never answers. Another tenant reads and writes meanwhile.
- * A machine drifts within so long an outage. So a server without one takes turns with it, and each is frozen during the other's.
+ * One tenant's database, directory or cloud accepts connections and never answers. Another tenant reads and writes meanwhile. The
+ * machine's speed drifts during such a long outage, so the server alternates with one that has no outage. Each is paused while
+ * the other runs.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -13,7 +14,7 @@ import { warm } from '../rig/contest.ts';
 import { type Call, callsOf, load } from '../rig/load.ts';
 import { SECRET_BODY } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { memoryOf } from '../rig/usage.ts';
 
 type Case = {
@@ -94,7 +95,7 @@ export const bulkheads = measurement({
           using _sending = tenant.hang(sizes.rate, sizes.seconds);
           return await turn();
         };
-        const tell = await inTurns(run, rounds, inOutage, { name: 'no outage', turn: reference.turn });
+        const tell = await alternate(run, rounds, inOutage, { name: 'no outage', turn: reference.turn });
         const name = `${one.name}: other tenant, ${when}`;
         tell('perSecond', name, '/s', atLeast(0.8, 'ratio'));
         tell('cpuUs', `${name}: CPU`, 'µs');

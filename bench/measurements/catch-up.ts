@@ -1,12 +1,12 @@
-/** A DR secondary of one node was away while its primary wrote. */
+/** How fast a single-node DR secondary catches up on the writes that it missed while it was down. */
 import { measurement } from '../measurement.ts';
 import { atLeast } from '../results/figure.ts';
 import { expectStreamed } from '../rig/backlog.ts';
 import { copyStorage, fill } from '../rig/data-set.ts';
 import { enablePrimary, expectEqual, headOf, secondaryOf, untilStatus } from '../rig/replication.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, watchCpu } from '../rig/usage.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
+import { untilIdle, watchCpu } from '../rig/usage.ts';
 
 const REST_MS_MAX = 10_000;
 
@@ -34,7 +34,7 @@ export const catchUp = measurement({
     await primary.node.stop();
     await fill(run, primary, { kind: 'backlog', layout: 'folders', count: records });
     save(primary);
-    const tell = await inTurns(run, rounds, ours, other);
+    const tell = await alternate(run, rounds, ours, other);
     tell('durablePerSecond', 'records durable', '/s', atLeast(50_000));
     tell('perSecond', 'records applied', '/s');
     tell('primaryCpuUs', "primary's CPU for a record", 'µs');
@@ -56,7 +56,7 @@ async function rewind({ node }: Server): Promise<void> {
 async function turn(primary: Server, secondary: Server, records: number) {
   await Promise.all([primary.open(), secondary.node.start()]);
   const head = await headOf(primary);
-  await atRest(primary.pid, REST_MS_MAX);
+  await untilIdle(primary.pid, REST_MS_MAX);
   const cpuUs = { primary: watchCpu(primary.pid), secondary: watchCpu(secondary.pid) };
   const durableS = await secondsOf(async () => {
     await secondary.unseal();

@@ -1,7 +1,7 @@
 /** Certificates a second, beside OpenBao. */
 import { chosen, measurement } from '../measurement.ts';
 import { atLeast } from '../results/figure.ts';
-import { addAuthority, WISH } from '../rig/certificates.ts';
+import { addCa, CERTIFICATE_REQUEST } from '../rig/certificates.ts';
 import { contest } from '../rig/contest.ts';
 import { load } from '../rig/load.ts';
 import { peerOf, Server } from '../rig/server.ts';
@@ -31,12 +31,18 @@ export const certificates = measurement({
     const theirs = peer && { ...peer, server: await Server.withSecrets(run, 1, { peer }) };
     for (const [at, { name, key, verb, role }] of chosen(run, CASES).entries()) {
       const mount = `pki-${at}`;
-      for (const server of [ours, theirs?.server]) if (server) await addAuthority(server, mount, key);
+      for (const server of [ours, theirs?.server]) if (server) await addCa(server, mount, key);
       const { csr } = (
-        await ours.client.json('POST', `${mount}/intermediate/generate/exported`, { ...WISH, ...key })
+        await ours.client.json('POST', `${mount}/intermediate/generate/exported`, {
+          ...CERTIFICATE_REQUEST,
+          ...key,
+        })
       ).data;
       const calls = [
-        { path: `${mount}/${verb}/${role}`, body: JSON.stringify(verb === 'sign' ? { csr } : WISH) },
+        {
+          path: `${mount}/${verb}/${role}`,
+          body: JSON.stringify(verb === 'sign' ? { csr } : CERTIFICATE_REQUEST),
+        },
       ];
       const seeksPrimes = verb === 'issue' && key.key_type === 'rsa';
       const asked = { calls, ...(seeksPrimes ? { connections: 2, seconds: sizes.seconds + 5 } : sizes) };

@@ -1,4 +1,4 @@
-/** How long the bulk work of replication holds up the clients of a primary and of its secondary. See `stalls` for the figures. */
+/** How long the bulk work of replication blocks the clients of a primary and of its secondary. See `stalls` for the figures. */
 import { measurement, type Run } from '../measurement.ts';
 import { dataSet, fill, serverWithSet } from '../rig/data-set.ts';
 import { enablePrimary, expectEqual, headOf, invite, untilStatus } from '../rig/replication.ts';

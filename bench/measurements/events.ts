@@ -16,7 +16,7 @@ import { writes } from '../rig/load.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { secretPath } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 
 const CASES = [
   { name: 'by filter', hasFilter: true, isSpread: false },
@@ -66,7 +66,7 @@ export const events = measurement({
         await warmUp(plain, REWARM_TURNS);
         const figures: Figure[] = [];
         let count = 0;
-        const tell = await inTurns(
+        const tell = await alternate(
           { say: run.say, report: (figure) => figures.push(figure) },
           Math.ceil(rounds / 2),
           async () => {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { needBundledEtcd } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
 import { atLeast, atMost } from '../results/figure.ts';
-import { writeWhole } from '../results/file.ts';
+import { writeAtomically } from '../results/file.ts';
 import { dataSet, TOKEN_TTL_MS } from '../rig/data-set.ts';
 import { type Call, reads, writes } from '../rig/load.ts';
 import { RaftCluster } from '../rig/raft.ts';
@@ -22,7 +22,7 @@ const TURN_SHARE_MAX = 0.1;
 /** A constant cost, within the noise of compactions. */
 const COST_RATIO_MAX = 1.3;
 const WARM_TURNS = 2;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 export const expiry = measurement({
   about:
@@ -50,7 +50,7 @@ export const expiry = measurement({
     }
     assert.equal(await removedOn(server), 0, 'tokens expired before their time');
 
-    writeWhole(clockFile, String(TOKEN_TTL_MS));
+    writeAtomically(clockFile, String(TOKEN_TTL_MS));
     const begun = performance.now();
     const costOf = async ({ from, to }: typeof EARLY) => {
       await watch(run, cluster, server, from * tokens);
@@ -64,7 +64,7 @@ export const expiry = measurement({
           const end = (await removedOn(server)) + TURN_SHARE_MAX * tokens;
           ({ perSecond } = await watch(run, cluster, server, end, seconds));
         });
-      // Like each turn of the other side, it follows one that does not count.
+      // A warm-up turn, as the other side has before each of its turns.
       await turn();
       load.during = await turn();
       run.report({ name: `tokens removed, under ${load.name}`, unit: '/s', samples: [perSecond] });
@@ -114,7 +114,7 @@ async function watch(run: Run, cluster: RaftCluster, server: Server, total: numb
   const before = await removedOn(server);
   const [spent, begun] = [cluster.watchCpu(), performance.now()];
   for (;;) {
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
     const removed = await removedOn(server);
     const seconds = (performance.now() - begun) / 1000;
     if (removed < total && seconds < secondsMax) continue;

@@ -2,7 +2,7 @@
 import { runCli } from '../../tools/cluster/cli.ts';
 import { measurement } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { openBao, vaultSnapshot } from '../rig/vault-snapshot.ts';
 import { costOf, type Job, mustServe, newServer, restore } from './vault-snapshot.ts';
 
@@ -18,7 +18,7 @@ export const exportData = measurement({
       await using server = await newServer(job);
       return await costOf(job, [server], () => restore(job, server));
     };
-    const tell = await inTurns(run, rounds, () => exportTurn(job), {
+    const tell = await alternate(run, rounds, () => exportTurn(job), {
       name: 'the restore',
       turn: restoreTurn,
     });

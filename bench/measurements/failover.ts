@@ -1,4 +1,7 @@
-/** From the start of `operator dr failover` to the first accepted write, at two sizes. And the gap of a switchover. */
+/**
+ * The time from the start of `operator dr failover` to the first accepted write, at two data sizes, and the downtime of a
+ * switchover.
+ */
 import { runCli } from '../../tools/cluster/cli.ts';
 import { measurement, type Run } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
@@ -6,8 +9,8 @@ import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { enablePrimary, expectEqual, failoverToken, secondaryOf, untilStatus } from '../rig/replication.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, watchCpu } from '../rig/usage.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
+import { untilIdle, watchCpu } from '../rig/usage.ts';
 
 const REST_MS_MAX = 10_000;
 
@@ -21,7 +24,7 @@ export const failover = measurement({
   },
   async measure(run, { secrets, rounds }) {
     for (const size of sizesUpTo(secrets)) {
-      const tell = await inTurns(run, rounds, () => turn(run, size));
+      const tell = await alternate(run, rounds, () => turn(run, size));
       tell('seconds', `command to first write, ${size} secrets`, 's', atMost(1));
       tell('cpuMs', `standby's CPU for it, ${size} secrets`, 'ms');
       tell('gapMs', `gap of a switchover, ${size} secrets`, 'ms');
@@ -35,14 +38,14 @@ async function turn(run: Run, secrets: number) {
   await enablePrimary(first);
   const token = await failoverToken(first);
   await using second = await secondaryOf(run, first);
-  await atRest(second.pid, REST_MS_MAX);
+  await untilIdle(second.pid, REST_MS_MAX);
   const gapMs: number = (await order('switchover', second, token)).gap_ms;
   await expectEqual(second, first);
-  // A standby that was once a primary has the code for certificates loaded, and a real one has not.
+  // Restart it: a former primary has the certificate code loaded, unlike a real DR secondary.
   await first.node.stop();
   await first.open();
   await untilStatus(first, ({ state }) => state === 'stream-wals');
-  await atRest(first.pid, REST_MS_MAX);
+  await untilIdle(first.pid, REST_MS_MAX);
   await second.node.stop('SIGKILL');
   const cpuUs = watchCpu(first.pid);
   const seconds = await secondsOf(async () => {

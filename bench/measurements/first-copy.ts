@@ -1,4 +1,7 @@
-/** From `secondary/enable` until the secondary streams, which protects the site, and until it has verified its copy; then the primary dies, and the secondary takes a write. */
+/**
+ * Initial sync: the time from `secondary/enable` until the secondary streams, which protects the site, and until it has verified
+ * its copy. Then the primary is killed, and the secondary accepts a write.
+ */
 import type { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import { must, needPostgresql } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
@@ -15,8 +18,8 @@ import {
   untilStatus,
 } from '../rig/replication.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, memoryOf, watchCpu, watchMemory } from '../rig/usage.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
+import { memoryOf, untilIdle, watchCpu, watchMemory } from '../rig/usage.ts';
 
 const REST_MS_MAX = 10_000;
 
@@ -30,7 +33,7 @@ export const firstCopy = measurement({
   async measure(run, { secrets, rounds }) {
     const database = run.alone ? undefined : await databaseWithRows(run, secrets);
     const peer = database && { name: 'PostgreSQL', turn: () => baseBackup(run, database) };
-    const tell = await inTurns(run, rounds, () => copy(run, secrets), peer);
+    const tell = await alternate(run, rounds, () => copy(run, secrets), peer);
     tell('seconds', 'time until protected', 's');
     tell('verifiedS', 'time until verified', 's');
     tell('mb', 'size', 'MB');
@@ -51,7 +54,7 @@ async function copy(run: Run, secrets: number) {
   await enablePrimary(primary);
   const token = await failoverToken(primary);
   const follow = await invite(primary, secondary);
-  await atRest(primary.pid, REST_MS_MAX);
+  await untilIdle(primary.pid, REST_MS_MAX);
   run.say(`copying ${mb.toFixed(0)} MB`);
   const cpuUs = { primary: watchCpu(primary.pid), secondary: watchCpu(secondary.pid) };
   const before = memoryOf(primary.pid);

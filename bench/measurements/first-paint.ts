@@ -7,7 +7,7 @@ import { must } from '../../tools/need.ts';
 import { DevServer } from '../../web/e2e/dev-server.ts';
 import { measurement } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 
 const TIMINGS = `({
   paint: performance.getEntriesByName('first-paint')[0].startTime,
@@ -39,7 +39,7 @@ export const firstPaint = measurement({
     };
     // The first load warms the server and the browser's processes.
     await turn();
-    const tell = await inTurns(run, rounds, turn);
+    const tell = await alternate(run, rounds, turn);
     tell('paint', 'first paint', 'ms', atMost(300));
     tell('content', 'first contentful paint', 'ms');
     tell('usable', 'heading of the login', 'ms');

@@ -17,16 +17,16 @@ import {
 import { serve, shareCores } from '../rig/clients.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
-import { CPU_SUFFIX, inTurns } from '../rig/turns.ts';
+import { alternate, CPU_SUFFIX } from '../rig/turns.ts';
 import { watchMemory } from '../rig/usage.ts';
 
 const SIZES = { policies: 2000, entities: 1000, keys: 3000, connections: 16, seconds: 1, rounds: 3 };
 const MEAN_RATIO_MIN = 2;
 const RATIO_MIN = 1;
 const NODE_MB_MAX = 350;
-/** In turns. A native program compiles nothing, and only fills its caches. */
+/** The length of the warm-up, in turns. A native program has no JIT compiler, and only fills its caches. */
 const WARM_UP = { usual: 5, cold: 15, native: 2 };
-const MEMORY_LOOK_MS = 250;
+const MEMORY_POLL_MS = 250;
 
 type Side = Awaited<ReturnType<typeof sideOf>>;
 
@@ -73,7 +73,7 @@ async function sideOf(run: Run, sizes: StageSizes, peer?: Peer) {
   const options = raftOptions(run, peer);
   const cluster = await RaftCluster.around(run, await Server.withSecrets(run, 1, options), options);
   // All are watched, in case another becomes active.
-  const peaks = cluster.servers.map(({ pid }) => watchMemory(pid, MEMORY_LOOK_MS));
+  const peaks = cluster.servers.map(({ pid }) => watchMemory(pid, MEMORY_POLL_MS));
   return {
     name: peer?.name ?? 'Holdfast',
     native: peer?.native === true,
@@ -83,7 +83,7 @@ async function sideOf(run: Run, sizes: StageSizes, peer?: Peer) {
   };
 }
 
-/** Gives the figure of the rate. */
+/** Runs one workload on both sides, and returns the figure for its request rate. */
 async function compare(
   run: Run,
   { name, setUp, least = RATIO_MIN, isCold }: Workload,
@@ -98,7 +98,7 @@ async function compare(
   };
   const [own, other] = await Promise.all([prepared(ours), theirs && prepared(theirs)]);
   if (!run.tiny) for (const side of [other, own]) await side?.turn(side.warmTurns);
-  const tell = await inTurns({ ...run, say: () => undefined }, sizes.rounds, own.turn, other);
+  const tell = await alternate({ ...run, say: () => undefined }, sizes.rounds, own.turn, other);
   const rate = tell('perSecond', name, '/s', targetBeside(theirs, atLeast(least, 'ratio')));
   tell('cpuUs', name + CPU_SUFFIX, 'µs');
   return rate;

@@ -1,4 +1,4 @@
-/** How near a request comes to what the platform and the disk allow. */
+/** How close the cost of a request is to the lower bounds set by the platform and the disk. */
 import { join } from 'node:path';
 import { measurement } from '../measurement.ts';
 import { contest } from '../rig/contest.ts';

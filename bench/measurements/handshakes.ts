@@ -8,7 +8,7 @@ import { atMost } from '../results/figure.ts';
 import { type Listener, reads, type Served } from '../rig/load.ts';
 import { startProgram } from '../rig/program.ts';
 import { peerOf, Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
 
 const BARE = join(import.meta.dirname, '../rig/bare-https-main.ts');
@@ -42,7 +42,7 @@ export const handshakes = measurement({
       for (const other of theirs ? [theirs, bare] : [bare]) {
         for (let turn = 0; turn < rounds && !run.tiny; turn++) await on(ours)();
         if (!run.tiny) await on(other)();
-        const tell = await inTurns(run, rounds, on(ours), { name: other.name, turn: on(other) });
+        const tell = await alternate(run, rounds, on(ours), { name: other.name, turn: on(other) });
         const most = other === bare ? group.ofBare : group.ofPeer;
         const name = `new connection with ${group.name}, beside ${other === bare ? 'bare HTTPS' : 'the peer'}: CPU`;
         tell('cpuUs', name, 'µs', most === undefined ? undefined : atMost(most, 'ratio'));

@@ -17,7 +17,7 @@ import {
   readsWith,
 } from '../rig/people.ts';
 import { RaftCluster } from '../rig/raft.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 
 const ENTITIES_PER_MEMBER = 5;
 const GROUP = 'staff';
@@ -60,7 +60,7 @@ export const identities = measurement({
     shareCores(run);
     const [large, small] = await Promise.all([sideOf(run, entities), sideOf(run, tenthOf(entities))]);
     const onBoth = <Taken extends Readonly<Record<string, number>>>(turn: (side: Side) => Promise<Taken>) =>
-      inTurns<Taken>(run, 1, () => turn(large), { name: 'a tenth', turn: () => turn(small) });
+      alternate<Taken>(run, 1, () => turn(large), { name: 'a tenth', turn: () => turn(small) });
     (await onBoth(writeGroup))('seconds', 'write of the group', 's');
     for (const { name, setUp, hasManyCallers } of cases) {
       const warmRequests = hasManyCallers ? WARM_REQUESTS_PER_CALLER * policiesOf(entities) : 1;
@@ -71,7 +71,7 @@ export const identities = measurement({
         return turn;
       };
       run.say(`${name}: warming up`);
-      const tell = await inTurns(run, rounds, await warmed(large), {
+      const tell = await alternate(run, rounds, await warmed(large), {
         name: 'a tenth',
         turn: await warmed(small),
       });

@@ -9,7 +9,7 @@ import { databaseWithRows, poolOf, standbyOf, UPSERT } from '../rig/postgresql.t
 import { enablePrimary, expectEqual, secondaryOf } from '../rig/replication.ts';
 import { secretPath } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
 
 export const lag = measurement({
@@ -35,7 +35,7 @@ export const lag = measurement({
     for (let round = 0; round < rounds; round++) await turn();
     if (theirs !== undefined) await lagOf(theirs, rate, 1);
     const peer = theirs && { name: 'PostgreSQL', turn: () => lagOf(theirs, rate, seconds) };
-    const tell = await inTurns(run, rounds, turn, peer);
+    const tell = await alternate(run, rounds, turn, peer);
     await expectEqual(primary, secondary);
     tell('p50Ms', 'lag p50', 'ms', atMost(2));
     tell('p99Ms', 'lag p99', 'ms', atMost(1.5, 'ratio'));

@@ -12,7 +12,7 @@ import { committedIndex, hasApplied, poll, RaftCluster } from '../rig/raft.ts';
 import { enablePrimary, expectEqual, headOf, invite, untilStatus } from '../rig/replication.ts';
 import { secretPath } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
 import { within } from './large-raft.ts';
 
@@ -73,7 +73,7 @@ async function steadyLag(run: Run, primary: Server, secondary: Server, sizes: ty
   run.say('warming up');
   await primary.client.many(WARM_TURNS * rate * seconds, stream.write);
   await turn();
-  const tell = await inTurns(run, rounds, turn);
+  const tell = await alternate(run, rounds, turn);
   const beside = { name: 'p50', samples: tell('p50Ms', 'lag p50', 'ms').samples };
   const { samples } = tell('p99Ms', 'lag p99', 'ms');
   const target = atMost(P99_PER_MEDIAN_MAX, 'ratio');
@@ -82,7 +82,7 @@ async function steadyLag(run: Run, primary: Server, secondary: Server, sizes: ty
   tell('perSecond', 'acknowledged writes', '/s');
 }
 
-/** From the moment when the secondary is seen to stream. What it has by then does not count. */
+/** Measures the catch-up from the moment the secondary is seen to stream. Entries applied before then do not count. */
 async function catchUp(run: Run, primary: Server, secondary: Server, writesPerSecond: number): Promise<void> {
   const head = await headOf(primary);
   const streaming = await untilStatus(

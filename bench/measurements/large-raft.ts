@@ -10,7 +10,7 @@ import { reads } from '../rig/load.ts';
 import { committedIndex, hasApplied, poll, RaftCluster, raftOptions } from '../rig/raft.ts';
 import { secretName, secretPath, VALUE } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
 import { nodeWithSet, RESTART, TAKE_OVER, WARM_READS } from './raft.ts';
 
@@ -29,7 +29,7 @@ export const largeRaft = measurement({
   async measure(run, sizes) {
     const { secrets, connections, seconds, rounds } = sizes;
     const timed = (turn: () => Promise<number>, target?: Target) => async (name: string) =>
-      void (await inTurns(run, rounds, async () => ({ seconds: await turn() })))(
+      void (await alternate(run, rounds, async () => ({ seconds: await turn() })))(
         'seconds',
         name,
         's',
@@ -38,7 +38,7 @@ export const largeRaft = measurement({
     const read = async (name: string): Promise<void> => {
       const ours = () => cluster.load({ calls: reads(secrets), connections, seconds });
       await contest(run, { name, rounds, ours, other: undefined, warmRequests: WARM_READS });
-      const tell = await inTurns(run, 1, () => cluster.footprint());
+      const tell = await alternate(run, 1, () => cluster.footprint());
       tell('activeMb', 'anonymous memory, active node', 'MB', within(NODE_MB_MAX, secrets));
       tell('meanMb', 'anonymous memory, mean of the nodes', 'MB', within(NODE_MB_MAX, secrets));
       tell('diskMb', 'data directory', 'MB');
@@ -66,7 +66,7 @@ export function within(bound: number, secrets: number): Target | undefined {
   return secrets <= JUDGED_SECRETS_MAX ? atMost(bound) : undefined;
 }
 
-/** A paused standby node misses writes. Its time includes their way into its etcd member. */
+/** A paused standby node misses writes. The measured time includes their replication to its etcd member. */
 async function catchUp(run: Run, name: string, cluster: RaftCluster, sizes: BacklogSizes): Promise<void> {
   const standby = await cluster.standby();
   standby.node.signal('SIGSTOP');

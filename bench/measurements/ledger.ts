@@ -13,7 +13,7 @@ import { measurement } from '../measurement.ts';
 import { env } from '../rig/env.ts';
 import { repeat } from '../rig/in-process.ts';
 import { VALUE } from '../rig/secrets.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 
 const KEYS = 100_000;
 const KEYS_READ = 1000;
@@ -41,12 +41,12 @@ export const ledger = measurement({
       for (const { barrier } of [disk, memory]) barrier.setCaching(name === 'barrier read from its cache');
       for (const atOnce of sides) {
         const on = (layers: typeof disk) => () => repeat(atOnce, seconds, layers.work[name]);
-        const tell = await inTurns(run, rounds, on(disk), { name: 'memory', turn: on(memory) });
+        const tell = await alternate(run, rounds, on(disk), { name: 'memory', turn: on(memory) });
         tell('perSecond', `${name}, ${atOnce} at once`, '/s');
         tell('cpuUs', `${name}, ${atOnce} at once: CPU`, 'µs');
       }
     }
-    const tell = await inTurns(run, rounds, disk.follow, { name: 'memory', turn: memory.follow });
+    const tell = await alternate(run, rounds, disk.follow, { name: 'memory', turn: memory.follow });
     tell('applied', 'records that a follower applies', '/s');
     tell('verified', 'entries verified', '/s');
     tell('opened', 'entries opened', '/s');

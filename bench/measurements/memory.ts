@@ -5,8 +5,8 @@ import { atMost, type Target } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { load, reads, writes } from '../rig/load.ts';
 import { requestWorkers } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
-import { atRest, type Memory, memoryOf, watchMemory } from '../rig/usage.ts';
+import { alternate } from '../rig/turns.ts';
+import { type Memory, memoryOf, untilIdle, watchMemory } from '../rig/usage.ts';
 
 const REST_MS_MAX = 300_000;
 /** V8 collects the garbage of a start after some 10 s without work. */
@@ -31,14 +31,14 @@ export const memory = measurement({
     const server = await serverWithSet(run, 'server', secrets, requestWorkers(1));
     await server.open();
     await server.audit();
-    await atRest(server.pid, REST_MS_MAX);
+    await untilIdle(server.pid, REST_MS_MAX);
     report('after the start', memoryOf(server.pid));
     await pause(IDLE_MS);
     report('at rest', memoryOf(server.pid));
     const peak = watchMemory(server.pid);
     for (const [name, calls] of Object.entries({ read: reads, write: writes })) {
       const turn = () => load(run, server, { calls: calls(secrets), connections, seconds });
-      const tell = await inTurns(run, rounds, turn);
+      const tell = await alternate(run, rounds, turn);
       tell('perSecond', `random ${name}s`, '/s');
       tell('cpuUs', `CPU for a ${name}`, 'µs');
     }

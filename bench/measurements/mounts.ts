@@ -1,4 +1,4 @@
-/** Many mounts: the time to make them, and a read among them beside a read among ten. */
+/** Many mounts: the time to create them, and the cost of a read compared with a server that has ten. */
 import { measurement } from '../measurement.ts';
 import { atLeast, atMost } from '../results/figure.ts';
 import { contest } from '../rig/contest.ts';
@@ -12,7 +12,7 @@ import { secondsOf } from '../rig/turns.ts';
 const FEW = 10;
 /** 10,000 in a minute. */
 const MOUNT_S_MAX = 0.006;
-/** "The same", as far as two turns of one server are. */
+/** The lowest ratio that counts as equal, given the noise between two turns of one server. */
 const SAME = 0.9;
 
 export const mounts = measurement({

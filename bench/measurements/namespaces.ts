@@ -1,4 +1,4 @@
-/** Many namespaces: the time to make them, a read among them beside a read among ten, and what they cost at rest. */
+/** Many namespaces: the time to create them, the cost of a read compared with a server that has ten, and their cost when idle. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measurement } from '../measurement.ts';
 import { atLeast } from '../results/figure.ts';
@@ -8,11 +8,11 @@ import { callsOf, load } from '../rig/load.ts';
 import { VALUE } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
 import { secondsOf } from '../rig/turns.ts';
-import { atRest, watchCpu } from '../rig/usage.ts';
+import { untilIdle, watchCpu } from '../rig/usage.ts';
 
 const FEW = 10;
 const SETTLING_MS_MAX = 20_000;
-/** "The same", as far as two turns of one server are. */
+/** The lowest ratio that counts as equal, given the noise between two turns of one server. */
 const SAME = 0.9;
 
 export const namespaces = measurement({
@@ -40,7 +40,7 @@ export const namespaces = measurement({
     const other = { name: `${FEW} namespaces`, turn: await reading(few, FEW) };
     const ours = await reading(many, namespaces);
     await contest(run, { name: 'KV read', rounds, ours, other, target: atLeast(SAME, 'ratio') });
-    for (const { pid } of [many, few]) await atRest(pid, SETTLING_MS_MAX);
+    for (const { pid } of [many, few]) await untilIdle(pid, SETTLING_MS_MAX);
     const [ofMany, ofFew] = [watchCpu(many.pid), watchCpu(few.pid)];
     await sleep(rest * 1000);
     const beside = { name: other.name, samples: [ofFew(rest)] };

@@ -6,7 +6,7 @@ import { load, reads, writes } from '../rig/load.ts';
 import { grownServer, releasedSet, serverWithReleasedSet } from '../rig/released.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 import { memoryOf } from '../rig/usage.ts';
 
 const OWN = 'own folder';
@@ -26,7 +26,7 @@ export const oldFolder = measurement({
       return { readS, writeS, rssMb: memoryOf(server.pid).rssMb };
     };
     // Only the first start finds the folder as the release left it.
-    const tell = await inTurns(run, 1, starting(old), own && { name: OWN, turn: starting(own) });
+    const tell = await alternate(run, 1, starting(old), own && { name: OWN, turn: starting(own) });
     tell('readS', 'first read after the upgrade, with the conversion', 's');
     tell('writeS', 'first write after the upgrade', 's');
     tell('rssMb', 'RSS after that write', 'MB');

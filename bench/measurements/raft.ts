@@ -8,7 +8,7 @@ import { creations, reads } from '../rig/load.ts';
 import { peerSet, peerWithSet } from '../rig/peer-set.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { cpuMs, writtenBytes } from '../rig/usage.ts';
 
 const SIZES = { secrets: 100_000, connections: 32, seconds: 3, rounds: 5 };
@@ -169,7 +169,7 @@ function onBoth<Taken extends Readonly<Record<string, number>>>(
   { ours, theirs }: Sides,
   turn: (cluster: RaftCluster) => Promise<Taken>,
 ) {
-  return inTurns<Taken>(
+  return alternate<Taken>(
     run,
     rounds,
     () => turn(ours),

@@ -1,4 +1,4 @@
-/** One deleted secret comes back from a large backup, on three Raft nodes under full load. */
+/** The time to recover one deleted secret from a large backup, on three Raft nodes under full load. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -16,13 +16,13 @@ import { secondsOf } from '../rig/turns.ts';
 
 export const BACKUP = 'sys/replication/dr/backup';
 const LOADED = 'sys/storage/raft/snapshot-load';
-/** So few secrets soon have all their versions, and from then on every write costs the same. */
+/** With this few secrets, each soon reaches its version limit. From then on every write costs the same. */
 export const BUSY_SECRETS_MAX = 500;
-/** Of their rate, clients keep this share beside background work. */
+/** The share of their request rate that clients must keep during background work. */
 export const RATE_KEPT_MIN = 0.7;
 const WARM_TURNS = 2;
-const LOOK_MS = 500;
-/** Between the moment and the deletion. */
+const POLL_MS = 500;
+/** The gap between the point in time to recover and the deletion. */
 const MARGIN_MS = 50;
 
 export const recover = measurement({
@@ -65,7 +65,7 @@ export const recover = measurement({
   },
 });
 
-/** They leave the last secret alone. */
+/** Clients at full load, which never touch the last secret. */
 export function busyClients(run: Run, secrets: number) {
   const busy = Math.min(secrets - 1, BUSY_SECRETS_MAX);
   return chosen(run, [
@@ -108,7 +108,7 @@ export async function loseAndRecover(
     let loaded: LoadedSnapshotStatus = (await client.json('POST', `${BACKUP}/load`, { time })).data;
     id = loaded.snapshot_id;
     for (progress(loaded); loaded.status === 'loading'; progress(loaded)) {
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
       loaded = (await client.json('GET', `${LOADED}/${id}`)).data;
     }
     assert.equal(loaded.error, undefined);

@@ -14,7 +14,7 @@ import { LOGIN_PATH, PERFORMANCE, Regions, SECONDARY_ID, statusOf } from '../rig
 import { freshSecondary } from '../rig/replication.ts';
 import { SECRET_BODY, secretName, secretPath } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
 import { nodeWithSet } from './raft.ts';
 
@@ -53,7 +53,7 @@ export const regions = measurement({
       return { ms, roundTrips: (ms - nearbyMs) / ROUND_TRIP_MS };
     };
     const direct = { name: 'the primary', turn: async () => ({ ms: await writeMs(primary) }) };
-    const tell = await inTurns(run, rounds, write, direct);
+    const tell = await alternate(run, rounds, write, direct);
     tell('ms', 'forwarded KV write, p50', 'ms');
     tell('roundTrips', 'what the distance adds to it', 'round trips', atMost(1.2));
   },
@@ -77,7 +77,7 @@ export const regionSync = measurement({
       await client.call('POST', 'sys/mounts/small', { type: 'kv-v2' });
       await client.many(keys, (n) => client.call('POST', `small/data/${n}`, SECRET_BODY));
       if (denied !== undefined) await client.call('POST', FILTER_PATH, { mode: 'deny', paths: [denied] });
-      const tell = await inTurns(run, 1, () => timeSync(set, secondary));
+      const tell = await alternate(run, 1, () => timeSync(set, secondary));
       tell('seconds', `${name}: until it streams`, 's', secrets <= 200_000 ? atMost(30) : undefined);
       tell('primaryCpuS', `${name}: primary's CPU`, 's');
       tell('secondaryCpuS', `${name}: secondary's CPU`, 's');
@@ -147,7 +147,7 @@ async function raftSites(run: Run, secrets: number) {
   };
 }
 
-/** The writes end with the initial sync, and the time when the secondary has them all. */
+/** Times the initial sync, and how long the secondary takes to apply all concurrent writes. The writes stop when the sync ends. */
 async function timeSync(set: Regions, secondary: Server) {
   const { primary } = set;
   const cpuUs = { primary: watchCpu(primary.pid), secondary: watchCpu(secondary.pid) };

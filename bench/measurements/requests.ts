@@ -6,7 +6,7 @@ import { contest, WARM_REQUESTS } from '../rig/contest.ts';
 import { load, reads, writes } from '../rig/load.ts';
 import { twoCoresOf } from '../rig/machine.ts';
 import { peerOf, Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { memoryOf } from '../rig/usage.ts';
 
 const CREATE = { path: 'auth/token/create', body: JSON.stringify({ policies: ['default'], ttl: '1h' }) };
@@ -14,7 +14,7 @@ const CREATE = { path: 'auth/token/create', body: JSON.stringify({ policies: ['d
 type Setting = {
   /** Whether each server has two cores, which the load shares. It has them from its start, and may size its threads by them. */
   readonly isShared: boolean;
-  /** The least ratios to OpenBao. */
+  /** The minimum ratios to OpenBao. */
   readonly times: {
     readonly read: number;
     readonly loneRead?: number;
@@ -58,7 +58,12 @@ function requestsBeside(product: string, { isShared, times }: Setting, program?:
         await contest(run, { name, rounds, ours: on(ours), other, target, warmRequests });
       }
       const of = (server: Server) => async () => memoryOf(server.pid);
-      const tell = await inTurns(run, 1, of(ours), theirs && { name: theirs.name, turn: of(theirs.server) });
+      const tell = await alternate(
+        run,
+        1,
+        of(ours),
+        theirs && { name: theirs.name, turn: of(theirs.server) },
+      );
       tell('rssMb', 'RSS at the end', 'MB');
       tell('anonymousMb', 'anonymous memory at the end', 'MB');
     },

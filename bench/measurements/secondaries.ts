@@ -1,12 +1,12 @@
 /**
- * A primary with many secondaries beside a primary with one. One of the many is dead in the worst way: its process is
- * stopped, so its link stays open and takes nothing. All secondaries share one core, so their lag is mostly this machine's.
+ * A primary with many secondaries beside a primary with one. One of the many hangs: its process is stopped, so its link stays
+ * open and reads nothing. All secondaries share one core, so their lag is mostly this machine's.
  */
 import { measurement, type Run } from '../measurement.ts';
 import { lagOf, streamOf } from '../rig/lag.ts';
 import { enablePrimary, expectEqual, secondaryOf } from '../rig/replication.ts';
 import { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 import { memoryOf, watchCpu } from '../rig/usage.ts';
 
 export const secondaries = measurement({
@@ -22,7 +22,7 @@ export const secondaries = measurement({
     await many.turn();
     dead.node.signal('SIGSTOP');
     run.cleanup.defer(() => dead.node.signal('SIGCONT'));
-    const tell = await inTurns(run, rounds, many.turn, { name: 'one secondary', turn: one.turn });
+    const tell = await alternate(run, rounds, many.turn, { name: 'one secondary', turn: one.turn });
     tell('perSecond', 'acknowledged writes', '/s');
     tell('cpuUs', "primary's CPU for a write", 'µs');
     tell('rssMb', "primary's RSS", 'MB');

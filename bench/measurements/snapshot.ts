@@ -1,6 +1,7 @@
 /**
- * Writers at full load during a whole full backup, beside the same writers on a server without one. Then comes a restore test.
- * A machine drifts within so long a backup. So the two servers take short turns, and each is frozen during the other's.
+ * Write throughput during a whole full backup, compared with a server that runs no backup, followed by a restore test. The
+ * machine's speed drifts during such a long backup, so the two servers alternate in short turns. Each is paused while the other
+ * runs.
  */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -15,17 +16,17 @@ import { secondsOf } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
 
 const BACKUP = 'sys/replication/dr/backup';
-/** So few secrets soon have all their versions, and from then on every write costs the same. */
+/** With this few secrets, each soon reaches its version limit. From then on every write costs the same. */
 const WRITTEN_SECRETS_MAX = 500;
-/** Until the log is being trimmed, writes are cheaper than they stay. */
+/** Writes are cheaper than in steady state until WAL trimming starts. */
 const WARM_WRITES_MAX = 20_000;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const TARGET = { secrets: 1_000_000, seconds: 120 };
 
 type Turn = { readonly count: number; readonly seconds: number; readonly cpuUs: number };
 type Sizes = Readonly<Record<'secrets' | 'connections' | 'seconds' | 'rounds' | 'turns', number>>;
 /** The cores of the servers, and of their load. */
-type Place = { readonly name: string; readonly server: string; readonly load: string };
+type CpuPlacement = { readonly name: string; readonly server: string; readonly load: string };
 
 export const snapshot = measurement({
   about: 'a full backup under full write load, beside writers alone: on two shared cores, and on one',
@@ -43,14 +44,14 @@ export const snapshot = measurement({
   },
 });
 
-/** Gives the server when its backup is whole and its load has ended. */
-async function backUp(run: Run, place: Place, sizes: Sizes): Promise<Server> {
+/** Runs a backup under load, and returns the server once both have ended. */
+async function backUp(run: Run, place: CpuPlacement, sizes: Sizes): Promise<Server> {
   const { secrets, seconds, rounds, turns } = sizes;
   await using reference = await warmServer(run, 'reference', place, sizes);
   const server = await warmServer(run, 'server', place, sizes);
   const stops = [reference, server].map((one) => writeSteadily(run, one, place, sizes));
-  // Both get their connections.
-  await pause(LOOK_MS);
+  // Let both loads open their connections.
+  await pause(POLL_MS);
   reference.node.signal('SIGSTOP');
   const settings = {
     path_prefix: join(server.node.folder, 'backup'),
@@ -96,7 +97,7 @@ async function backUp(run: Run, place: Place, sizes: Sizes): Promise<Server> {
   return server;
 }
 
-async function warmServer(run: Run, name: string, place: Place, sizes: Sizes): Promise<Server> {
+async function warmServer(run: Run, name: string, place: CpuPlacement, sizes: Sizes): Promise<Server> {
   const server = await serverWithSet(run, name, sizes.secrets, { cores: place.server });
   await server.open();
   run.cleanup.defer(() => server.node.signal('SIGCONT'));
@@ -108,7 +109,7 @@ async function warmServer(run: Run, name: string, place: Place, sizes: Sizes): P
   return server;
 }
 
-function writeSteadily(run: Run, server: Server, place: Place, { secrets, connections }: Sizes) {
+function writeSteadily(run: Run, server: Server, place: CpuPlacement, { secrets, connections }: Sizes) {
   const calls = writes(Math.min(secrets, WRITTEN_SECRETS_MAX));
   return steadyLoad(run, server, { calls, connections, cores: place.load });
 }
@@ -151,7 +152,7 @@ async function ended(server: Server): Promise<BackupRow> {
   for (;;) {
     const row = await status(server);
     if (row.running === null) return row;
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
 }
 

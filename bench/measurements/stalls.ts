@@ -1,7 +1,7 @@
 /**
- * How long one request holds up all others, for requests of every kind that is large. While a case runs, another client asks
- * for the server's health, and the server's main thread notes how long it did not look for new work. Its own stall leaves out
- * the time that other programs and threads had the processor.
+ * How long one large request blocks all others, for every kind of large request. While a case runs, another client polls the
+ * server's health, and the server's main thread records how long its event loop was blocked. Its own stall excludes the time in
+ * which other programs and threads had the processor.
  */
 import { chosen, measurement, type Run } from '../measurement.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
@@ -42,7 +42,7 @@ async function playCases(run: Run, sizes: Sizes, tally: Tally): Promise<void> {
   if (failures.length > 0) throw new Error(failures.join('; '));
 }
 
-/** They leave an unsealed server with the mounts that the other cases use. */
+/** The first cases. They leave an unsealed server with the mounts that the other cases use. */
 function openingCases(server: Server): readonly Case[] {
   return [
     {

@@ -8,7 +8,7 @@ import { reads } from '../rig/load.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { Regions } from '../rig/regions.ts';
 import { Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 
 const CASES = [
   { name: 'one cluster', isSecondary: false, figure: 'KV read' },
@@ -48,7 +48,7 @@ export const standby = measurement({
       run.say(`${name}: warming up`);
       const turnsMax = run.tiny ? 1 : WARM_FACTOR * rounds;
       for (const server of [reader, active]) await warm(on(server), turnsMax, WARM_FACTOR * WARM_REQUESTS);
-      const tell = await inTurns(run, rounds, on(reader), { name: 'the active node', turn: on(active) });
+      const tell = await alternate(run, rounds, on(reader), { name: 'the active node', turn: on(active) });
       tell('perCore', `${figure} per core`, '/s', atLeast(0.7, 'ratio'));
       tell('perSecond', figure, '/s');
       tell('p99Ms', `${figure}: p99`, 'ms');

@@ -5,10 +5,10 @@ import { atMost } from '../results/figure.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { SECRET_BODY, secretPath } from '../rig/secrets.ts';
 import { requestWorkers } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
 import { cpuMs, memoryOf } from '../rig/usage.ts';
 
-/** Before each end: a server that has written nothing has nothing to recover. */
+/** Writes before each shutdown or kill: a server that has written nothing has nothing to recover. */
 const WRITES = 500;
 const ENDS = [
   ['a clean stop', 'SIGTERM'],
@@ -25,7 +25,7 @@ export const start = measurement({
     const any = (): string => secretPath(randomInt(secrets));
     const write = () => server.client.call('POST', any(), SECRET_BODY);
     for (const [end, signal] of ENDS) {
-      const tell = await inTurns(run, rounds, async () => {
+      const tell = await alternate(run, rounds, async () => {
         await server.client.many(Math.min(WRITES, secrets), write);
         const stopS = await secondsOf(() => server.node.stop(signal));
         const readS = await secondsOf(() => server.open().then(() => server.client.call('GET', any())));

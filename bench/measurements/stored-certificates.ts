@@ -7,13 +7,13 @@ import { readCertificate } from '@holdfast/core/base/x509/certificate';
 import { certificateId } from '@holdfast/core/base/x509/ocsp';
 import { chosen, measurement, type Run } from '../measurement.ts';
 import { atMost } from '../results/figure.ts';
-import { serialOf, WISH } from '../rig/certificates.ts';
+import { CERTIFICATE_REQUEST, serialOf } from '../rig/certificates.ts';
 import type { Client } from '../rig/client.ts';
 import { dataSet, serverWithSet } from '../rig/data-set.ts';
 import { env } from '../rig/env.ts';
 import type { Server } from '../rig/server.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, cpuMs, memoryOf, watchCpu } from '../rig/usage.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
+import { cpuMs, memoryOf, untilIdle, watchCpu } from '../rig/usage.ts';
 import { watch, watchable } from '../stalls/watch.ts';
 
 const layout = 'certificates';
@@ -29,7 +29,7 @@ type Side = Awaited<ReturnType<typeof open>>;
 
 const REQUESTS: readonly { readonly name: string; readonly send: (side: Side) => Promise<unknown> }[] = [
   { name: 'one read', send: ({ client, next }) => client.call('GET', `ec/cert/${next()}`) },
-  { name: 'one issue', send: ({ client }) => client.call('POST', 'ec/issue/stored', WISH) },
+  { name: 'one issue', send: ({ client }) => client.call('POST', 'ec/issue/stored', CERTIFICATE_REQUEST) },
   {
     name: 'one revocation',
     send: ({ client, next }) => client.call('POST', 'ec/revoke', { serial_number: next() }),
@@ -95,7 +95,7 @@ async function compare(
   await using small = await serverWithSet(run, 'few', FEW, { layout });
   const [many, few] = [await open(large, certificates), await open(small, FEW)];
   const both = <Taken extends Record<string, number>>(turns: number, turn: (side: Side) => Promise<Taken>) =>
-    inTurns(run, turns, () => turn(many), { name: `with ${FEW}`, turn: () => turn(few) });
+    alternate(run, turns, () => turn(many), { name: `with ${FEW}`, turn: () => turn(few) });
   const tell = await both(1, async ({ start }) => start);
   tell('readMs', 'start to first read: CPU', 'ms');
   tell('writeMs', 'start to first write: CPU', 'ms');
@@ -104,7 +104,7 @@ async function compare(
     const turn = async (side: Side) => {
       const spent = watchCpu(side.pid);
       await side.client.many(REQUESTS_PER_TURN, () => send(side));
-      await atRest(side.pid, SETTLE_MS_MAX);
+      await untilIdle(side.pid, SETTLE_MS_MAX);
       return { cpuUs: spent(REQUESTS_PER_TURN) };
     };
     // The first turn warms up.
@@ -121,7 +121,7 @@ async function open(server: Server, certificates: number) {
   const readMs = cpuMs(pid);
   await server.audit();
   const start = { readMs, writeMs: cpuMs(pid), rssMb: memoryOf(pid).rssMb };
-  await atRest(pid, SETTLE_MS_MAX);
+  await untilIdle(pid, SETTLE_MS_MAX);
   let steps = randomInt(certificates);
   return {
     client,

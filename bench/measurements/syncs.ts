@@ -5,7 +5,7 @@ import { needPrograms } from '../../tools/need.ts';
 import { measurement } from '../measurement.ts';
 import { load, writes } from '../rig/load.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 
 export const syncs = measurement({
   about: 'calls of fsync and fdatasync for each write, beside OpenBao',
@@ -39,7 +39,7 @@ export const syncs = measurement({
     const theirs = peer && (await traced(peer));
     for (const atOnce of new Set([1, connections])) {
       const other = peer && theirs && { name: peer.name, turn: () => theirs(atOnce) };
-      const tell = await inTurns(run, rounds, () => ours(atOnce), other);
+      const tell = await alternate(run, rounds, () => ours(atOnce), other);
       tell('syncs', `for a write, ${atOnce} at once`, 'syncs');
     }
   },

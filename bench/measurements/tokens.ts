@@ -1,4 +1,4 @@
-/** Many tokens, each with a lease: making them, using them all, and starting with them. */
+/** Many tokens, each with a lease: creating them, using them all, and starting with them. */
 import { measurement } from '../measurement.ts';
 import { grow, readWithAll, restart } from '../rig/growth.ts';
 import { Server } from '../rig/server.ts';

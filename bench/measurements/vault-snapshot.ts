@@ -7,7 +7,7 @@ import { atMost } from '../results/figure.ts';
 import { poll, RaftCluster, raftOptions } from '../rig/raft.ts';
 import { SECRET_BODY, secretPath, VALUE } from '../rig/secrets.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
-import { inTurns, secondsOf, type Tell } from '../rig/turns.ts';
+import { alternate, type ReportFigure, secondsOf } from '../rig/turns.ts';
 import { watchCpu, watchMemory } from '../rig/usage.ts';
 import { openBao, vaultSnapshot as snapshotOf, type VaultSnapshot } from '../rig/vault-snapshot.ts';
 
@@ -46,7 +46,7 @@ async function oneNode(job: Job, name: string): Promise<void> {
     return await restoreNatively(job, server);
   };
   const peer = peerOf(job.run);
-  report(await inTurns(job.run, 1, turn, peer && { name: peer.name, turn: () => turn(peer) }), name, true);
+  report(await alternate(job.run, 1, turn, peer && { name: peer.name, turn: () => turn(peer) }), name, true);
 }
 
 async function threeNodes(job: Job, name: string): Promise<void> {
@@ -59,7 +59,7 @@ async function threeNodes(job: Job, name: string): Promise<void> {
     await restore(job, active, others);
     await cluster.healthy();
   };
-  report(await inTurns(run, 1, () => costOf(job, [active, ...others], work)), name, true);
+  report(await alternate(run, 1, () => costOf(job, [active, ...others], work)), name, true);
   for (const { node } of cluster.servers) await node.stop();
 }
 
@@ -86,12 +86,12 @@ async function warmStandby(job: Job, name: string): Promise<void> {
     await standby.client.call('POST', `${SOURCE}/key`, { key: keys.share });
   };
   const token = await operationToken(source);
-  report(await inTurns(run, 1, () => costOf(job, [standby], () => cycle(enable))), `${name}, first cycle`);
+  report(await alternate(run, 1, () => costOf(job, [standby], () => cycle(enable))), `${name}, first cycle`);
   for (const n of spread(CHANGED_SECRETS, secrets))
     await source.client.call('POST', secretPath(n), SECRET_BODY);
   const pull = () => standby.client.call('POST', SOURCE, { dr_operation_token: token });
   report(
-    await inTurns(run, 1, () => costOf(job, [standby], () => cycle(pull))),
+    await alternate(run, 1, () => costOf(job, [standby], () => cycle(pull))),
     `${name}, ${CHANGED_SECRETS} changes`,
   );
 }
@@ -169,7 +169,7 @@ export async function costOf(
   return { seconds: await secondsOf(work), cpuUs: cpu(secrets), ...memory() };
 }
 
-function report(tell: Tell<Cost>, name: string, hasTargets = false): void {
+function report(tell: ReportFigure<Cost>, name: string, hasTargets = false): void {
   tell('seconds', `${name}: duration`, 's', hasTargets ? atMost(RESTORE_SECONDS_MAX) : undefined);
   tell('cpuUs', `${name}: CPU per secret`, 'µs');
   tell('rssMb', `${name}: peak RSS`, 'MB', hasTargets ? atMost(RESTORE_MB_MAX) : undefined);

@@ -6,8 +6,8 @@ import { WARM_REQUESTS, warm } from '../rig/contest.ts';
 import { type Call, load, reads, steadyLoad, writes } from '../rig/load.ts';
 import { requestWorkers, Server } from '../rig/server.ts';
 import { SLOWDOWN, SlowThreads } from '../rig/slow-threads.ts';
-import { inTurns, secondsOf } from '../rig/turns.ts';
-import { atRest, memoryOf } from '../rig/usage.ts';
+import { alternate, secondsOf } from '../rig/turns.ts';
+import { memoryOf, untilIdle } from '../rig/usage.ts';
 
 /** The connections are opened at full speed. Then the queues take a moment to find their slow pace. */
 const CONNECT_MS_PER_WORKER = 400;
@@ -41,7 +41,7 @@ export const workers = measurement({
       for (const [kind, calls] of kinds) {
         await many.warmUp(calls);
         const other = { name: 'one worker', turn: () => one.turn(calls) };
-        const tell = await inTurns(run, sizes.rounds, () => many.turn(calls), other);
+        const tell = await alternate(run, sizes.rounds, () => many.turn(calls), other);
         tell('perSecond', `KV ${kind}, ${name}, emulated`, '/s', atLeast(times[kind], 'ratio'));
       }
       const addedMb = memoryOf(server.pid).anonymousMb - memoryOf(one.server.pid).anonymousMb;
@@ -75,7 +75,7 @@ async function hostOf(run: Run, count: number, { secrets, seconds, ...sizes }: S
         return server.auditedAnswers() / tookS;
       });
       await stop();
-      await atRest(server.pid, REST_MS_MAX);
+      await untilIdle(server.pid, REST_MS_MAX);
       return { perSecond };
     },
   };

@@ -1,4 +1,4 @@
-/** Holdfast's own DER beside the X.509 library, for the documents that decision 0045 keeps from the library. */
+/** Holdfast's own DER code compared with the X.509 library, for the documents that decision 0045 handles without the library. */
 import assert from 'node:assert/strict';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import { UNPACED } from '@holdfast/core/base/pace';
@@ -19,7 +19,7 @@ import { AsnConvert } from '@peculiar/asn1-schema';
 import { Certificate, CertificateList } from '@peculiar/asn1-x509';
 import { chosen, measurement } from '../measurement.ts';
 import { env } from '../rig/env.ts';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 
 const CRL_ENTRIES = 1000;
 const TURN_US = 150_000;
@@ -32,7 +32,7 @@ export const x509 = measurement({
   async measure(run, { rounds }) {
     for (const { name, ours, theirs } of chosen(run, await cases())) {
       const other = { name: '@peculiar/asn1', turn: () => turn(theirs) };
-      (await inTurns(run, rounds, () => turn(ours), other))('cpuUs', `${name}: CPU`, 'µs');
+      (await alternate(run, rounds, () => turn(ours), other))('cpuUs', `${name}: CPU`, 'µs');
     }
   },
 });

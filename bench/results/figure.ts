@@ -19,7 +19,7 @@ export type Figure = {
 export const atLeast = (bound: number, of: Target['of'] = 'value'): Target => ({ of, is: 'at least', bound });
 export const atMost = (bound: number, of: Target['of'] = 'value'): Target => ({ of, is: 'at most', bound });
 
-/** The least value that `share` of all values do not exceed. */
+/** Returns the smallest value that `share` of all values do not exceed. */
 export function percentile(values: readonly number[], share: number): number {
   return values.toSorted((a, b) => a - b)[Math.max(0, Math.ceil(values.length * share) - 1)] ?? Number.NaN;
 }
@@ -34,22 +34,22 @@ export function geometricMean(values: readonly number[]): number {
   return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length);
 }
 
-/** Round by round: a slow minute of the machine meets both sides of a ratio. */
+/** Returns the ratio of each round, so that a slow minute of the machine affects both sides alike. */
 export function ratiosOf({ samples, beside }: Figure): readonly number[] {
   return samples.map((sample, round) => sample / (beside?.samples[round] ?? 0)).filter(Number.isFinite);
 }
 
-/** The samples that the target speaks of, and whether their median meets it. A ratio needs its other side. */
-export function verdictOf(figure: Figure) {
+/** Returns the samples that the target applies to, and whether their median meets it. A ratio needs samples of the other side. */
+export function checkTarget(figure: Figure) {
   const { target } = figure;
   const judged = target?.of === 'ratio' ? ratiosOf(figure) : figure.samples;
   if (target === undefined || judged.length === 0) return undefined;
   const met = target.is === 'at least' ? median(judged) >= target.bound : median(judged) <= target.bound;
-  const wanted = `${target.is === 'at least' ? '≥' : '≤'} ${shown(target.bound)}`;
+  const wanted = `${target.is === 'at least' ? '≥' : '≤'} ${formatValue(target.bound)}`;
   return { target, judged, met, wanted: target.of === 'ratio' ? `${wanted}×` : `${wanted} ${figure.unit}` };
 }
 
-/** Three digits: no measurement here is steadier. */
-export function shown(value: number): string {
+/** Formats a value with three significant digits. No measurement here is more precise. */
+export function formatValue(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
 }

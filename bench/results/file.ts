@@ -1,4 +1,4 @@
-/** The JSON file of results. Several runs add to one file, and a run never takes away what it did not measure again. */
+/** The JSON file of results. Several runs add to one file, and a run replaces only the figures that it measured again. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Step } from '../plan.ts';
@@ -10,14 +10,14 @@ export type Result = Step & {
   readonly at: string;
   readonly tookS: number;
   readonly machine: Machine;
-  /** After a failure: those that were known by then. */
+  /** After a failure, the figures that were reported before it. */
   readonly figures: readonly Figure[];
   readonly failure?: string;
 };
 
 const FORMAT = 'holdfast-bench 1';
 
-/** Says what is measured. Rounds and seconds say only how thoroughly. */
+/** Returns a title that identifies the measurement. It omits rounds and seconds, which affect only precision. */
 export function titleOf({ name, sizes }: Step): string {
   const told = Object.entries(sizes)
     .filter(([size]) => size !== 'rounds' && size !== 'seconds')
@@ -31,7 +31,7 @@ export function readResults(file: string): readonly Result[] {
     const { format, results } = JSON.parse(readFileSync(file, 'utf8'));
     if (format === FORMAT && Array.isArray(results)) return results;
   } catch {
-    // Told below, like JSON of another shape.
+    // Reported below, like JSON of the wrong shape.
   }
   throw new Error(`${file} is no file of results: name another with --json`);
 }
@@ -50,11 +50,11 @@ export function addResult(file: string, result: Result): void {
   });
   const short = (_: string, value: unknown) =>
     typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(5)) : value;
-  writeWhole(file, `${JSON.stringify({ format: FORMAT, results }, short, 2)}\n`);
+  writeAtomically(file, `${JSON.stringify({ format: FORMAT, results }, short, 2)}\n`);
 }
 
-/** An interruption leaves the old file or the new one. */
-export function writeWhole(file: string, text: string): void {
+/** Replaces a file atomically: an interruption leaves the old file or the new one. */
+export function writeAtomically(file: string, text: string): void {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.new`, text);
   renameSync(`${file}.new`, file);

@@ -1,6 +1,6 @@
 /** Results as an SVG picture: each figure that has a target, by the factor that it is better or worse than that. */
 import { machineText } from '../rig/machine.ts';
-import { type Figure, median, shown, verdictOf } from './figure.ts';
+import { checkTarget, type Figure, formatValue, median } from './figure.ts';
 import { type Result, titleOf } from './file.ts';
 
 const WIDTH = 960;
@@ -55,7 +55,7 @@ function axis(bottom: number): readonly string[] {
 }
 
 function rowOf(figure: Figure): readonly string[] {
-  const verdict = verdictOf(figure);
+  const verdict = checkTarget(figure);
   if (verdict === undefined) return [];
   const { target, judged, met, wanted } = verdict;
   const xOf = (value: number): number => {
@@ -65,7 +65,7 @@ function rowOf(figure: Figure): readonly string[] {
   const unit = target.of === 'ratio' ? `× ${figure.beside?.name}` : ` ${figure.unit}`;
   const parts = [
     text(COLUMN.name + 14, 0, figure.name),
-    text(COLUMN.value, 0, `${shown(median(judged))}${unit}`, 'text-anchor="end"'),
+    text(COLUMN.value, 0, `${formatValue(median(judged))}${unit}`, 'text-anchor="end"'),
     faint(COLUMN.wanted, 0, wanted),
     `<path d="M${COLUMN.target} -4H${xOf(median(judged))}" stroke-width="14" stroke="${met ? COLOUR.met : COLOUR.missed}"/>`,
     `<path d="M${xOf(Math.min(...judged))} -4H${xOf(Math.max(...judged))}" stroke-width="2" stroke="${COLOUR.ink}"/>`,

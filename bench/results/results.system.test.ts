@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { inTurns } from '../rig/turns.ts';
+import { alternate } from '../rig/turns.ts';
 import { atLeast, atMost, type Figure, percentile } from './figure.ts';
 import { addResult, type Result, readResults } from './file.ts';
 import { pictureOf } from './picture.ts';
@@ -32,7 +32,10 @@ test('sides take turns, and a ratio is the median of the ratios of the rounds', 
   const values = [30, 10, 20, 80, 40, 40];
   const turn = async () => ({ rate: values.shift() ?? 0 });
   const figures: Figure[] = [];
-  const tell = await inTurns({ say() {}, report: (one) => figures.push(one) }, 3, turn, { name: 'B', turn });
+  const tell = await alternate({ say() {}, report: (one) => figures.push(one) }, 3, turn, {
+    name: 'B',
+    turn,
+  });
   tell('rate', 'read', '/s', atLeast(3, 'ratio'));
   assert.deepEqual(figures.map(cellsOf), [['read', '40 /s (30–80)', 'B: 20 /s', '3× (1–4)', '≥ 3×: met']]);
 });

@@ -1,6 +1,6 @@
 /** Results as a table in Markdown. */
 import { machineText } from '../rig/machine.ts';
-import { type Figure, median, ratiosOf, shown, verdictOf } from './figure.ts';
+import { checkTarget, type Figure, formatValue, median, ratiosOf } from './figure.ts';
 import { type Result, titleOf } from './file.ts';
 
 const HEAD = ['', 'median (least–most)', 'beside', 'ratio', 'target'];
@@ -21,23 +21,23 @@ export function tableOf(results: readonly Result[]): string {
   return [...table, '', ...results.flatMap(missesOf), ...new Set(origins)].join('\n');
 }
 
-/** Repeats the rows that matter in a long table. */
+/** Lists the missed targets, which are easy to overlook in a long table. */
 function missesOf({ name, figures }: Result): readonly string[] {
   return figures.flatMap((figure) => {
-    const verdict = verdictOf(figure);
+    const verdict = checkTarget(figure);
     if (verdict === undefined || verdict.met) return [];
     const unit = verdict.target.of === 'ratio' ? `× ${figure.beside?.name}` : ` ${figure.unit}`;
-    return `Missed: ${name} › ${figure.name}: ${shown(median(verdict.judged))}${unit}, not ${verdict.wanted}.`;
+    return `Missed: ${name} › ${figure.name}: ${formatValue(median(verdict.judged))}${unit}, not ${verdict.wanted}.`;
   });
 }
 
 export function cellsOf(figure: Figure): readonly string[] {
   const { name, unit, samples, beside } = figure;
-  const verdict = verdictOf(figure);
+  const verdict = checkTarget(figure);
   return [
     name,
     spread(samples, ` ${unit}`),
-    beside === undefined ? '' : `${beside.name}: ${shown(median(beside.samples))} ${unit}`,
+    beside === undefined ? '' : `${beside.name}: ${formatValue(median(beside.samples))} ${unit}`,
     spread(ratiosOf(figure), '×'),
     verdict === undefined ? '' : `${verdict.wanted}: ${verdict.met ? 'met' : 'missed'}`,
   ];
@@ -45,6 +45,6 @@ export function cellsOf(figure: Figure): readonly string[] {
 
 function spread(values: readonly number[], unit: string): string {
   if (values.length === 0) return '';
-  const [least, most] = [Math.min(...values), Math.max(...values)].map(shown);
-  return `${shown(median(values))}${unit}${least === most ? '' : ` (${least}–${most})`}`;
+  const [least, most] = [Math.min(...values), Math.max(...values)].map(formatValue);
+  return `${formatValue(median(values))}${unit}${least === most ? '' : ` (${least}–${most})`}`;
 }

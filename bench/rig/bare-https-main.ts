@@ -1,4 +1,4 @@
-/** The least that Node.js does for an HTTPS answer of the size of a KV read. */
+/** A minimal Node.js HTTPS server whose response has the size of a KV read. It is the baseline for request cost. */
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 

@@ -1,15 +1,15 @@
 /** The PKI mounts of measurements, and the certificates of a data set. */
 import type { Server } from './server.ts';
 
-export const WISH = { common_name: 'web.example.com' };
+export const CERTIFICATE_REQUEST = { common_name: 'web.example.com' };
 
-/** Of a data set, one in so many is revoked. */
+/** In a data set, one certificate in this many is revoked. */
 export const REVOKED_EVERY = 10;
 
 type KeyFields = { readonly key_type: string; readonly key_bits?: number };
 
-/** A mount with a root, and the roles `stored` and `unstored`. They last long, since data sets are kept. */
-export async function addAuthority({ client }: Server, mount: string, key: KeyFields): Promise<void> {
+/** Creates a mount with a root CA and the roles `stored` and `unstored`. Their TTLs are long, because data sets are cached. */
+export async function addCa({ client }: Server, mount: string, key: KeyFields): Promise<void> {
   const role = { ...key, allowed_domains: 'example.com', allow_subdomains: true, ttl: '43800h' };
   await client.call('POST', `sys/mounts/${mount}`, { type: 'pki', config: { max_lease_ttl: '87600h' } });
   await client.call('POST', `${mount}/root/generate/internal`, {
@@ -23,8 +23,8 @@ export async function addAuthority({ client }: Server, mount: string, key: KeyFi
 
 /** Mounts `ec/`, with the revoked certificate that a data set has copies of. */
 export async function issueModel(server: Server): Promise<void> {
-  await addAuthority(server, 'ec', { key_type: 'ec' });
-  const { serial_number } = (await server.client.json('POST', 'ec/issue/stored', WISH)).data;
+  await addCa(server, 'ec', { key_type: 'ec' });
+  const { serial_number } = (await server.client.json('POST', 'ec/issue/stored', CERTIFICATE_REQUEST)).data;
   await server.client.call('POST', 'ec/revoke', { serial_number });
 }
 

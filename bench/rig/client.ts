@@ -4,7 +4,7 @@ import { Agent, request } from 'node:https';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 
 export type Client = {
-  /** Rejects when the answer is no success. A body that is no text or bytes is sent as JSON. */
+  /** Rejects unless the response is a success. A body that is neither text nor bytes is sent as JSON. */
   call(method: string, path: string, body?: unknown): Promise<Buffer>;
   json(method: string, path: string, body?: unknown): Promise<AnyJson>;
   /** Runs `work` for 0 to `count` - 1, some at a time. */

@@ -9,12 +9,12 @@ import { repeat } from './in-process.ts';
 import type { Call, Served } from './load.ts';
 import type { RaftCluster } from './raft.ts';
 import type { Server } from './server.ts';
-import { atRest } from './usage.ts';
+import { untilIdle } from './usage.ts';
 
 export type Clients = {
   /** One operation, which may have several requests. */
   operate(connection: Connection): Promise<unknown>;
-  /** The active node by default. */
+  /** The server to send to. The active node by default. */
   readonly on?: Server;
   readonly certificate?: TlsFiles;
 };
@@ -37,7 +37,7 @@ export function eachOf(calls: readonly Call[]): Clients {
   return picking(calls, () => next++ % calls.length);
 }
 
-/** One turn. The first handshakes do not count, and the CPU time is that of all nodes. */
+/** Runs one turn of load. The first handshakes do not count, and the CPU time is that of all nodes. */
 export async function serve(
   cluster: RaftCluster,
   { operate, on, certificate }: Clients,
@@ -60,7 +60,7 @@ export async function serve(
       await operate(connection);
       idle.push(connection);
     });
-    await atRest(pid, AFTERMATH_MS_MAX);
+    await untilIdle(pid, AFTERMATH_MS_MAX);
     return { ...served, cpuUs: spent(served.count) };
   } finally {
     for (const connection of all) connection.close();

@@ -1,8 +1,8 @@
-/** One kind of request under load, on two sides in turns. */
+/** Compares two servers under the same load, in alternating turns. */
 import type { Run } from '../measurement.ts';
 import type { Target } from '../results/figure.ts';
 import type { Served } from './load.ts';
-import { CPU_SUFFIX, inTurns, type Side } from './turns.ts';
+import { alternate, CPU_SUFFIX, type Side } from './turns.ts';
 
 export type Contest = {
   readonly name: string;
@@ -10,24 +10,24 @@ export type Contest = {
   readonly ours: () => Promise<Served>;
   /** A native program only has caches to fill, and is warm after one turn. */
   readonly other: (Side<Served> & { readonly native?: boolean }) | undefined;
-  /** Of the requests a second. */
+  /** The target for requests per second. */
   readonly target?: Target | undefined;
   readonly cpuTarget?: Target | undefined;
   /** WARM_REQUESTS by default. */
   readonly warmRequests?: number;
 };
 
-/** V8 compiles what is hot on the server's own core, over many thousand requests. */
+/** Requests in the warm-up. V8 compiles hot code on the server's own core, over many thousand requests. */
 export const WARM_REQUESTS = 15_000;
 
-/** The first turns of each side do not count. */
+/** Runs the comparison and reports its figures. The first turns of each side are a warm-up. */
 export async function contest(run: Run, asked: Contest): Promise<void> {
   const { name, rounds, ours, other, target, cpuTarget, warmRequests = WARM_REQUESTS } = asked;
   run.say(`${name}: warming up`);
   const turnsMax = run.tiny ? 1 : (3 * rounds * warmRequests) / WARM_REQUESTS;
   await warm(ours, turnsMax, warmRequests);
   if (other !== undefined) await warm(other.turn, other.native ? 1 : turnsMax, warmRequests);
-  const tell = await inTurns(run, rounds, ours, other);
+  const tell = await alternate(run, rounds, ours, other);
   tell('perSecond', name, '/s', target);
   tell('cpuUs', name + CPU_SUFFIX, 'µs', cpuTarget);
   tell('p99Ms', `${name}: p99`, 'ms');

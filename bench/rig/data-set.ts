@@ -1,4 +1,7 @@
-/** Storage folders with many secrets, certificates, entities or tokens, kept between runs. A set gets its name only when it is whole. */
+/**
+ * Storage folders with many secrets, certificates, entities or tokens, kept between runs. A set gets its name only when it is
+ * complete.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -27,7 +30,7 @@ import { issueModel, serialOf } from './certificates.ts';
 import { PEOPLE_MOUNT } from './people.ts';
 import { type Layout, SECRET_BODY, secretPath } from './secrets.ts';
 import { type Keys, Server, type ServerOptions } from './server.ts';
-import { atRest } from './usage.ts';
+import { untilIdle } from './usage.ts';
 
 export type DataSet = {
   readonly keys: Keys;
@@ -43,7 +46,7 @@ type SetLayout = Layout | 'certificates' | 'entities' | 'tokens';
 export type SetOptions = ServerOptions & { readonly layout?: SetLayout };
 
 export type Filling = {
-  /** A set of secrets has no log. A backlog has a record for each secret, as requests leave them. */
+  /** A set of secrets has no WAL. A backlog has a WAL entry for each secret, as if written by requests. */
   readonly kind: 'set' | 'backlog';
   readonly layout: SetLayout;
   readonly count: number;
@@ -54,7 +57,10 @@ const DAY_MS = 86_400_000;
 export const TOKEN_TTL_MS = 7 * DAY_MS;
 const SETTLE_MS_MAX = 600_000;
 
-/** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
+/**
+ * Returns a cached data set. Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or
+ * a merge of files.
+ */
 export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'folders'): Promise<DataSet> {
   const folder = folderOf(run, secrets, layout);
   if (
@@ -75,7 +81,7 @@ export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'fo
   server.keys = set.keys;
   await server.open();
   for (const n of [0, secrets - 1]) await server.client.call('GET', probeOf(n, secrets, layout));
-  await atRest(server.pid, SETTLE_MS_MAX);
+  await untilIdle(server.pid, SETTLE_MS_MAX);
   await server.node.stop();
   return describe(folder, { ...set, commit: run.commit });
 }
@@ -120,11 +126,11 @@ async function convert(run: Run, dataFolder: string): Promise<void> {
   };
   const umask = process.umask();
   await (await openEmbeddedStore(dataFolder, { type: 'raft', log })).close();
-  // The store has narrowed it, and PostgreSQL's user could not read the files that this process writes for it.
+  // The store has tightened the umask, so PostgreSQL's user could not read the files that this process writes for it.
   process.umask(umask);
 }
 
-/** Writes new secrets into the storage of a stopped server, on two cores. Gives the bytes of a set. */
+/** Writes new secrets into the storage of a stopped server, on two cores. Returns the size of a set in bytes. */
 export async function fill(run: Run, { node, keys }: Server, filling: Filling): Promise<number> {
   run.say(`writing ${filling.count.toLocaleString('en-US')} ${contentOf(filling.layout)} offline`);
   const heap = [`--max-old-space-size=${Math.floor(totalmem() / 2 ** 21)}`, '--max-semi-space-size=64'];

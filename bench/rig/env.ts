@@ -1,4 +1,4 @@
-/** The real world for parts of the product that run without a server: no log and no metrics. */
+/** An `Env` with the system's clock and entropy, for product code that runs without a server. It discards logs and metrics. */
 
 import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env } from '@holdfast/core/base/env';

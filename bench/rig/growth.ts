@@ -1,4 +1,4 @@
-/** What it costs a server to get many things of one kind, to use them, and to start with them. */
+/** The cost of creating many objects of one kind, of using them, and of starting a server that has them. */
 import type { Run } from '../measurement.ts';
 import type { Target } from '../results/figure.ts';
 import { contest } from './contest.ts';
@@ -11,7 +11,10 @@ import { memoryOf, watchCpu } from './usage.ts';
 const PROGRESS_MS = 5000;
 const FEW = 10;
 
-/** Makes `count` things through the API. The last quarter beside the second shows a cost that grows; the first warms up. */
+/**
+ * Creates `count` objects through the API. Comparing the last quarter with the second reveals a growing cost; the first is a
+ * warm-up.
+ */
 export async function grow(
   run: Run,
   server: Server,

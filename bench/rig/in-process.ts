@@ -1,4 +1,4 @@
-/** Load on code in this very process. */
+/** Load on code that runs in the benchmark's own process. */
 import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { percentile } from '../results/figure.ts';
@@ -7,7 +7,7 @@ import type { Served } from './load.ts';
 /** About what the write of a secret adds to the WAL. */
 const APPEND_BYTES = 2000;
 
-/** Runs `work` again and again from so many sides at once. */
+/** Runs `work` in `sides` concurrent loops for `seconds`. */
 export async function repeat(sides: number, seconds: number, work: (n: number) => unknown): Promise<Served> {
   const timesMs: number[] = [];
   const cpu = process.cpuUsage();
@@ -25,7 +25,7 @@ export async function repeat(sides: number, seconds: number, work: (n: number) =
   return { count, perSecond, cpuUs: (user + system) / count, p99Ms: percentile(timesMs, 0.99) };
 }
 
-/** The floor of a durable write: one append and fdatasync after the other. */
+/** Measures the lower bound of a durable write: sequential appends, each followed by fdatasync. */
 export function bareSyncs(folder: string, seconds: number): Promise<Served> {
   const file = openSync(join(folder, 'appended'), 'w');
   const block = Buffer.alloc(APPEND_BYTES, 1);

@@ -16,7 +16,7 @@ export type Stream = {
 /** A prime, so that the marks fall on every phase of the writes. */
 const MARKS_PER_SECOND = 67;
 
-/** Each write makes a new secret. */
+/** Returns the stream between two clusters. Each write creates a new secret. */
 export function streamOf(
   primary: Server,
   secondary: Server,
@@ -30,7 +30,7 @@ export function streamOf(
   };
 }
 
-/** A mark is the primary's position at one moment. Its lag lasts until the follower says that it is there. */
+/** Measures the lag. A mark is the primary's position at one moment, and its lag lasts until the follower reports that position. */
 export async function lagOf(stream: Stream, rate: number, seconds: number) {
   const lagsMs: number[] = [];
   const questionsMs: number[] = [];
@@ -46,7 +46,7 @@ export async function lagOf(stream: Stream, rate: number, seconds: number) {
     const position = await stream.written();
     const begun = performance.now();
     for (;;) {
-      // Marks share a question: a follower that is behind gets no more of them than one that keeps up.
+      // Marks share one query, so a lagging follower gets no more queries than one that keeps up.
       question ??= ask();
       if ((await question) >= position) break;
       await sleep(1);
@@ -65,7 +65,7 @@ export async function lagOf(stream: Stream, rate: number, seconds: number) {
   };
 }
 
-/** Begins `work` by the clock, whether or not earlier ones have ended: a pause of the server counts for its whole length. */
+/** Starts `work` at a fixed rate, whether or not earlier calls have ended, so that a server pause counts for its whole length. */
 async function steadily(rate: number, seconds: number, work: () => Promise<unknown>): Promise<void> {
   const begun = performance.now();
   const begunWork: Promise<unknown>[] = [];

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import type { Run } from '../measurement.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import type { Server } from './server.ts';
-import { atRest, watchCpu } from './usage.ts';
+import { untilIdle, watchCpu } from './usage.ts';
 
 /** A request with a body is a POST. A path counts from /v1/ unless it begins with a slash. */
 export type Call = { readonly path: string; readonly body?: string; readonly token?: string };
@@ -29,7 +29,7 @@ export type Served = {
   readonly p99Ms: number;
 };
 
-/** Most different requests in one turn. */
+/** The maximum number of distinct requests in one turn. */
 const CALLS_MAX = 100_000;
 const AFTERMATH_MS_MAX = 3000;
 const STEADY_S_MAX = 86_400;
@@ -62,12 +62,15 @@ export async function loadListener(run: Run, listener: Listener, asked: Load): P
   const spent = watchCpu(listener.pid);
   const { count, tookUs, p99Us } = summaryOf((await promisify(execFile)('taskset', args)).stdout, asked);
   // Work that the load leaves behind belongs to its cost, and must not fall into the turn of the other side.
-  await atRest(listener.pid, AFTERMATH_MS_MAX);
+  await untilIdle(listener.pid, AFTERMATH_MS_MAX);
   const cpuUs = spent(count);
   return { count, perSecond: (count * 1e6) / tookUs, cpuUs, p99Ms: p99Us / 1000 };
 }
 
-/** Load without a pause, until the returned function is called. That gives the requests a second, and throws if one failed. */
+/**
+ * Runs a continuous load until the returned function is called. That function returns the requests per second, and throws if one
+ * failed.
+ */
 export function steadyLoad(
   run: Run,
   { node, pid, keys }: Server,

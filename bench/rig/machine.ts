@@ -1,4 +1,4 @@
-/** The machine that figures belong to, and the share of its processors between server and load. */
+/** Describes the machine that figures were measured on, and divides its processors between server and load generator. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
 import { must } from '../../tools/need.ts';
@@ -11,7 +11,7 @@ export type Machine = {
   readonly kernel: string;
   readonly fileSystem: string;
   readonly node: string;
-  /** Of the last minute: far above the number of cores, other work has disturbed the figures. */
+  /** The one-minute load average. If it is far above the number of cores, other work has disturbed the figures. */
   readonly loadAverage: number;
 };
 

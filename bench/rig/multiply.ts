@@ -1,7 +1,7 @@
 /**
- * Makes many secrets or certificates of one, on the ledger's path for a first copy: a new generation gets values in key order, then its index
- * in hash order, and no log. LevelDB only appends, so the cost of a secret does not depend on their number.
- * A second thread encrypts.
+ * Generates many secrets or certificates from one model, through the ledger's initial sync path: a new generation gets values in
+ * key order, then its index in hash order, and no WAL. LevelDB only appends, so the cost of a secret does not depend on their
+ * number. A second thread encrypts.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -19,7 +19,7 @@ const BATCH = 4096;
 const BATCHES_AHEAD = 3;
 
 export type Model = {
-  /** It stands in the key of each entry that is multiplied. */
+  /** The name that appears in the key of each entry to copy. */
   readonly name: string;
   /** The names of the copies, in key order. */
   nameOf(n: number): string;
@@ -27,7 +27,10 @@ export type Model = {
   copyOf(entry: Entry, n: number): Bytes | undefined;
 };
 
-/** Puts `count` copies in the place of a model in a new cluster, each under its own nonces. Gives the bytes of their keys and ciphertext. */
+/**
+ * Replaces a model in a new cluster with `count` copies, each under its own nonces. Returns the bytes of their keys and
+ * ciphertext.
+ */
 export async function multiply(
   barrier: BarrierControl,
   count: number,

@@ -1,9 +1,12 @@
-/** A peer's storage folder with the secrets of a data set. They go through its API, which is slow, so an interrupted run goes on. */
+/**
+ * A peer's storage folder with the secrets of a data set. They go through its API, which is slow, so an interrupted run can be
+ * resumed.
+ */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { healthOf, until } from '../../tools/cluster/node.ts';
 import type { Run } from '../measurement.ts';
-import { writeWhole } from '../results/file.ts';
+import { writeAtomically } from '../results/file.ts';
 import { copyStorage } from './data-set.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import { type Keys, type Peer, Server, type ServerOptions } from './server.ts';
@@ -15,7 +18,7 @@ const STEP_SECRETS = 5000;
 /** Raft knows its node by this name. */
 const NODE = 'peer';
 
-/** Gives the folder of the set when it is whole. */
+/** Fills the peer's data set if necessary, and returns its folder. */
 export async function peerSet(run: Run, peer: Peer, secrets: number): Promise<string> {
   const folder = join(run.data, `${peer.name.toLowerCase().replace(/\W+/g, '-')}-secrets-${secrets}`);
   const before = progressIn(folder);
@@ -28,7 +31,7 @@ export async function peerSet(run: Run, peer: Peer, secrets: number): Promise<st
   const write = (n: number) => client.call('POST', secretPath(n), SECRET_BODY);
   const writeOnce = (n: number) => client.call('GET', secretPath(n)).catch(() => write(n));
   const note = (written: number) =>
-    writeWhole(join(folder, 'progress.json'), JSON.stringify({ keys, written } satisfies Progress));
+    writeAtomically(join(folder, 'progress.json'), JSON.stringify({ keys, written } satisfies Progress));
   for (let first = before?.written ?? 0; first < secrets; first += STEP_SECRETS) {
     note(first);
     run.say(`${peer.name}: ${first} of ${secrets} secrets are written`);

@@ -1,4 +1,4 @@
-/** People who log in with a JWT, and the policies of their teams. */
+/** Users who log in with a JWT, and the policies of their teams. */
 import { generateKeyPairSync, hash, sign } from 'node:crypto';
 import type { Client } from './client.ts';
 import type { Call } from './load.ts';
@@ -13,12 +13,12 @@ const JWT_TTL_S = 86_400;
 export const teamName = (n: number): string => `team-${n}`;
 export const personName = (n: number): string => `person-${n}`;
 
-/** In a data set. The IDs are spread like random ones. */
+/** Returns the ID of an entity in a data set. The IDs are distributed like random ones. */
 export function entityIdOf(n: number): string {
   return hash('sha256', personName(n)).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
 }
 
-/** Ten rules, one of them for the secret that everybody reads. */
+/** Returns a team's policy: ten rules, one of them for the secret that all users read. */
 export function policyOf(team: string): string {
   return [
     ...['data', 'metadata', 'delete', 'undelete'].map((part) => `secret/${part}/${team}/*`),

@@ -34,7 +34,7 @@ export async function databaseWithRows(run: Run, rows: number): Promise<Postgres
   return database;
 }
 
-/** A base backup that is on the disk and streams, as a secondary after its first copy. */
+/** Creates a streaming standby from a base backup that is synced to disk, like a DR secondary after its initial sync. */
 export async function standbyOf(run: Run, primary: PostgresqlServer): Promise<PostgresqlServer> {
   const standby = run.cleanup.use(await primary.replica());
   // `replica` leaves out the syncs that pg_basebackup makes by default.
@@ -46,6 +46,6 @@ export async function standbyOf(run: Run, primary: PostgresqlServer): Promise<Po
 
 export function poolOf(database: PostgresqlServer, connections: number): pg.Pool {
   const pool = new pg.Pool({ connectionString: database.url(), max: connections, idleTimeoutMillis: 0 });
-  // Idle connections end with their database. A query that fails tells its caller.
+  // Idle connections end with their database. A failed query reports its own error.
   return pool.on('error', () => undefined);
 }

@@ -10,7 +10,7 @@ import { type Load, load, type Served, steadyLoad } from './load.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import { type Peer, Server, type ServerOptions } from './server.ts';
 import { secondsOf } from './turns.ts';
-import { atRest, memoryOf, watchCpu } from './usage.ts';
+import { memoryOf, untilIdle, watchCpu } from './usage.ts';
 
 const NODES = 3;
 const REST_MS_MAX = 10_000;
@@ -66,7 +66,7 @@ export class RaftCluster {
     return RaftCluster.around(run, first, options);
   }
 
-  /** Also of a DR secondary. */
+  /** Finds the active node, also of a DR secondary. */
   active(): Promise<Server> {
     return until('a node is active', async () => {
       // A paused standby node would never answer, so the last active one is asked first.
@@ -111,7 +111,7 @@ export class RaftCluster {
   }
 
   async atRest(): Promise<void> {
-    await Promise.all(this.servers.map(({ node: { pid } }) => pid && atRest(pid, REST_MS_MAX)));
+    await Promise.all(this.servers.map(({ node: { pid } }) => pid && untilIdle(pid, REST_MS_MAX)));
   }
 
   /** Load on `on`, by default the active node. The CPU time is that of all nodes. */
@@ -192,12 +192,12 @@ export async function hasApplied(server: Server, index: number): Promise<boolean
   return Boolean(leader?.leader_address) && leader.raft_applied_index >= index;
 }
 
-/** Over a kept connection: a TLS handshake for each question would slow the node down. */
+/** Queries a node over a kept-alive connection: a TLS handshake for each query would slow the node down. */
 function ask({ client }: Server, path: string): Promise<AnyJson> {
   return client.json('GET', path).catch(() => undefined);
 }
 
-/** Asks more rarely as time passes. `--limit` ends a wait that would last for ever. */
+/** Polls until `holds` is true, at growing intervals. `--limit` ends a wait that would last forever. */
 export async function poll(holds: () => Promise<boolean>): Promise<void> {
   const begun = performance.now();
   while (!(await holds())) await sleep(25 + (performance.now() - begun) / 100);

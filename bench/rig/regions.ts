@@ -42,7 +42,7 @@ export class Regions {
     return regions;
   }
 
-  /** Makes a fresh server a secondary that is in step, and logs its client in. */
+  /** Makes a fresh server a performance secondary, waits until it has caught up, and logs its client in. */
   async join(secondary: Server): Promise<Server> {
     const { primary } = this;
     const made = await primary.client.json('POST', `${PERFORMANCE}/primary/secondary-token`, {

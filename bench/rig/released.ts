@@ -52,7 +52,7 @@ export async function grownServer(
   return server;
 }
 
-/** The folder of that commit, with its own packages and its build. */
+/** Builds that commit with its own packages, and returns its folder. */
 export function builtRelease(run: Run, commit: string): string {
   const root = join(run.data, `release-${commit}`);
   if (existsSync(root)) return root;

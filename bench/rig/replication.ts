@@ -18,12 +18,15 @@ export async function statusOf(server: Server): Promise<AnyJson> {
   return (await server.client.json('GET', `${DR}/status`)).data;
 }
 
-/** The index of the primary's last record. */
+/** Returns the index of the primary's last WAL entry. */
 export async function headOf(primary: Server): Promise<number> {
   return (await primary.client.json('GET', 'sys/leader')).last_wal;
 }
 
-/** Asks more rarely as time passes: the error stays near a hundredth, and the questions cost the server little. */
+/**
+ * Polls the status until `holds` is true. The interval grows, so the timing error stays near 1% and the polls cost the server
+ * little.
+ */
 export async function untilStatus(server: Server, holds: (status: AnyJson) => boolean): Promise<AnyJson> {
   const begun = performance.now();
   for (;;) {
@@ -33,7 +36,7 @@ export async function untilStatus(server: Server, holds: (status: AnyJson) => bo
   }
 }
 
-/** Makes the activation token. The function that it gives enables the secondary, and waits until that streams. */
+/** Generates the activation token. The returned function enables the secondary, and waits until it streams. */
 export async function invite(primary: Server, secondary: Server): Promise<() => Promise<void>> {
   const id = `at-${secondary.node.apiPort}`;
   const { token } = (await primary.client.json('POST', `${DR}/primary/secondary-token`, { id })).wrap_info;
@@ -57,7 +60,7 @@ export async function secondaryOf(run: Run, primary: Server, peer?: Peer): Promi
   return secondary;
 }
 
-/** Throws unless the two have the same root at the same record: the speed of a wrong copy is worth nothing. */
+/** Throws unless both have the same Merkle root at the same WAL index. A timing is valid only if the copy is correct. */
 export async function expectEqual(primary: Server, secondary: Server): Promise<void> {
   for (;;) {
     const [ours, theirs] = [await statusOf(primary), await statusOf(secondary)];

@@ -50,7 +50,7 @@ export function peerOf(run: Run, usual: () => string = needOpenBao): Peer | unde
 
 export class Server implements AsyncDisposable {
   readonly node: ClusterNode;
-  /** A secondary takes over those of its primary. */
+  /** The unseal key and root token. A secondary takes over those of its primary. */
   keys: Keys = { share: '', token: '' };
   readonly #profiled: boolean;
   #client: { readonly pid: number; readonly keys: Keys; readonly client: Client } | undefined;
@@ -60,7 +60,7 @@ export class Server implements AsyncDisposable {
     this.#profiled = profiled;
   }
 
-  /** Configured, and not yet started. It ends with the measurement at the latest. */
+  /** Configures a server without starting it. It is stopped when the measurement ends, at the latest. */
   static async create(run: Run, name: string, options: ServerOptions = {}): Promise<Server> {
     const {
       cores = run.cores.server,
@@ -118,7 +118,7 @@ export class Server implements AsyncDisposable {
     return server;
   }
 
-  /** The same with an audit device, and secrets that came through the API. */
+  /** Like `fresh`, with an audit device and secrets written through the API. */
   static async withSecrets(run: Run, secrets: number, options: ServerOptions = {}): Promise<Server> {
     run.say(`starting ${options.peer?.name ?? 'Holdfast'}`);
     const server = await Server.fresh(run, 'server', options);
@@ -133,7 +133,7 @@ export class Server implements AsyncDisposable {
     return pid;
   }
 
-  /** Calls as root, over connections to the present process. */
+  /** A client with the root token, connected to the current process. */
   get client(): Client {
     const { pid, keys, node } = this;
     if (this.#client?.pid !== pid || this.#client.keys !== keys)
@@ -163,18 +163,18 @@ export class Server implements AsyncDisposable {
     return Number(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)`, 'm').exec(metrics)?.[1] ?? 0);
   }
 
-  /** Otherwise the kernel writes these lines to the disk during the turn of another server. */
+  /** Discards the audit lines. Otherwise the kernel would flush them to disk during another server's turn. */
   dropAuditLines(): void {
     if (existsSync(this.#auditFile)) truncateSync(this.#auditFile);
   }
 
-  /** Since the lines were last dropped. */
+  /** Counts the audited responses since the last `dropAuditLines`. */
   auditedAnswers(): number {
     return readFileSync(this.#auditFile, 'latin1').split('"type":"response"').length - 1;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Node.js writes a profile at a clean end only.
+    // Node.js writes a profile only on a clean exit.
     if (this.#profiled) await this.node.stop();
     await this.node.retire();
     rmSync(this.node.folder, { recursive: true, force: true });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Run } from '../measurement.ts';
 import type { ServerOptions } from './server.ts';
 
-/** Each thread gets one such part of a core. */
+/** Each thread gets 1/SLOWDOWN of a core. */
 export const SLOWDOWN = 16;
 
 export class SlowThreads {
@@ -14,7 +14,7 @@ export class SlowThreads {
     this.#folder = mkdtempSync(join(run.scratch, 'slow-threads-'));
   }
 
-  /** For one server. It runs at full speed outside of `during`. */
+  /** The options for one server. It runs at full speed outside of `during`. */
   get options(): ServerOptions {
     return {
       nodeFlags: ['--require', join(import.meta.dirname, 'slow-threads-preload.ts')],
@@ -22,7 +22,10 @@ export class SlowThreads {
     };
   }
 
-  /** Throws when fewer than `threads` were slowed: one at full speed would look like perfect scaling. */
+  /**
+   * Runs `work` with the threads slowed down. Throws when fewer than `threads` were slowed: one at full speed would look like
+   * perfect scaling.
+   */
   async during<T>(threads: number, work: () => Promise<T>): Promise<T> {
     const on = join(this.#folder, 'on');
     writeFileSync(on, '');

@@ -1,4 +1,4 @@
-/** Two sides take turns as A B, B A, A B: a machine that drifts favours neither. */
+/** Runs two sides in alternating turns (A B, B A, A B), so that drift in the machine's speed favours neither. */
 import type { Run } from '../measurement.ts';
 import type { Figure, Target } from '../results/figure.ts';
 
@@ -10,14 +10,20 @@ type Sample = Readonly<Record<string, number>>;
 export type Side<Taken> = { readonly name: string; readonly turn: () => Promise<Taken> };
 
 /** Reports one quantity of the samples, beside the other side's where that has it too. */
-export type Tell<Taken> = (quantity: keyof Taken, name: string, unit: string, target?: Target) => Figure;
+export type ReportFigure<Taken> = (
+  quantity: keyof Taken,
+  name: string,
+  unit: string,
+  target?: Target,
+) => Figure;
 
-export async function inTurns<Taken extends Sample>(
+/** Runs both sides for `rounds` rounds, and returns a function that reports their samples. */
+export async function alternate<Taken extends Sample>(
   run: Pick<Run, 'say' | 'report'>,
   rounds: number,
   turn: () => Promise<Taken>,
   other?: Side<NoInfer<Partial<Taken>>>,
-): Promise<Tell<Taken>> {
+): Promise<ReportFigure<Taken>> {
   const ours: Partial<Taken>[] = [];
   const theirs: Partial<Taken>[] = [];
   const sides = [async () => ours.push(await turn()), async () => other && theirs.push(await other.turn())];

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { familyOf, procFile } from '../../tools/processes.ts';
 
-/** The anonymous part leaves out mapped files, which the kernel takes back when it needs the room. */
+/** The anonymous part leaves out mapped files, which the kernel reclaims under memory pressure. */
 export type Memory = { readonly rssMb: number; readonly anonymousMb: number };
 
-/** Linux tells programs of 100 ticks a second on every machine. */
+/** Linux reports CPU time to programs in 100 ticks per second on every machine. */
 const TICK_MS = 10;
 const WATCH_MS = 50;
 const REST_MS = 150;
@@ -21,7 +21,7 @@ function msIn(stat: string): number {
   return TICK_MS * ticks.reduce((sum, count) => sum + Number(count), 0);
 }
 
-/** Counts from now on. The function that it returns gives the µs of CPU for each of `count` operations. */
+/** Starts counting CPU time. The returned function gives the µs for each of `count` operations. */
 export function watchCpu(...pids: readonly number[]): (count: number) => number {
   const spentMs = (): number => pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
   const before = spentMs();
@@ -43,7 +43,7 @@ export function memoryOf(pid: number): Memory {
   return { rssMb: mb(/^VmRSS:\s+(\d+)/m), anonymousMb: mb(/^RssAnon:\s+(\d+)/m) };
 }
 
-/** Watches until the function that it returns is called, which gives the most that was seen. */
+/** Samples memory until the returned function is called, which returns the peak. */
 export function watchMemory(pid: number, everyMs: number = WATCH_MS): () => Memory {
   let most = memoryOf(pid);
   const look = (): Memory => {
@@ -59,7 +59,7 @@ export function watchMemory(pid: number, everyMs: number = WATCH_MS): () => Memo
 }
 
 /** Waits until work in the background, such as a merge of table files, has ended, or for `limitMs`. */
-export async function atRest(pid: number, limitMs: number, quietMs: number = REST_MS): Promise<void> {
+export async function untilIdle(pid: number, limitMs: number, quietMs: number = REST_MS): Promise<void> {
   for (let waitedMs = 0; waitedMs < limitMs; waitedMs += quietMs) {
     const before = cpuMs(pid);
     await sleep(quietMs);

@@ -21,7 +21,7 @@ import { archiveFile } from '@holdfast/server/snapshot/open';
 import { packSnapshot } from '@holdfast/server/snapshot/pack';
 import { needOpenBao } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
-import { writeWhole } from '../results/file.ts';
+import { writeAtomically } from '../results/file.ts';
 import { env } from './env.ts';
 import { secretName, VALUE } from './secrets.ts';
 import { type Keys, type Peer, Server } from './server.ts';
@@ -41,7 +41,7 @@ export async function vaultSnapshot(run: Run, secrets: number): Promise<VaultSna
   if (!existsSync(keysFile)) {
     run.say(`writing a snapshot of ${secrets} secrets`);
     mkdirSync(folder, { recursive: true });
-    writeWhole(keysFile, JSON.stringify(await write(run, file, secrets)));
+    writeAtomically(keysFile, JSON.stringify(await write(run, file, secrets)));
   }
   return { file, keys: JSON.parse(readFileSync(keysFile, 'utf8')) };
 }

@@ -1,4 +1,4 @@
-/** What one request may hold up others with: a case prepares what it needs, then runs while the others are watched. */
+/** Requests that could block other clients. A case prepares what it needs, then runs while the stalls are measured. */
 
 import { randomBytes } from 'node:crypto';
 import type { Client } from '../rig/client.ts';
@@ -54,7 +54,10 @@ export function casesOf({ keys, entities }: Sizes, cleanup: AsyncDisposableStack
   ];
 }
 
-/** A refusal with one of these statuses is an answer. Any other failure would pass for a short stall. */
+/**
+ * Returns a handler that ignores refusals with these statuses. Any other failure is rethrown, or it would look like a short
+ * stall.
+ */
 function unlessRefused(...statuses: readonly number[]): (failure: Error) => void {
   return (failure) => {
     if (!statuses.some((status) => failure.message.includes(`: ${status} {`))) throw failure;

@@ -1,17 +1,17 @@
-/** Loaded into the server before its program: tells how long its main thread did not look for new work. */
+/** Preloaded into the server. Reports how long the event loop of its main thread was blocked. */
 import { existsSync, openSync, readSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { isMainThread } from 'node:worker_threads';
 
-/** Since the question before, ms. */
+/** Event loop statistics since the previous query, in ms. */
 export type LoopFigures = {
-  /** Pauses between two looks, without the time that other programs and threads had the processor. */
+  /** Gaps between two samples, excluding the time in which other programs and threads had the processor. */
   readonly ownP99: number;
   readonly ownMax: number;
-  /** The most processor time between two looks. It leaves out sleeps too, as for a lock whose holder waits for the processor. */
+  /** The longest CPU time between two samples. It leaves out sleeps too, as for a lock whose holder waits for the processor. */
   readonly cpuMax: number;
-  /** Within that time. */
+  /** The garbage collections within that time. */
   readonly collections: readonly string[];
 };
 
@@ -43,7 +43,7 @@ let collections: { readonly at: number; readonly kind: string }[] = [];
 let before = moment();
 let longest = { ms: 0, from: before, to: before };
 
-function look(): void {
+function sample(): void {
   const now = moment();
   own.push(Math.max(0, now.at - before.at - (now.waited - before.waited) - INTERVAL_MS));
   const ms = now.ran - before.ran;
@@ -70,7 +70,7 @@ function takeFigures(): LoopFigures {
 
 // Threads inherit the flag that loads this file.
 if (isMainThread) {
-  setInterval(look, INTERVAL_MS).unref();
+  setInterval(sample, INTERVAL_MS).unref();
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const isYoung = entry.toJSON().detail.kind === constants.NODE_PERFORMANCE_GC_MINOR;

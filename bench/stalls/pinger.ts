@@ -1,4 +1,4 @@
-/** A thread that asks for the server's health every few ms: its answers wait as long as those of any other client. */
+/** A thread that polls the server's health every few ms. Its requests wait as long as those of any other client. */
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { parentPort, workerData } from 'node:worker_threads';

@@ -3,7 +3,7 @@
  * milliseconds, and the guest counts that as CPU time. A stall of the server's own comes back, so the target judges medians.
  */
 import type { Run } from '../measurement.ts';
-import { atMost, median, percentile, shown } from '../results/figure.ts';
+import { atMost, formatValue, median, percentile } from '../results/figure.ts';
 import { secondsOf } from '../rig/turns.ts';
 import type { Watch } from './watch.ts';
 
@@ -35,10 +35,12 @@ export class Tally {
       samples.cpu.push(loop.cpuMax);
       samples.own.push(loop.ownMax);
       samples.wait.push(waitMs);
-      const longest = `CPU ${shown(loop.cpuMax)}, own stall ${shown(loop.ownMax)}, wait ${shown(waitMs)}`;
-      const p99s = `own stall ${shown(loop.ownP99)}, wait ${shown(percentile(pings, 0.99))}`;
+      const longest = `CPU ${formatValue(loop.cpuMax)}, own stall ${formatValue(loop.ownMax)}, wait ${formatValue(waitMs)}`;
+      const p99s = `own stall ${formatValue(loop.ownP99)}, wait ${formatValue(percentile(pings, 0.99))}`;
       const collections = loop.collections.map((kind) => `; with a ${kind} collection`).join('');
-      this.#run.say(`${name}: ${shown(tookS)} s; longest in ms: ${longest}; p99: ${p99s}${collections}`);
+      this.#run.say(
+        `${name}: ${formatValue(tookS)} s; longest in ms: ${longest}; p99: ${p99s}${collections}`,
+      );
     }
   }
 

@@ -9,7 +9,7 @@ import type { Server, ServerOptions } from '../rig/server.ts';
 import type { LoopFigures } from './inside.ts';
 
 export type Watch = AsyncDisposable & {
-  /** The figures since the last look. */
+  /** Returns the figures since the previous call. */
   look(): Promise<{ readonly pings: readonly number[]; readonly loop: LoopFigures }>;
 };
 

@@ -1,4 +1,4 @@
-/** Orders of an operator that go through all stored entries. */
+/** Operator commands that traverse all stored entries. */
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import type { Case } from './cases.ts';
 const DR = 'sys/replication/dr';
 const BACKUP = `${DR}/backup`;
 const LOADED = 'sys/storage/raft/snapshot-load';
-const ORDER_MS_MAX = 30 * 60_000;
+const COMMAND_MS_MAX = 30 * 60_000;
 
 export function wholeStoreCases(cleanup: AsyncDisposableStack): readonly Case[] {
   let snapshot: Buffer;
@@ -128,5 +128,9 @@ function recoveryCases(): readonly Case[] {
 }
 
 function shows(client: Client, path: string, holds: (data: AnyJson) => boolean): Promise<unknown> {
-  return until(`the end in ${path}`, async () => holds((await client.json('GET', path)).data), ORDER_MS_MAX);
+  return until(
+    `the end in ${path}`,
+    async () => holds((await client.json('GET', path)).data),
+    COMMAND_MS_MAX,
+  );
 }

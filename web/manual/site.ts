@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'rolldown';
-import { FLAT, layManual, manualFiles } from '../../packaging/manual.ts';
+import { FLAT, installManual, manualFiles } from '../../packaging/manual.ts';
 import { writePages } from './pages.ts';
 import { REDIRECTS, redirectPage } from './redirects.ts';
 import type { Page } from './search/content.ts';
@@ -14,7 +14,7 @@ const SHEETS = ['../src/styles/tokens.css', 'browser/frame.css', 'browser/articl
 /** Returns what the site's search looks through. */
 export async function buildSite(folder: string): Promise<readonly Page[]> {
   const pages = await writePages(folder, readSources());
-  layManual(
+  installManual(
     folder,
     FLAT,
     manualFiles().filter((file) => !file.endsWith('.md')),

@@ -1,4 +1,4 @@
-/** What happens to an armed pair, one thing at a time. The kind of each episode tells the checkers what must hold. */
+/** Faults and maintenance of an armed pair, one episode at a time. The kind of each episode tells the checkers what must hold. */
 import { assert } from '@holdfast/core/base/assert';
 import { Fault } from '@holdfast/core/base/refusal';
 import { succeeded } from '../../world/api.ts';
@@ -25,7 +25,7 @@ import {
 
 type Strike = (world: World, random: Random) => unknown;
 
-/** Longer than `delay`, and than a call to the witness, the lease and the wait of a request take to end in a row. */
+/** Longer than `delay`, and longer than a witness call, the lease and a request's wait take to time out in sequence. */
 const ONE_LOSS_MS = 13_000;
 
 const ONE_LOSS: Readonly<Record<string, Strike>> = {
@@ -81,7 +81,7 @@ export const ONE_LOSSES: readonly Story[] = storiesOf('one-loss', ONE_LOSS, ({ s
 export const MAINTENANCES: readonly Story[] = storiesOf('maintenance', MAINTENANCE, outlastDelay);
 export const SITE_LOSSES: readonly Story[] = storiesOf('site-loss', SITE_LOSS, awaitTakeover);
 
-/** The primary is lost while nobody may take over. */
+/** Stories in which the primary is lost while automatic failover is not armed. */
 export const UNARMED_LOSSES: readonly Story[] = [
   ...([{ mode: 'observe' }, { paused: true }, { mode: 'off' }] as const).map(
     (settings): Story =>
@@ -97,7 +97,7 @@ export const UNARMED_LOSSES: readonly Story[] = [
   },
 ];
 
-/** One story of each list, in turn by the seed, and a recovery after each. */
+/** Returns a story that runs one story of each list, chosen by the seed, with a recovery after each. */
 export function inTurn(...lists: readonly (readonly Story[])[]): Story {
   return async (world, random) => {
     await enable(world, random);
@@ -123,7 +123,7 @@ export async function everyElection(world: World, random: Random): Promise<void>
   }
 }
 
-/** Silence, an error, a slow response, or one that comes after its caller has given up. */
+/** Picks a fault for a call: a hang, an error, a slow response, or a response after the caller has timed out. */
 export function someObstacle({ scheduler }: World, random: Random): Obstacle {
   return random.pick([
     LOST,
@@ -184,7 +184,7 @@ function freeze(world: World, site: Machine): void {
   for (const { process } of nodesOf(world, site)?.nodes.values() ?? [site]) process?.pause();
 }
 
-/** One node after the other. */
+/** Restarts the site's nodes one at a time. */
 async function restart(world: World, site: Machine): Promise<void> {
   const cluster = nodesOf(world, site);
   if (cluster === undefined) {

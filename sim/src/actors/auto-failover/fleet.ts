@@ -1,4 +1,4 @@
-/** Clients that renew their tokens, as Vault Agent does. R58 judges what they are told. */
+/** Clients that renew their tokens, as Vault Agent does. R58 checks the responses that they get. */
 import { succeeded } from '../../world/api.ts';
 import type { World } from '../../world/world.ts';
 

@@ -1,4 +1,4 @@
-/** A compound outage of two Raft sites: two to four lasting faults, seconds apart. R56 judges what follows. */
+/** A compound outage of two Raft sites: two to four lasting faults, seconds apart. R56 checks what follows. */
 import { fitNodes, SYNCHRONOUS_SECRET } from '../../checkers/outage-oracle.ts';
 import { OUTAGES } from '../../checkers/r56-whoever-may-serve-does.ts';
 import type { Random } from '../../world/random.ts';
@@ -13,7 +13,7 @@ type Target = {
   readonly world: World;
   readonly random: Random;
   readonly site: SeveralNodes;
-  /** Mostly the active one. */
+  /** The node to fail, usually the active one. */
   readonly node: string;
   readonly restoreWitness: () => void;
 };
@@ -23,7 +23,7 @@ const DELAY_MS = 8000;
 const WRITE_MS = 600;
 /** From the last fault until the load balancer has removed the paused nodes. A write that waits at one says nothing of its site. */
 const HEALTH_CHECK_MS = 20_000;
-/** In one of so many worlds, a failed audit device hangs. */
+/** In one of this many worlds, a failed audit device hangs. */
 const HANG_EVERY = 3;
 /** A round trip of 100 ms. A lost packet delays its frame and all behind it, and TCP then carries about this much. */
 const DISTANT_LINK = { latencyMs: 50, jitterMs: 150, bytesPerSecond: 170_000 };
@@ -85,7 +85,7 @@ const DISTANT_FAULTS: typeof FAULTS = {
   },
 };
 
-/** The same between distant sites, with a renewing fleet, synchronous writes, and mostly the default `max_loss`. */
+/** A compound outage between distant sites, with a renewing fleet, synchronous writes, and usually the default `max_loss`. */
 export async function distantOutage(world: World, random: Random): Promise<void> {
   const [a, b] = two(world);
   const maxLossMs = random.pick([0, 10_000, 10_000]);

@@ -1,4 +1,4 @@
-/** What every story of automatic failover does: configure the pair, take its primary away, and let it become whole again. */
+/** Steps shared by all automatic failover stories: configure the pair, fail its primary, and let it recover. */
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import { TAKEOVER_MS_MAX } from '../../checkers/r53-the-pair-recovers-by-itself.ts';
 import { dataOf, type Reply, shown, succeeded } from '../../world/api.ts';
@@ -11,14 +11,15 @@ import { heal } from '../faults.ts';
 import { inSync, modeOf, orderDr, until } from '../operator.ts';
 import { cut, readSecret, writeSecret } from '../story.ts';
 
+/** A scripted sequence of operations and faults in a simulated world. */
 export type Story = (world: World, random: Random) => Promise<void>;
-/** By what happens in them. */
+/** Stories, keyed by a description of what happens in them. */
 export type Races = Readonly<Record<string, Story>>;
 
 const PATH = 'sys/replication/dr/auto-failover';
 /** The documented bound is 2%. */
 const DRIFT = 1.0199;
-const LOOK_MS = 400;
+const POLL_MS = 400;
 /** Long enough after `delay` that a failover would have happened. */
 const VERDICT_MS = 3000;
 
@@ -72,7 +73,7 @@ export async function acknowledges(world: World, machine: Machine): Promise<bool
   return (await writeSecret(world, machine, subject, CANARY + subject)).outcome === 'acknowledged';
 }
 
-/** Only its clients reach `site`. */
+/** Isolates `site`, so that only its clients reach it. */
 export function isolate(world: World, site: Machine): void {
   world.note('fault', `${site.name} is isolated`);
   world.witness.obstruct({ site: site.name });
@@ -83,7 +84,7 @@ export function cutLinks(world: World, site: Machine): void {
   for (const other of world.machines) if (other !== site) cut(world, site, other, false);
 }
 
-/** Waits for a promotion, for as long as one can take. Whether there was one. */
+/** Waits for a promotion for as long as one can take, and returns whether there was one. */
 export function outlastDelay(world: World, byMs: number = VERDICT_MS): Promise<boolean> {
   const { failovers } = world;
   const { primary } = failovers;
@@ -102,7 +103,7 @@ export async function reunite(
   failovers.begin('recovery', 'the faults end');
   world.witness.calm();
   await heal(world);
-  for (; ; await world.scheduler.sleep(LOOK_MS)) {
+  for (; ; await world.scheduler.sleep(POLL_MS)) {
     const { primary, promotions } = failovers;
     const last = promotions.at(-1);
     const apart = machines.filter((machine) => machine !== primary && !inSync(world, primary, machine));
@@ -120,7 +121,7 @@ export async function reunite(
   failovers.begin('maintenance', 'a recovery');
 }
 
-/** Until the pair is armed. The operator also ends a pause or a cooldown, and writes the mode where that is needed. */
+/** Recovers the pair until it is armed again. The operator also ends a pause or a cooldown, and writes the mode if needed. */
 export function recover(world: World): Promise<void> {
   return reunite(world, async () => {
     const { mode, paused, armed, reason } = await statusOf(world.failovers.primary);
