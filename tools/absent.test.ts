@@ -5,7 +5,7 @@ import {
   ABSENT_COMMANDS,
   ABSENT_ENGINES,
   ABSENT_PATHS,
-  absentAt,
+  findAbsent,
 } from '@holdfast/api/absent';
 import { commandNames } from '@holdfast/cli/commands/registry';
 import { AUTH_TYPES, LOGIN_TYPES } from '@holdfast/cli/completion/types';
@@ -21,14 +21,14 @@ test('the CLI can log in with every auth method', () => {
 });
 
 test('nothing that is here is said to be missing', () => {
-  for (const name of commandNames()) assert.equal(absentAt(ABSENT_COMMANDS, name, ' '), undefined, name);
+  for (const name of commandNames()) assert.equal(findAbsent(ABSENT_COMMANDS, name, ' '), undefined, name);
   for (const { name, kind } of BACKENDS) {
     const absent = kind === 'auth' ? ABSENT_AUTH_METHODS : ABSENT_ENGINES;
-    assert.equal(absentAt(absent, name, '/'), undefined, name);
+    assert.equal(findAbsent(absent, name, '/'), undefined, name);
   }
   for (const { endpoint } of HANDLERS.routes) {
     const { backend, path } = endpoint;
     if (backend !== 'sys' && backend !== 'identity') continue;
-    assert.equal(absentAt(ABSENT_PATHS, `${backend}/${path}`, '/'), undefined, path);
+    assert.equal(findAbsent(ABSENT_PATHS, `${backend}/${path}`, '/'), undefined, path);
   }
 });

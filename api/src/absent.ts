@@ -1,13 +1,13 @@
 /**
- * What Vault has and Holdfast lacks, with what to do instead. The command line and the server answer with these sentences,
- * and docs/clients.md shows them; a row goes when its subject comes.
+ * Vault features that Holdfast lacks, each with an alternative. The CLI and the server use these sentences in errors, and
+ * docs/clients.md lists them. Delete a row when its feature is implemented.
  */
 import { howToInstall, originOf } from './known-plugins.ts';
 
 export type Absent = {
-  /** A command, a type of mount, or the begin of a path. */
+  /** A command, a mount type, or a path prefix. */
   readonly name: string;
-  /** An order or a fact that follows a colon. */
+  /** The alternative or explanation, worded to follow a colon. */
   readonly instead: string;
 };
 
@@ -20,7 +20,7 @@ const MORE_NODES =
   'nodes with storage "raft" form a cluster by retry_join; a second site joins with "write sys/replication/dr/secondary/enable token=TOKEN"';
 const NO_LICENSE = 'Holdfast needs no license';
 
-/** Commands that work on this machine fail with 1 as in Vault, those that ask a server with 2. */
+/** Missing commands with their exit codes. As in Vault, local commands exit with 1 and those that call a server with 2. */
 export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   { name: 'agent', code: 1, instead: 'run Vault Agent, which works with this server' },
   { name: 'debug', code: 1, instead: "run Vault's debug command, which works with this server" },
@@ -70,7 +70,7 @@ export const ABSENT_SERVER_OPTIONS: readonly Absent[] = ['-dev-four-cluster', '-
   (name) => ({ name, instead: MORE_NODES }),
 );
 
-/** Begins of paths, whole segments. */
+/** Path prefixes, in whole segments. */
 export const ABSENT_PATHS: readonly Absent[] = [
   ...['duo', 'okta', 'pingid'].map((name) => ({
     name: `identity/mfa/method/${name}`,
@@ -91,7 +91,7 @@ export const ABSENT_PATHS: readonly Absent[] = [
   { name: 'sys/plugins/runtimes', instead: PLAIN_BINARY },
   { name: 'sys/policies/egp', instead: 'express it in an ACL policy (sys/policies/acl)' },
   { name: 'sys/policies/rgp', instead: 'express it in an ACL policy (sys/policies/acl)' },
-  // The profiler of Node.js stops everything while it starts, and the longer the more memory is in use.
+  // The Node.js profiler blocks the process while it starts, for a time that grows with the memory in use.
   {
     name: 'sys/pprof',
     instead: 'sys/metrics shows what the process does, and sys/in-flight-req the requests',
@@ -99,8 +99,8 @@ export const ABSENT_PATHS: readonly Absent[] = [
   { name: 'sys/sync', instead: 'copy secrets with a job' },
 ];
 
-/** The row for `words`, or for their begin when `separator` follows it; undefined when nothing is known to be missing. */
-export function absentAt<A extends Absent>(
+/** Returns the row that matches `words`, or a prefix of them that ends at `separator`. Undefined when no row matches. */
+export function findAbsent<A extends Absent>(
   rows: readonly A[],
   words: string,
   separator: string,
@@ -112,9 +112,9 @@ export function notInHoldfast({ instead }: Absent): string {
   return `not in Holdfast: ${instead}`;
 }
 
-/** For a type of mount, with the plugin that provides it. Undefined when Vault lacks the type too. */
+/** Returns the row for a missing mount type, with the plugin that provides it. Undefined when Vault lacks the type too. */
 export function absentType(kind: 'auth' | 'secret', name: string): Absent | undefined {
-  const absent = absentAt(kind === 'auth' ? ABSENT_AUTH_METHODS : ABSENT_ENGINES, name, '/');
+  const absent = findAbsent(kind === 'auth' ? ABSENT_AUTH_METHODS : ABSENT_ENGINES, name, '/');
   if (absent === undefined || originOf({ kind, name }) === undefined) return absent;
   return { name, instead: `${absent.instead}; or ${howToInstall({ kind, name })}` };
 }

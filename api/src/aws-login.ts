@@ -13,7 +13,7 @@ export type AwsLogin = {
   readonly time: number;
 };
 
-/** What the platform has. Texts count in UTF-8. */
+/** Hash functions that the platform supplies. Strings are encoded as UTF-8. */
 export type Digests = {
   sha256(text: string): Promise<Uint8Array>;
   hmac(key: Uint8Array | string, text: string): Promise<Uint8Array>;
@@ -24,7 +24,10 @@ export const DEFAULT_STS_REGION = 'us-east-1';
 
 const BODY = 'Action=GetCallerIdentity&Version=2011-06-15';
 
-/** The fields of auth/aws/login. They hold a signature, and not the secret key. Throws Error for a value that no header can hold. */
+/**
+ * Returns the request fields for auth/aws/login. They hold a signature, and not the secret key. Throws Error for a value that no
+ * header can hold.
+ */
 export async function signedLogin(
   login: AwsLogin,
   digests: Digests,
@@ -36,7 +39,7 @@ export async function signedLogin(
   const host =
     region === DEFAULT_STS_REGION ? 'sts.amazonaws.com' : `sts.${region}.${partitionOfRegion(region).domain}`;
   const stamp = new Date(login.time).toISOString().replace(/[-:]|\.\d+/g, '');
-  // In the order of their names, as the signature needs them.
+  // Sorted by name, as the signature requires.
   const headers: Readonly<Record<string, string>> = {
     'content-type': 'application/x-www-form-urlencoded; charset=utf-8',
     host,

@@ -80,7 +80,7 @@ export function partitionOfRegion(region: string): Partition {
   return PARTITIONS.find(([prefix]) => region.startsWith(prefix))?.[1] ?? COMMERCIAL;
 }
 
-/** By its name in an ARN. */
+/** Returns the partition with this name, as it appears in an ARN. */
 export function partitionNamed(name: string): Partition {
   return PARTITIONS.find(([, partition]) => partition.name === name)?.[1] ?? COMMERCIAL;
 }

@@ -1,6 +1,6 @@
-/** The answers of sys/replication/dr/backup/*. Times are RFC 3339, and '' stands for never. */
+/** The responses of sys/replication/dr/backup/*. Times are RFC 3339, and '' stands for never. */
 
-/** A restore reaches every moment from `from` to `to`. */
+/** A time range in which every moment can be restored. */
 export type BackupWindow = { readonly from: string; readonly to: string };
 
 /** Files that no restore can read, because an earlier file is missing or damaged. */
@@ -58,8 +58,8 @@ export type RecoveryWindow = {
 
 export type BackupTask = 'full' | 'increment' | 'verify';
 
-/** The outcome of a restore into a scratch server. */
-export type BackupProof = {
+/** The result of a restore test. */
+export type RestoreTestResult = {
   readonly time: string;
   readonly passed: boolean;
   readonly error: string;
@@ -67,9 +67,9 @@ export type BackupProof = {
   readonly index: number;
   readonly entries: number;
   readonly files: number;
-  /** Computed from the rows on the disk of the scratch server. */
+  /** The Merkle root, computed from the rows on the scratch server's disk. */
   readonly root: string;
-  /** The root that the cluster had at `index`. */
+  /** The Merkle root that the cluster had at `index`. */
   readonly expected_root: string;
   readonly duration_ms: number;
 };
@@ -97,12 +97,12 @@ export type BackupRow = {
   readonly retention_warning: string;
   /** The oldest of `tasks`. */
   readonly running: { readonly task: BackupTask; readonly started: string; readonly percent: number } | null;
-  /** Everything that runs or waits for its turn. */
+  /** Every task that is running or queued. */
   readonly tasks: readonly BackupTask[];
-  /** The time of the newest proof that passed. */
+  /** The time of the newest restore test that passed. */
   readonly last_verified: string;
-  /** The newest proof, passed or failed. */
-  readonly proof: BackupProof | null;
+  /** The newest restore test, passed or failed. */
+  readonly proof: RestoreTestResult | null;
 };
 
 export type BackupStatus = {

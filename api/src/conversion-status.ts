@@ -22,11 +22,11 @@ export type ConversionState =
 export type RestoreProgress = {
   readonly state: ConversionState;
   readonly message: string;
-  /** Of `converting`. */
+  /** Progress in the state `converting`. */
   readonly percent: number;
 };
 
-export type WantedKeys = {
+export type RequiredKeys = {
   readonly kind: 'unseal' | 'recovery' | 'namespace';
   /** The path of the sealed namespace. */
   readonly namespace?: string;
@@ -40,7 +40,7 @@ export type ConversionStatus = RestoreProgress & {
   readonly id: string;
   readonly dry_run: boolean;
   /** Present in `awaiting-keys`. */
-  readonly keys?: WantedKeys;
+  readonly keys?: RequiredKeys;
   /** Present once the data has been read. */
   readonly report?: ConversionReport;
 };

@@ -1,4 +1,4 @@
-/** A number with its noun, as the server and the CLI write it. */
+/** Formats a count with its singular or plural noun, for the server and the CLI. */
 
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;

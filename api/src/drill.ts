@@ -1,4 +1,4 @@
-/** The answers of sys/replication/dr/drill/*, and the text that the signature of a record covers. */
+/** The responses of sys/replication/dr/drill/*, and the text that a drill record's signature covers. */
 
 export type DrillStep = 'copy' | 'promote' | 'checks' | 'hold' | 'discard';
 
@@ -7,7 +7,7 @@ export const DRILL_INTERRUPTED = 'the DR secondary changed its role or was seale
 
 export type DrillCheck = {
   readonly name: string;
-  /** The server saw the outcome itself, or the operator reported it. */
+  /** Whether the server observed the outcome itself, or the operator reported it. */
   readonly by: 'server' | 'operator';
   readonly passed: boolean;
   readonly detail: string;
@@ -24,16 +24,16 @@ export type DrillRecord = {
   readonly finished: string;
   readonly passed: boolean;
   readonly error: string;
-  /** The state that was copied. */
+  /** The WAL index of the state that was copied. */
   readonly index: number;
   readonly root: string;
   readonly entries: number;
   readonly copy_ms: number;
-  /** From the order to promote until the copy had taken a write and read it back. */
+  /** From the promote command until the copy had accepted a write and read it back. */
   readonly time_to_serve_ms: number;
   readonly checks: readonly DrillCheck[];
   readonly warnings: readonly string[];
-  /** Requests of the operator that the copy answered. */
+  /** The number of operator requests that the copy served. */
   readonly requests: number;
   /** Calls of the copy to other clusters and servers. The isolation refused them all. */
   readonly blocked_calls: number;
@@ -61,14 +61,14 @@ export type DrillStatus = {
   readonly drills: readonly DrillSummary[];
 };
 
-/** The answer of the copy to a request. `body` is base64. */
-export type DrillAnswer = {
+/** The copy's response to a request. `body` is base64. */
+export type DrillResponse = {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 };
 
-/** JSON with sorted members and without spaces (RFC 8785), so a record stays valid however a tool formats it. */
+/** Returns canonical JSON (RFC 8785: sorted fields, no spaces), so a record stays valid however a tool formats it. */
 export function signedText(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(signedText).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

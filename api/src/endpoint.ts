@@ -3,12 +3,12 @@
  * matrix test all derive from these declarations (one file per path family under `endpoints/`).
  */
 
-/** Vault's logical operations. POST and PUT are `update` (the policy asks for `create` where nothing is there). */
+/** Vault's logical operations. POST and PUT are `update` (the policy must grant `create` if the item does not exist). */
 export type OperationName = 'read' | 'update' | 'delete' | 'list' | 'patch';
 
 /**
  * Who may call.
- *   unauthenticated  nobody is asked for a token
+ *   unauthenticated  no token is required
  *   token            a token whose policies grant the operation on the path
  *   sudo             the same, and `sudo`
  *   dr-operation     a DR operation token or a batch DR operation token
@@ -16,7 +16,7 @@ export type OperationName = 'read' | 'update' | 'delete' | 'list' | 'patch';
  */
 export type Access = 'unauthenticated' | 'login' | 'token' | 'sudo' | 'dr-operation';
 
-/** What the node is when the request arrives; every request finds exactly one. */
+/** The state of the node when a request arrives. Exactly one applies. */
 export type NodeState = 'uninitialized' | 'sealed' | 'standby' | 'active' | 'dr-secondary' | 'fenced';
 
 /**
@@ -43,15 +43,15 @@ export type FieldType =
   | 'any';
 
 export type Comparison =
-  /** Letter case means nothing. */
+  /** Case-insensitive. */
   | 'caseless'
-  /** A policy name: letter case and surrounding spaces mean nothing. */
+  /** A policy name: case and surrounding spaces are ignored. */
   | 'policy'
   /** A string of policy names that the handler splits at commas. */
   | 'policies'
-  /** A name, which has letter case, or a UUID or "default", which have none. */
+  /** A case-sensitive name, or a case-insensitive UUID or "default". */
   | 'reference'
-  /** A mount path: a leading slash means nothing. */
+  /** A mount path: a leading slash is ignored. */
   | 'mount'
   /** A string that the handler splits at commas. */
   | 'commas';
@@ -59,20 +59,23 @@ export type Comparison =
 export type Field = {
   readonly type: FieldType;
   readonly description: string;
-  /** Missing or empty is refused. */
+  /** A missing or empty value is rejected. */
   readonly required?: true;
   /** Where it comes from; body when absent (a query parameter is also taken for reads and lists). */
   readonly in?: 'path' | 'query';
   readonly default?: string | number | boolean;
-  /** The values that mean something, for forms; the handler checks them. Empty leaves it to the server. */
+  /** The valid values, for forms; the handler checks them. An empty value leaves the choice to the server. */
   readonly choices?: readonly string[];
-  /** What a program made and people carried here: line ends, spaces and quotes around it mean nothing. */
+  /** A generated value that users paste: line breaks, spaces and quotes around it are ignored. */
   readonly pasted?: true;
-  /** The name of something that never begins or ends with a space: one that came along in a body means nothing. */
+  /** A name that never begins or ends with a space. Surrounding spaces in a request body are ignored. */
   readonly name?: true;
-  /** Of a path: letters, digits and "_", and inside also "." and "-". Any other text gets 404, as from Vault's router. */
+  /**
+   * A path parameter limited to letters, digits and "_", and inside also "." and "-". Any other text gets 404, as from Vault's
+   * router.
+   */
   readonly identifier?: true;
-  /** UUIDs that this server made: they mean the same in any letter case, and the handler gets them in lower case. */
+  /** UUIDs that this server generated. They are case-insensitive, and the handler gets them in lower case. */
   readonly uuid?: true;
   /** Which spellings of a value are the same to the handler, and therefore to policies. */
   readonly compared?: Comparison;
@@ -82,15 +85,18 @@ export type Field = {
   readonly overridden?: true;
   /** A list of objects that each give these fields in place of the request. A policy's constraints hold for them too. */
   readonly batch?: readonly string[];
-  /** Of a list: each item asks for more, so an empty one passes every `allowed_parameters`. */
+  /** For a list: each item requests more access, so an empty list passes every `allowed_parameters`. */
   readonly onlyAdds?: true;
   /** The object field in which a request may give this one too. A policy's constraints hold there as well. */
   readonly alsoIn?: string;
-  /** For public keys and certificates: what holds a private key is refused before anybody stores it. */
+  /** For public keys and certificates: a value that contains a private key is rejected before it can be stored. */
   readonly public?: true;
-  /** Of a list whose entries hold commas and lines, such as statements: a text is one entry. */
+  /** For a list whose entries contain commas and line breaks, such as SQL statements: a string is one entry, and is not split. */
   readonly whole?: true;
-  /** Of `sys/`: a path in or above the mounts that the request changes. The request is as durable as they are. */
+  /**
+   * For `sys/` endpoints: a path in or above the mounts that the request changes. The request gets the durability of those
+   * mounts.
+   */
   readonly locatesMount?: true;
   /** A switch that older versions would ignore. Turning it on passes the version gate (core: mounts/restrictions.ts). */
   readonly gated?: true;
@@ -128,13 +134,16 @@ export type OperationDeclaration = {
    * transaction.
    */
   readonly onStandbyNode?: 'serve';
-  /** For an `unauthenticated` operation whose answer depends on the caller: a token that has ended is refused, as on any other path. */
+  /**
+   * For an `unauthenticated` operation whose response depends on the caller: an expired or revoked token is refused, as on any
+   * other path.
+   */
   readonly refusesEndedToken?: true;
   /** With `access: 'dr-operation'`: a token other than the DR operation token needs `sudo` too. */
   readonly sudo?: true;
   /** Its body or its response is no single document, and lasts as long as the client takes. */
   readonly stream?: 'upload' | 'download' | 'log' | 'events';
-  /** Status of the usual answer, for OpenAPI; 200 when absent. */
+  /** Status of the usual response, for OpenAPI; 200 when absent. */
   readonly status?: 200 | 204;
   /** Request and response never reach audit devices (health, seal-status and the like). */
   readonly unaudited?: true;
@@ -147,7 +156,7 @@ export type OperationDeclaration = {
   readonly outsideTransaction?: true;
 };
 
-/** Who may call an operation on a node in `state`. */
+/** Returns the access that an operation requires on a node in `state`. */
 export function accessIn(declaration: OperationDeclaration, state: NodeState): Access {
   if (state === 'dr-secondary') return declaration.onDrSecondary ?? declaration.access;
   if (state === 'fenced') return declaration.onFenced ?? declaration.access;
@@ -155,9 +164,9 @@ export function accessIn(declaration: OperationDeclaration, state: NodeState): A
 }
 
 /**
- * What serves a path: `sys` at `sys/`, `token` at `auth/token/`; the others wherever they are mounted. The type of the
- * mount, but for the two versions of kv, which are `kv-v1` and `kv-v2`. An auth method with the type of a secrets engine
- * is `<type>-auth`.
+ * The backend that serves a path: `sys` at `sys/`, `token` at `auth/token/`, and the others wherever they are mounted. It equals
+ * the mount type, except that the two versions of kv are `kv-v1` and `kv-v2`, and that an auth method with the type of a secrets
+ * engine is `<type>-auth`.
  */
 export type BackendName = string;
 
@@ -173,15 +182,18 @@ export type Endpoint = {
   readonly description: string;
   readonly fields: Readonly<Record<string, Field>>;
   readonly operations: { readonly [operation in OperationName]?: OperationDeclaration };
-  /** Of `sys/`: it answers in every namespace, and reaches nothing outside that one. Absent: in the root namespace only. */
+  /**
+   * For `sys/` endpoints: it is served in every namespace, and reaches nothing outside that one. When absent, it is served in the
+   * root namespace only.
+   */
   readonly inNamespaces?: true;
   /** The body is the client's own document (KV v1, cubbyhole): no unknown-parameter warning. */
   readonly freeForm?: true;
-  /** Of `sys/`: the mount that the request changes, where that is always the same. */
+  /** For `sys/` endpoints: the mount that the request changes, if that is always the same one. */
   readonly changesMount?: string;
   /**
-   * Its success says that a credential has ended, also when it found nothing to write. A token takes along what other mounts
-   * have issued.
+   * Success means that a credential is revoked, even if nothing had to be written. Revoking a token also revokes what other
+   * mounts have issued to it.
    */
   readonly revokes?: 'token' | 'certificate';
   /** It extends a token or a lease. The client would learn of its loss only at the old expiry: see `lossless_renewals`. */

@@ -1,7 +1,7 @@
 /** The state of an export to Vault or OpenBao, as `sys/export` shows it. */
 import type { ConversionFinding } from './conversion-report.ts';
 
-/** A read that both servers must answer alike. */
+/** A read for which both servers must return the same response. */
 export type ExportCheck = {
   /** '' for the root namespace. */
   readonly namespace: string;
@@ -24,14 +24,14 @@ export type ExportReport = {
   }[];
   /** The target would grant more without them, so they stop the export. */
   readonly blockers: readonly ConversionFinding[];
-  /** What does not return, or returns so that it grants less. The export needs `partial` for them. */
+  /** Data that is not exported, or that grants less on the target. The export needs `partial` for these. */
   readonly losses: readonly ConversionFinding[];
   /** Where the target itself decides less strictly than Holdfast, whatever it stores. */
   readonly warnings: readonly ConversionFinding[];
   /** The clients that must log in again. */
   readonly logins: readonly ConversionFinding[];
   readonly notes: readonly ConversionFinding[];
-  /** Findings for which the report had no room. */
+  /** The number of findings beyond the report's size limit. */
   readonly omitted: number;
   readonly checks: readonly ExportCheck[];
   /** Writes that the target needs before its snapshot is taken, such as the registration of a plugin. */
@@ -55,12 +55,12 @@ export type ExportState =
   | 'completed'
   | 'failed';
 
-/** What a key holder sees. */
+/** The part of the status that a key holder can see. */
 export type ExportAttempt = {
   readonly nonce: string;
   readonly state: ExportState;
   readonly message: string;
-  /** As the operator who began the export has given it. */
+  /** As given by the operator who started the export. */
   readonly target_address: string;
   /** Key shares that were submitted, and that are needed. */
   readonly progress: number;
@@ -69,12 +69,12 @@ export type ExportAttempt = {
 
 export type ExportStatus = ExportAttempt & {
   readonly dry_run: boolean;
-  /** Those that were read so far. */
+  /** The number of items read so far. */
   readonly items: number;
   /** An export has completed, so this cluster serves no client. */
   readonly exported: boolean;
   readonly report?: ExportReport;
 };
 
-/** While an export has stopped writes, it ends after this time without a request of its operator, ms. */
+/** An export that has stopped writes ends after this many ms without a request from its operator. */
 export const EXPORT_SILENCE_MS = 30_000;

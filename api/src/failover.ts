@@ -76,7 +76,7 @@ export type Step = {
 
 export type Plan = {
   readonly verb: Workflow;
-  /** `done`: the cluster is where the workflow would bring it. */
+  /** `done`: the cluster is already in the workflow's target state. */
   readonly possible: 'yes' | 'force' | 'no' | 'done';
   readonly summary: string;
   readonly cluster: Cluster;
@@ -95,7 +95,8 @@ export type Plan = {
   readonly verdict: Readiness;
 };
 
-export type Missing = {
+/** The WAL entries of the former primary that the new one lacks. */
+export type MissingWrites = {
   /** Whether `records` is the whole loss. Otherwise it is a lower bound, until the old primary follows. */
   readonly exact: boolean;
   readonly records: number | null;
@@ -103,7 +104,7 @@ export type Missing = {
   readonly from_index: number | null;
   readonly to_index: number | null;
   readonly complete_until: string | null;
-  /** Ids of the stranded sets on this cluster that hold the records. */
+  /** IDs of the stranded sets on this cluster that hold the missing WAL entries. */
   readonly stranded_sets: readonly string[];
   readonly summary: string;
 };
@@ -139,7 +140,7 @@ export type Report = {
   /** The write downtime. After a failover it counts from the last heartbeat or grant, and requests may have failed earlier. */
   readonly gap_ms: number | null;
   readonly skipped: readonly string[];
-  readonly missing: Missing | null;
+  readonly missing: MissingWrites | null;
   /** This cluster was a warm standby. */
   readonly source?: SourcePromotion;
   readonly steps: readonly Step[];
@@ -154,23 +155,25 @@ export type Report = {
   readonly text: string;
 };
 
-export type Sighting = Cluster & {
+/** The state of a cluster, as observed by querying it. */
+export type ObservedCluster = Cluster & {
   readonly this_cluster: boolean;
   /** `left`: its replication is disabled, or it belongs to another replication set. `out-of-service`: by `stop_reads`. */
   readonly state: 'serving' | 'standby' | 'replaced' | 'sealed' | 'unreachable' | 'left' | 'out-of-service';
   /** It answers clients, in this replication set or outside of it. */
   readonly serves: boolean;
   readonly epoch: number | null;
-  /** Of a DR secondary: the time and address of its last contact with the primary, and its last WAL index. */
+  /** For a DR secondary: the time and address of its last contact with the primary, and its last WAL index. */
   readonly last_contact: string | null;
   readonly contact_address: string;
   readonly last_index: number | null;
 };
 
+/** Which cluster serves clients, with the observed state of each. */
 export type WhoServes = {
   readonly serving: Cluster | null;
   readonly summary: string;
-  readonly clusters: readonly Sighting[];
+  readonly clusters: readonly ObservedCluster[];
 };
 
 /** `lost_writes` of a primary's status: acknowledged writes that it lacks. */

@@ -1,4 +1,4 @@
-/** Patterns in roles. */
+/** Glob patterns, as used in roles. */
 
 /** Whether `value` fits one of the patterns, in which each "*" stands for any text. */
 export function matchesAny(patterns: readonly string[], value: string): boolean {

@@ -1,7 +1,7 @@
-/** The answers of sys/replication/dr/events, lag and topology. Times are RFC 3339; null is unknown. */
+/** The responses of sys/replication/dr/events, lag and topology. Times are RFC 3339; null is unknown. */
 
 import type { AutoFailoverStatus } from './auto-failover.ts';
-import type { Sighting } from './failover.ts';
+import type { ObservedCluster } from './failover.ts';
 import type { NodeHealth } from './node-health.ts';
 
 export type Events = {
@@ -32,8 +32,11 @@ export type TopologyNode = {
   readonly state: 'active' | 'standby' | 'sealed' | null;
 };
 
-export type TopologyCluster = Pick<Sighting, 'cluster_name' | 'api_address' | 'this_cluster' | 'state'> & {
-  /** The others follow it, or would. */
+export type TopologyCluster = Pick<
+  ObservedCluster,
+  'cluster_name' | 'api_address' | 'this_cluster' | 'state'
+> & {
+  /** Whether this is the primary, which the other clusters follow or would follow. */
   readonly primary: boolean;
   /** By their cluster addresses. Only a cluster itself knows the states of its nodes. */
   readonly nodes: readonly TopologyNode[];

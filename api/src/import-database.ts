@@ -42,7 +42,10 @@ const READ: Readonly<Record<string, readonly string[]>> = {
 /** Terraform adds it to every connection. */
 const MOUNT_FIELD = 'backend';
 
-/** The details that the source's plugin reads, which it does in any letter case. The others get a note. */
+/**
+ * Returns the connection details that the source's plugin reads, matching names case-insensitively as it does. Each of the others
+ * gets a note.
+ */
 export function detailsInUse<V>(
   plugin: string,
   details: readonly (readonly [string, V])[],

@@ -1,6 +1,6 @@
 /**
- * What Vault and OpenBao store and then ignore, and Holdfast refuses as new input. An import or a restore takes such a setting as it
- * works on the source.
+ * Settings that Vault and OpenBao store but ignore, and that Holdfast rejects as new input. An import or a restore reduces such a
+ * setting to the part that has an effect on the source.
  *
  * Invariant: no rule widens access. A list of servers or CAs of which nothing would be left stays as it is, and its item fails.
  */
@@ -16,7 +16,7 @@ type Rule = {
   /** Each is a backend and a path. Absent means every endpoint. */
   readonly at?: readonly string[];
   readonly names: readonly string[];
-  /** Gets a value that is set. Gives that very value if all of it has an effect, and otherwise one of the same type. */
+  /** Called with a value that is set. Returns the same value if all of it has an effect, and otherwise another of the same type. */
   readonly effective: (value: unknown, all: Settings, name: string) => unknown;
   /** Follows the name of the field in a note, which never shows the value. */
   readonly change: string;
@@ -122,7 +122,7 @@ const OF_PUBLIC_FIELDS: Omit<Rule, 'names'> = {
     'loses its private keys and damaged PEM blocks, which the source ignores; replace a key that readers may have seen',
 };
 
-/** `note` is told of each change. */
+/** Returns the settings as they take effect on the source. Calls `note` for each change. */
 export function effectiveSettings<V>(
   { backend, path, fields }: Endpoint,
   settings: Iterable<readonly [string, V]>,
@@ -144,7 +144,10 @@ export function effectiveSettings<V>(
   return all;
 }
 
-/** Vault and OpenBao trust only the first PEM block of each entry in a list of public keys, and Holdfast would trust them all. */
+/**
+ * Keeps the first PEM block of each entry. Vault and OpenBao trust only the first PEM block of each entry in a list of public
+ * keys, and Holdfast would trust them all.
+ */
 export function firstKeys(
   field: string,
   entries: readonly string[],
@@ -173,7 +176,7 @@ function looksLikeFilter(filter: string): boolean {
   return filter.includes('=') && filter.split('(').length === filter.split(')').length;
 }
 
-/** Of a text, or of the texts in a list or an object. */
+/** Removes private keys from a string, or from the strings in a list or an object. */
 function publicPart(value: unknown): unknown {
   if (typeof value === 'string') return publicBlocks(value);
   if (typeof value !== 'object' || value === null) return value;

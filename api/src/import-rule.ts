@@ -4,7 +4,7 @@ import { effectiveSettings } from './import-ignored.ts';
 import { isSetIn, unsupportedAt } from './unsupported-fields.ts';
 
 /** Fields that are no settings, or that only tune the source server's own work. */
-const FACTS: readonly string[] = [
+const IGNORED_FIELDS: readonly string[] = [
   'name',
   'type',
   'status',
@@ -28,12 +28,13 @@ export type ImportedSettings<V> = {
   readonly refusal: string | undefined;
 };
 
-/** Whether somebody chose the value: Go's zero values stand for settings that nobody made. */
+/** Whether a user set the value. Go's zero values mean unset. */
 export function isSet(value: unknown): boolean {
   if (value instanceof Map) return value.size > 0;
   return typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value);
 }
 
+/** Converts the source's settings of an item into a request body for `endpoint`, or says why it must not be imported. */
 export function importedSettings<V>(
   endpoint: Endpoint,
   settings: Iterable<readonly [string, V]>,
@@ -48,7 +49,7 @@ export function importedSettings<V>(
       if (field.in === 'path' || isUnused || value === undefined) continue;
       // A write may ignore null, and would keep what the source server has emptied.
       body.push([name, value === null && ['list', 'map', 'kvpairs'].includes(field.type) ? [] : value]);
-    } else if (isSet(value) && !FACTS.includes(name)) {
+    } else if (isSet(value) && !IGNORED_FIELDS.includes(name)) {
       const row = unsupportedAt(endpoint).get(name);
       if (row && !isSetIn(row, value instanceof Map ? [...value] : value)) continue;
       if (row?.kind === 'unusable' || row?.isNoted) notes.push(`imported without ${name}: ${row.reason}`);

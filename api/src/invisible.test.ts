@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { firstInvisible, placeWithInvisible, withInvisibleNamed } from './invisible.ts';
+import { firstInvisible, positionWithInvisible, withInvisibleNamed } from './invisible.ts';
 
 test('invisible characters are named, and all others stay', () => {
   assert.equal(withInvisibleNamed('a\u00a0\u200b\u202e\u{e0041}b'), 'a<U+00A0><U+200B><U+202E><U+E0041>b');
@@ -9,6 +9,6 @@ test('invisible characters are named, and all others stay', () => {
 });
 
 test('a place tells nothing of a visible character', () => {
-  assert.equal(placeWithInvisible('here', 's\u00a0', 0), 'here');
-  assert.equal(placeWithInvisible('here', 's\u00a0', 1), 'here (invisible character U+00A0)');
+  assert.equal(positionWithInvisible('here', 's\u00a0', 0), 'here');
+  assert.equal(positionWithInvisible('here', 's\u00a0', 1), 'here (invisible character U+00A0)');
 });

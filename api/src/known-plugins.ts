@@ -1,6 +1,6 @@
-/** Where to get what Vault has built in and Holdfast runs only as an external plugin, and how to install it. */
+/** Plugins that Vault has built in and that Holdfast runs only as external plugins: where to get them, and how to install them. */
 
-type Wanted = {
+type PluginRef = {
   readonly kind: 'auth' | 'database' | 'secret';
   readonly name: string;
   readonly version?: string;
@@ -28,8 +28,8 @@ const IN_SERVER: ReadonlyMap<string, string> = new Map([
   ['secret rabbitmq', 'openbao/openbao'],
 ]);
 
-/** Undefined when no public plugin is known under that name. */
-export function originOf({ kind, name }: Wanted): Origin | undefined {
+/** Returns where a plugin's source code is. Undefined when no public plugin has that name. */
+export function originOf({ kind, name }: PluginRef): Origin | undefined {
   const short = kind === 'database' ? name.replace(/-database-plugin$/, '') : name.replace(/^pcf$/, 'cf');
   const stem = `plugin-${kind === 'secret' ? 'secrets' : kind}-${short}`;
   if (OF_HASHICORP[kind].includes(short))
@@ -40,10 +40,10 @@ export function originOf({ kind, name }: Wanted): Origin | undefined {
   return server === undefined ? undefined : { file: name, repository: `github.com/${server}` };
 }
 
-/** Follows a colon. */
-export function howToInstall(wanted: Wanted): string {
-  const { kind, name, version } = wanted;
-  const origin = originOf(wanted);
+/** Returns installation advice, worded to follow a colon. */
+export function howToInstall(plugin: PluginRef): string {
+  const { kind, name, version } = plugin;
+  const origin = originOf(plugin);
   const flags = `-sha256=SHA256 -command=${origin?.file ?? 'FILE'}${version ? ` -version=${version}` : ''}`;
   return `put the plugin${origin ? ` from ${origin.repository}` : ''} into the plugin_directory of every node, and run "holdfast plugin register ${flags} ${kind} ${name}"`;
 }

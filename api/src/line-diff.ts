@@ -2,7 +2,7 @@
 
 export type LineDifference = { readonly line: string; readonly kind: 'gone' | 'come' | 'kept' };
 
-/** Beyond this many pairs of lines, all old lines are shown as gone and all new ones as come. */
+/** Beyond this many pairs of lines, all old lines are shown as removed and all new ones as added. */
 const LINE_PAIRS_MAX = 1_000_000;
 
 /** The lines of both texts in one list, by their longest common subsequence. */

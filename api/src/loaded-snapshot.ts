@@ -20,7 +20,7 @@ export type LoadedSnapshotStatus = {
   readonly time: string;
   /** The ID of a deletion, if the data ends with the WAL entry before it. */
   readonly before_deletion?: string;
-  /** Of its last WAL entry, once it is ready. */
+  /** The index of its last WAL entry, once it is ready. */
   readonly index?: number;
   readonly done_bytes: number;
   /** 0 when unknown. */

@@ -1,4 +1,4 @@
-/** The answer of sys/replication/dr/lost-rekey and of its two commands. */
+/** The response of sys/replication/dr/lost-rekey and of its two commands. */
 export type LostRekey = {
   /** `superseded`: the primary's key shares are newer than this cluster's, so nobody has to choose. */
   readonly state: 'none' | 'open' | 'carried-over' | 'confirmed' | 'superseded';
@@ -8,7 +8,7 @@ export type LostRekey = {
   /** RFC 3339; null is unknown. */
   readonly rekey_time: string | null;
   readonly can_carry_over: boolean;
-  /** Of a confirmation, in key shares of the primary. */
+  /** The number of the primary's key shares submitted so far for a confirmation. */
   readonly progress: number;
   readonly required: number;
 };

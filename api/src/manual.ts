@@ -2,7 +2,7 @@
 
 export const MANUAL_PATH = '/ui/manual/';
 
-/** Anchors in docs/runbook.md. Alerts and bookmarks keep them, so one that is released stays. */
+/** Anchors in docs/runbook.md. Alerts and bookmarks link to them, so a released anchor must not change. */
 export const RUNBOOK_SECTIONS = [
   'the-primary-is-down',
   'the-old-primary-is-back',

@@ -4,7 +4,7 @@ export const MOUNT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['aws-ec2', 'aws'],
 ]);
 
-/** The type of a mount that is shown as `shown`. */
+/** Returns the current name of a mount type that may be shown under a former one. */
 export function currentType(shown: string): string {
   return MOUNT_ALIASES.get(shown) ?? shown.replace(/^ns_(system|identity|token|cubbyhole)$/, '$1');
 }

@@ -1,4 +1,7 @@
-/** What a node says in sys/health, which needs no token. The connection may be unverified, so none of its text is kept. */
+/**
+ * A node's state according to sys/health, which needs no token. The connection may be unverified, so no text from the response is
+ * kept.
+ */
 import { isQuorumLost } from './conditions/released.ts';
 import { hostOf, onHostOf } from './doctor/report.ts';
 import { isObject } from './values.ts';
@@ -39,7 +42,7 @@ export type NodeHealth = {
     | 'sealed'
     | 'not-joined'
     | 'down';
-  /** Of its cluster. Only an active or standby node knows it. */
+  /** The role of its cluster. Only an active or standby node knows it. */
   readonly role?: 'primary' | 'secondary' | 'fenced' | 'out-of-service' | 'disabled';
   readonly cluster_id?: string;
   readonly epoch?: number;
@@ -56,7 +59,7 @@ export type NodeHealth = {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Without a response, or with the error page of a proxy, the node is down. */
+/** Parses a sys/health response. Without a response, or with the error page of a proxy, the node is down. */
 export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHealth {
   const health = fieldsOf(body);
   const state = stateOf(status, health);
@@ -86,8 +89,9 @@ export function isUp({ state }: Pick<NodeHealth, 'state'>): boolean {
 }
 
 /**
- * Clusters exchange only the cluster addresses of their nodes. The API addresses follow from those if each node has its own host,
- * and the one known API address is on one of them. Otherwise the result is empty, because a wrong guess would look like a dead node.
+ * Derives the API addresses of a cluster's nodes. Clusters exchange only the cluster addresses of their nodes. The API addresses
+ * follow from those if each node has its own host, and the one known API address is on one of them. Otherwise the result is
+ * empty, because a wrong guess would look like a dead node.
  */
 export function apiAddressesOf(apiAddress: string, clusterAddresses: readonly string[]): readonly string[] {
   if (clusterAddresses.length === 1) return [apiAddress];

@@ -1,6 +1,6 @@
 /**
- * PEM (RFC 7468) for server and command line alike. Every block counts, however its lines were broken on the way, and a PKCS#7
- * bundle counts as the blocks that it holds. OpenSSL's own reader silently skips a block behind a byte-order mark.
+ * PEM (RFC 7468) parsing for the server and the CLI. Every block is read, however its lines were wrapped, and a PKCS#7 bundle is
+ * expanded into the blocks that it contains. OpenSSL's own reader silently skips a block after a byte-order mark.
  */
 import { isPkcs7, readPkcs7 } from './pkcs7.ts';
 
@@ -10,25 +10,28 @@ declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
 
 export type PemBlock = { readonly label: string; readonly base64: string };
 
-const LINE_LETTERS = 64;
+const LINE_LENGTH = 64;
 const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([^-]*)-----END \1-----/g;
-/** Of base64 that tell a PKCS#7 bundle. */
-const HEAD_LETTERS = 24;
+/** The number of base64 characters that identify a PKCS#7 bundle. */
+const HEAD_LENGTH = 24;
 
-/** As Go writes it, with a line end at its end. */
+/** Formats a PEM block as Go does, with a trailing newline. */
 export function pem(label: string, base64: string): string {
   const lines: string[] = [];
-  for (let at = 0; at < base64.length; at += LINE_LETTERS) lines.push(base64.slice(at, at + LINE_LETTERS));
+  for (let at = 0; at < base64.length; at += LINE_LENGTH) lines.push(base64.slice(at, at + LINE_LENGTH));
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }
 
-/** The blocks as they stand, with the white space in their base64. For callers that decode megabytes in steps. */
+/** Yields the blocks unmodified, with the white space in their base64. For callers that decode megabytes in steps. */
 export function* rawBlocks(text: string): Generator<PemBlock> {
   for (const [, label = '', base64 = ''] of text.replaceAll(/\\r|\\n/g, '\n').matchAll(BLOCK))
     yield { label, base64 };
 }
 
-/** A PKCS#7 bundle may also be plain base64. Its label says nothing: Active Directory calls it a CERTIFICATE. */
+/**
+ * Returns the blocks of a text, with PKCS#7 bundles expanded. A bundle may also be plain base64. Its label is ignored: Active
+ * Directory calls it a CERTIFICATE.
+ */
 export function pemBlocks(text: string): readonly PemBlock[] {
   const blocks = [...rawBlocks(text)];
   if (blocks.length === 0) return bundled(text.replaceAll(/\s/g, '')) ?? [];
@@ -47,7 +50,7 @@ export function isCertificate({ label }: PemBlock): boolean {
   return /^(?:X509 |TRUSTED )?CERTIFICATE$/.test(label);
 }
 
-/** The certificates of a text or a file, as OpenSSL reads them all. Empty when there is none. */
+/** Returns the certificates of a text or a file as PEM that OpenSSL reads completely. Empty when there is none. */
 export function certificatesPem(source: string | Uint8Array): string {
   return pemBlocks(typeof source === 'string' ? source : pemText(source))
     .filter(isCertificate)
@@ -60,14 +63,14 @@ export function pemText(file: Uint8Array): string {
   return pkcs7Pem(file) ?? new TextDecoder().decode(file).replaceAll('\0', '');
 }
 
-/** Undefined unless the file is a binary PKCS#7 bundle. */
+/** Converts a binary PKCS#7 bundle to PEM. Undefined for any other file. */
 export function pkcs7Pem(file: Uint8Array): string | undefined {
   const latin = (bytes: Uint8Array) => Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
-  return isPkcs7(latin(file.subarray(0, HEAD_LETTERS))) ? pem('PKCS7', btoa(latin(file))) : undefined;
+  return isPkcs7(latin(file.subarray(0, HEAD_LENGTH))) ? pem('PKCS7', btoa(latin(file))) : undefined;
 }
 
 function bundled(base64: string): readonly PemBlock[] | undefined {
-  const found = isPkcs7(decoded(base64.slice(0, HEAD_LETTERS))) ? readPkcs7(decoded(base64)) : undefined;
+  const found = isPkcs7(decoded(base64.slice(0, HEAD_LENGTH))) ? readPkcs7(decoded(base64)) : undefined;
   return (
     found && [
       ...found.certificates.map((der) => ({ label: 'CERTIFICATE', base64: btoa(der) })),
@@ -80,7 +83,7 @@ function decoded(base64: string): string {
   try {
     return atob(base64);
   } catch {
-    // atob says only by throwing that something is no base64.
+    // atob reports invalid base64 only by throwing.
     return '';
   }
 }

@@ -1,5 +1,5 @@
-/** OpenPGP public keys as people have them: armoured text, a binary file, or already base64. Pure. */
-import { NotText, textOf } from './text.ts';
+/** Reads OpenPGP public keys in the forms that users have: armoured text, a binary file, or base64. Pure. */
+import { decodeText, NotText } from './text.ts';
 
 declare function atob(base64: string): string;
 declare function btoa(bytes: string): string;
@@ -8,8 +8,8 @@ const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 const ARMOUR = /-----BEGIN PGP PUBLIC KEY BLOCK-----([\s\S]*?)-----END PGP PUBLIC KEY BLOCK-----/;
 
 /**
- * The base64 that the API wants, from armoured text (RFC 9580 section 6) or from base64. Never empty, which the API takes
- * for no key. Throws Error with a sentence that says what is wrong.
+ * Returns the base64 that the API expects, from armoured text (RFC 9580 section 6) or from base64. Never empty, which the API
+ * takes for no key. Throws Error with a sentence that says what is wrong.
  */
 export function pgpKeyFromText(text: string): string {
   if (text.trim() === '') throw new Error('This is not an OpenPGP public key: it is empty.');
@@ -30,12 +30,12 @@ export function pgpKeyFromText(text: string): string {
   throw new Error('This is not an OpenPGP public key.');
 }
 
-/** A file may be binary, or text in any encoding that `textOf` knows. */
+/** The same for a file, which may be binary, or text in any encoding that `decodeText` supports. */
 export function pgpKeyFromBytes(bytes: Uint8Array): string {
   if (isPublicKeyPacket(bytes[0] ?? 0))
     return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
   try {
-    return pgpKeyFromText(textOf(bytes));
+    return pgpKeyFromText(decodeText(bytes));
   } catch (error) {
     if (!(error instanceof NotText)) throw error;
     // The comment of an armoured key may be in any encoding.
@@ -43,7 +43,7 @@ export function pgpKeyFromBytes(bytes: Uint8Array): string {
   }
 }
 
-/** By its first byte: tag 6, in the old form or the new (RFC 9580 section 4.2). */
+/** Checks the first byte for tag 6, in the old or the new format (RFC 9580 section 4.2). */
 function isPublicKeyPacket(first: number): boolean {
   const tag = first >= 0xc0 ? first & 0x3f : (first >> 2) & 0x0f;
   return first >= 0x80 && tag === 6;

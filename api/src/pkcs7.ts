@@ -12,13 +12,16 @@ const CRLS = 0xa1;
 const NESTING_MAX = 8;
 const CHAIN_LENGTH_MAX = 16;
 
-/** The first 18 bytes are enough to tell. */
+/** Whether `bytes` are a PKCS#7 bundle. The first 18 bytes suffice. */
 export function isPkcs7(bytes: string): boolean {
   const length = bytes.charCodeAt(1);
   return bytes.charCodeAt(0) === SEQUENCE && bytes.startsWith(SIGNED_DATA, length > 0x80 ? length - 0x7e : 2);
 }
 
-/** Undefined when it is damaged. The file has no order; here each certificate comes before its issuer. */
+/**
+ * Parses a bundle; undefined when it is damaged. The file has no order, but in the result each certificate comes before its
+ * issuer.
+ */
 export function readPkcs7(bytes: string): Pkcs7 | undefined {
   const [signedData] = berParts(berParts(berElement(bytes))?.[1]) ?? [];
   const parts = berParts(signedData);
@@ -51,7 +54,7 @@ function leafFirst(certificates: readonly BerElement[]): readonly string[] {
   return named.sort((a, b) => depthOf(b.subject) - depthOf(a.subject)).map(({ whole }) => whole);
 }
 
-/** Undefined when something else than elements stands in it. */
+/** Returns the children of an element. Undefined when it contains anything but elements. */
 export function berParts(element: BerElement | undefined): readonly BerElement[] | undefined {
   if (element === undefined) return undefined;
   const parts: BerElement[] = [];

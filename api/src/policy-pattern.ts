@@ -1,6 +1,6 @@
 /**
- * A path of a policy: literal text, `+` for exactly one segment, and a `*` at the end for any rest.
- * A `*` elsewhere and a `+` inside a segment stand for themselves.
+ * Path patterns of policies: literal text, `+` for exactly one segment, and a trailing `*` for any suffix. A `*` elsewhere and a
+ * `+` inside a segment are literal.
  */
 
 export type Pattern = {
@@ -14,7 +14,7 @@ export type Pattern = {
   readonly glob: boolean;
   /** Number of `+` segments. */
   readonly wildcards: number;
-  /** Where the first `+` segment or the `*` stands; the length when there is none. */
+  /** The index of the first `+` segment or of the `*`; the length when there is none. */
   readonly firstWildcard: number;
 };
 

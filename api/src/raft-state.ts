@@ -1,4 +1,4 @@
-/** The answer of sys/storage/raft/autopilot/state. As in Vault, an empty list is left out. */
+/** The response of sys/storage/raft/autopilot/state. As in Vault, an empty list is left out. */
 
 /** Why a server is unhealthy. */
 export type RaftProblem =
@@ -34,7 +34,7 @@ export type RaftStoreState = {
   readonly applied_commit?: number;
   readonly synced_commit?: number;
   readonly merkle_root?: string;
-  /** While it takes a copy from the node `source`. */
+  /** Present while it copies the data from the node `source`. */
   readonly copy?: { readonly source: string; readonly phase: string; readonly percent: number };
 };
 

@@ -1,23 +1,23 @@
-/** How the CLI and the Web UI judge a recovery or its dry run. */
+/** How the CLI and the Web UI summarize the result of a recovery or its dry run. */
 import type { Deletion, LeftOut, Recovery } from './recovery.ts';
 
 /** Deletions that are at most this far apart count as one accident, such as a `terraform destroy`. */
 const SERIES_GAP_MS_MAX = 3_600_000;
 const CAUSES: readonly LeftOut['cause'][] = ['unrecoverable', 'kept', 'newer'];
 
-export function written({ counts }: Recovery): number {
+export function writtenCount({ counts }: Recovery): number {
   return counts.create + counts.update;
 }
 
-export function skipped({ counts }: Recovery): number {
+export function skippedCount({ counts }: Recovery): number {
   return counts.conflict + counts.refused;
 }
 
 export function isIncomplete(run: Recovery): boolean {
-  return skipped(run) + (run.left_out_counts?.unrecoverable ?? 0) > 0;
+  return skippedCount(run) + (run.left_out_counts?.unrecoverable ?? 0) > 0;
 }
 
-/** The most serious first. */
+/** Returns the differences that the recovery does not undo, the most serious first. */
 export function leftOut({ left_out = [] }: Recovery): readonly LeftOut[] {
   return CAUSES.flatMap((cause) => left_out.filter((one) => one.cause === cause));
 }
@@ -43,7 +43,7 @@ export function createdNamespaces({ items }: Recovery): readonly string[] {
   return items.flatMap(({ kind, result, path }) => (kind === 'namespace' && result === 'create' ? path : []));
 }
 
-/** What those namespaces had already lost, newest first. `deleted` is the list as of the snapshot. */
+/** Returns the earlier deletions inside those namespaces, newest first. `deleted` is the list as of the snapshot. */
 export function deletedEarlier(run: Recovery, deleted: readonly Deletion[]): readonly Deletion[] {
   const namespaces = createdNamespaces(run);
   return deleted.filter(

@@ -1,4 +1,4 @@
-/** The answers of sys/recovery. Paths count from the namespace of the request. None holds a value. */
+/** The responses of sys/recovery. Paths are relative to the request's namespace. No response contains a stored value. */
 
 import { utcOf } from './time.ts';
 
@@ -7,7 +7,7 @@ export type Deletion = {
   /** The `before_deletion` of a load. Release 0.3.0 has none. */
   readonly id?: string;
   readonly path: string;
-  /** That of the mount, or `namespace`. */
+  /** The mount type, or `namespace`. */
   readonly type: string;
   readonly time: string;
   /** The time to recover it from. A load of this time ends with the WAL entry before the deletion. */
@@ -19,7 +19,7 @@ export type Deletion = {
 export type Deletions = { readonly deleted: readonly Deletion[] };
 
 export type RecoveryChange = {
-  /** That of a mount or a namespace ends in a slash. */
+  /** The path of a mount or a namespace ends in a slash. */
   readonly path: string;
   /** `secret`, `key`, `issuer`, `role`, `policy`, `mount`, `namespace` and so on. */
   readonly kind: string;
@@ -62,7 +62,7 @@ export type LeftOut = {
 };
 
 export type Recovery = {
-  /** That of a dry run is the `plan_id` of the recovery. */
+  /** A dry run's ID is the `plan_id` of the recovery. */
   readonly id: string;
   readonly snapshot_id: string;
   readonly path: string;

@@ -1,7 +1,7 @@
 /** When a failed call to another service is repeated, and after how long. For the server and the command line alike. */
 
-/** Whether a later attempt may get another answer: a timeout, throttling, or a server error other than "not implemented". */
-export function isPassingStatus(status: number): boolean {
+/** Whether an HTTP status is worth a retry: a timeout, throttling, or a server error other than "not implemented". */
+export function isTransientStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501);
 }
 
@@ -10,7 +10,7 @@ export function backoffMs(retry: number, firstMs: number, msMax: number = Number
   return Math.min(firstMs * 2 ** retry, msMax);
 }
 
-/** Up to half as long again, so that clients that failed together do not return together. `random` is from 0 to 1. */
+/** Adds up to 50% of jitter, so that clients that failed together do not retry together. `random` is from 0 to 1. */
 export function jittered(ms: number, random: number): number {
   return Math.round(ms * (1 + random / 2));
 }

@@ -1,24 +1,24 @@
 /** "Did you mean …?" for misspelt names. */
 
-/** Shorter beginnings say too little. */
+/** Shorter prefixes are too ambiguous. */
 const PREFIX_LENGTH_MIN = 4;
 
-/** The known name that `name` is most likely a slip of, or undefined when none is near. */
+/** Returns the known name of which `name` is most likely a typo, or undefined when none is close. */
 export function suggestion(name: string, known: Iterable<string>): string | undefined {
-  const wanted = simple(name);
+  const wanted = normalize(name);
   const all = [...known];
   let best: string | undefined;
   let bestDistance = Math.max(1, Math.floor(wanted.length / 3)) + 1;
   for (const candidate of all) {
-    const distance = editDistance(wanted, simple(candidate), bestDistance);
+    const distance = editDistance(wanted, normalize(candidate), bestDistance);
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;
     }
   }
   if (best !== undefined || wanted.length < PREFIX_LENGTH_MIN) return best;
-  // Half a name, such as "tls_cert", is plain when only one goes on like it.
-  const longer = all.filter((candidate) => simple(candidate).startsWith(wanted));
+  // A prefix, such as "tls_cert", is accepted when only one name starts with it.
+  const longer = all.filter((candidate) => normalize(candidate).startsWith(wanted));
   return longer.length === 1 ? longer[0] : undefined;
 }
 
@@ -28,8 +28,8 @@ export function didYouMean(name: string, known: Iterable<string>): string {
   return best === undefined ? '' : `; did you mean "${best}"?`;
 }
 
-/** Case, dashes and underscores are slips that cost nothing. */
-function simple(name: string): string {
+/** Normalizes a name: differences in case, dashes and underscores are ignored. */
+function normalize(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NotText, pastedText, textOf, textsOf, withoutMark } from './text.ts';
+import { decodeText, decodeTextChunks, NotText, pastedText, withoutBom } from './text.ts';
 
 function utf16be(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16();
@@ -14,17 +14,17 @@ test('text is the same however an editor saved it', () => {
       ['UTF-16 little endian', Buffer.from(`\uFEFF${text}`, 'utf16le')],
       ['UTF-16 big endian', utf16be(`\uFEFF${text}`)],
     ] as const) {
-      assert.equal(textOf(bytes), text, `${how}: ${text}`);
+      assert.equal(decodeText(bytes), text, `${how}: ${text}`);
     }
   }
 });
 
 test('UTF-16 without a mark is known by its zeros', () => {
-  assert.equal(textOf(Buffer.from('hunter2\r\n', 'utf16le')), 'hunter2\r\n');
-  assert.equal(textOf(utf16be('hunter2')), 'hunter2');
+  assert.equal(decodeText(Buffer.from('hunter2\r\n', 'utf16le')), 'hunter2\r\n');
+  assert.equal(decodeText(utf16be('hunter2')), 'hunter2');
   for (const json of ['{"a": "ü"}', '{\r\n  "name": "漢 🔑"\r\n}\r\n']) {
-    assert.equal(textOf(Buffer.from(json, 'utf16le')), json);
-    assert.equal(textOf(utf16be(json)), json);
+    assert.equal(decodeText(Buffer.from(json, 'utf16le')), json);
+    assert.equal(decodeText(utf16be(json)), json);
   }
 });
 
@@ -39,7 +39,7 @@ test('bytes that are no text are refused where they begin', () => {
     [Buffer.from([0xff, 0xfe, 0x00]), 1, 1],
   ] as const) {
     assert.throws(
-      () => textOf(bytes),
+      () => decodeText(bytes),
       (error) => error instanceof NotText && error.line === line && error.column === column,
       bytes.toString('hex'),
     );
@@ -53,19 +53,19 @@ test('a wrong byte far into a long text is told by its place in the whole', () =
     [`${'x'.repeat(200_000)}\nab`, 2, 3],
   ] as const) {
     const bytes = Buffer.concat([Buffer.from(before), Buffer.from('\xe9 and more', 'latin1')]);
-    assert.throws(() => [...textsOf(bytes)], { name: 'NotText', line, column });
+    assert.throws(() => [...decodeTextChunks(bytes)], { name: 'NotText', line, column });
   }
 });
 
 test('zeros that are no UTF-16 stay', () => {
   for (const text of ['\0a\0b\0', 'a\0', '\u0001\0\u0002\0', 'a\0b\0cd']) {
-    assert.equal(textOf(Buffer.from(text)), text);
+    assert.equal(decodeText(Buffer.from(text)), text);
   }
 });
 
 test('a mark is taken from decoded text once', () => {
-  assert.equal(withoutMark('\uFEFFa'), 'a');
-  assert.equal(withoutMark('a\uFEFF'), 'a\uFEFF');
+  assert.equal(withoutBom('\uFEFFa'), 'a');
+  assert.equal(withoutBom('a\uFEFF'), 'a\uFEFF');
 });
 
 test('what is pasted means what it means without line ends, spaces and quotes', () => {

@@ -1,7 +1,6 @@
 /**
- * What counts as text, for configuration, policies, JSON and values from files alike: UTF-8, or UTF-16 as Windows
- * writes it. A byte-order mark is no part of the text. Everything else is refused instead of stored with
- * replacement characters, which nobody could turn back.
+ * Text decoding for configuration, policies, JSON and values from files: UTF-8, or UTF-16 as Windows writes it. A byte-order mark
+ * is dropped. Anything else is rejected, because storing it with replacement characters would be irreversible.
  */
 
 declare const TextDecoder: new (
@@ -9,7 +8,7 @@ declare const TextDecoder: new (
   options?: { readonly fatal?: boolean; readonly ignoreBOM?: boolean },
 ) => { decode(bytes: Uint8Array): string };
 
-/** The bytes are no text. Says where the first one stands that is none, and never what the text held. */
+/** Thrown for bytes that are not valid text. It gives the position of the first invalid byte, and never the content. */
 export class NotText extends Error {
   override readonly name = 'NotText';
   /** From 1; the column counts UTF-16 units. */
@@ -22,25 +21,26 @@ export class NotText extends Error {
   }
 }
 
-const MARK = '\uFEFF';
+const BOM = '\uFEFF';
 
-/** The text of `bytes`. Throws NotText. */
-export function textOf(bytes: Uint8Array): string {
+/** Decodes `bytes`. Throws NotText. */
+export function decodeText(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes);
   try {
-    // The decoder takes the mark away by itself.
+    // The decoder strips the byte-order mark itself.
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
     throw encoding === 'utf-8' ? firstWrongByte(bytes) : new NotText(1, 1);
   }
 }
 
-/** Line ends so far, and letters behind the last one. */
-export type Passed = { readonly lines: number; readonly letters: number };
+/** A position in a text: the number of line breaks so far, and of characters after the last one. */
+export type TextPosition = { readonly lines: number; readonly letters: number };
 
-export const NOTHING_PASSED: Passed = { lines: 0, letters: 0 };
+export const TEXT_START: TextPosition = { lines: 0, letters: 0 };
 
-export function passedAfter(before: Passed, part: string): Passed {
+/** Returns the position after `part`, which starts at `before`. */
+export function positionAfter(before: TextPosition, part: string): TextPosition {
   let { lines } = before;
   let lineEnd = -1;
   for (let next = part.indexOf('\n'); next >= 0; next = part.indexOf('\n', next + 1)) {
@@ -50,16 +50,16 @@ export function passedAfter(before: Passed, part: string): Passed {
   return { lines, letters: (lineEnd < 0 ? before.letters : 0) + part.length - lineEnd - 1 };
 }
 
-/** Bytes of one part of a long text. */
+/** The chunk size for a long text. */
 const PART_BYTES: number = 64 * 1024;
 
-/** The same text in parts, for whoever has others to serve in between. Throws NotText at the part that is none. */
-export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefined> {
+/** Decodes `bytes` in chunks, for callers that must yield in between. Throws NotText at the first invalid chunk. */
+export function* decodeTextChunks(bytes: Uint8Array): Generator<string, undefined, undefined> {
   const encoding = encodingOf(bytes);
-  // A search from the first byte on would take as long as all parts together.
-  let before = NOTHING_PASSED;
+  // Searching again from the first byte would take as long as decoding all chunks.
+  let before = TEXT_START;
   for (let at = 0; at < bytes.length; ) {
-    const end = letterAt(bytes, at + PART_BYTES, encoding);
+    const end = characterStart(bytes, at + PART_BYTES, encoding);
     const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: at > 0 });
     let part: string;
     try {
@@ -71,26 +71,25 @@ export function* textsOf(bytes: Uint8Array): Generator<string, undefined, undefi
     }
     yield part;
     if (end === bytes.length) return;
-    before = passedAfter(before, part);
+    before = positionAfter(before, part);
     at = end;
   }
 }
 
-/** The same text without a byte-order mark, for what was decoded elsewhere. */
-export function withoutMark(text: string): string {
-  return text.startsWith(MARK) ? text.slice(MARK.length) : text;
+/** Strips the byte-order mark from text that was decoded elsewhere. */
+export function withoutBom(text: string): string {
+  return text.startsWith(BOM) ? text.slice(BOM.length) : text;
 }
 
-/** People carry nothing longer, and a longer text would take its time: it only loses the white space around it. */
+/** Users paste nothing longer, and cleaning it would be slow. A longer text is only trimmed. */
 const PASTED_CHARACTERS_MAX = 128 * 1024;
 
 const OPENING = '"\'`\u201c\u201d\u201e\u2018\u2019\u00ab';
 const CLOSING = '"\'`\u201c\u201d\u2018\u2019\u00bb';
 
 /**
- * A token, key share or code as the program made it: without the line ends, spaces and quotes that terminals, mails
- * and JSON files put around it, and without the line breaks that they put into it. Only for what never holds any of
- * these itself; a password may.
+ * Cleans a pasted token, key share or code: removes the line breaks, spaces and quotes that terminals, mail and JSON files put
+ * around it, and the line breaks that they insert. Only for values that never contain these characters; a password may.
  */
 export function pastedText(text: string): string {
   if (text.length > PASTED_CHARACTERS_MAX) return text.trim();
@@ -100,7 +99,7 @@ export function pastedText(text: string): string {
   const end = line.endsWith(',') ? -2 : -1;
   const quoted = line.length > 1 && OPENING.includes(line[0] ?? '') && CLOSING.includes(line.at(end) ?? '');
   const bare = quoted ? line.slice(1, end).trim() : line;
-  // Mail programs make spaces of the line breaks in a long JWT.
+  // Mail programs turn the line breaks in a long JWT into spaces.
   return bare.startsWith('eyJ') ? bare.replace(/\s/g, '') : bare;
 }
 
@@ -108,36 +107,36 @@ function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
-  if (first === 0 && alternates(bytes, 1)) return 'utf-16be';
-  return second === 0 && alternates(bytes, 0) ? 'utf-16le' : 'utf-8';
+  if (first === 0 && isUtf16WithoutBom(bytes, 1)) return 'utf-16be';
+  return second === 0 && isUtf16WithoutBom(bytes, 0) ? 'utf-16le' : 'utf-8';
 }
 
-/** So many bytes are looked at to know UTF-16 without a mark. */
-const LOOKED_AT = 64;
+/** The number of bytes inspected to detect UTF-16 without a byte-order mark. */
+const SNIFF_BYTES = 64;
 
 /**
- * Whether this is UTF-16 without its mark, with the low bytes of its units on `low` (0 even, 1 odd): it begins with
- * ASCII letters, and what follows are letters too, of any script.
+ * Whether this is UTF-16 without a byte-order mark, with the low bytes of its units at `low` (0 even, 1 odd): it begins with
+ * ASCII characters, and continues with printable characters of any script.
  */
-function alternates(bytes: Uint8Array, low: 0 | 1): boolean {
+function isUtf16WithoutBom(bytes: Uint8Array, low: 0 | 1): boolean {
   if (bytes.length < 4 || bytes.length % 2 !== 0) return false;
-  for (let at = 0; at < Math.min(bytes.length, LOOKED_AT); at += 2) {
+  for (let at = 0; at < Math.min(bytes.length, SNIFF_BYTES); at += 2) {
     const unit = (bytes[at + low] ?? 0) + 256 * (bytes[at + 1 - low] ?? 0);
     if (!isPlain(unit) && (at < PLAIN_BYTES || unit < FIRST_BEYOND_ASCII)) return false;
   }
   return true;
 }
 
-/** So many bytes have to be ASCII letters and zeros, as a JSON document begins: fewer may be anything. */
+/** The number of leading bytes that must be ASCII characters and zeros, as in a JSON document. Fewer would be ambiguous. */
 const PLAIN_BYTES = 6;
-/** What stands between it and ASCII are control characters. */
+/** The code points between ASCII and this one are control characters. */
 const FIRST_BEYOND_ASCII = 0xa0;
 
 function isPlain(byte: number): boolean {
   return (byte >= 0x20 && byte < 0x7f) || byte === 0x09 || byte === 0x0a || byte === 0x0d;
 }
 
-/** Bytes that are decoded at a time while the first wrong one is looked for. */
+/** The number of bytes decoded at a time while searching for the first invalid one. */
 const SEARCHED_BYTES = 4096;
 
 function firstWrongByte(bytes: Uint8Array): NotText {
@@ -152,12 +151,12 @@ function firstWrongByte(bytes: Uint8Array): NotText {
     }
   };
   let from = 0;
-  let to = letterAt(bytes, SEARCHED_BYTES, 'utf-8');
+  let to = characterStart(bytes, SEARCHED_BYTES, 'utf-8');
   while (to < bytes.length && isText(from, to)) {
     from = to;
-    to = letterAt(bytes, from + SEARCHED_BYTES, 'utf-8');
+    to = characterStart(bytes, from + SEARCHED_BYTES, 'utf-8');
   }
-  // The lines that end in this part, then the one that goes on behind it.
+  // First the lines that end in this chunk, then the one that continues after it.
   for (;;) {
     const found = bytes.indexOf(LINE_END, from);
     if (found < 0 || found >= to || !isText(from, found + 1)) break;
@@ -171,8 +170,8 @@ function firstWrongByte(bytes: Uint8Array): NotText {
 
 const LINE_END = 0x0a;
 
-/** Where the letter begins that the byte at `at` is a part of. */
-function letterAt(bytes: Uint8Array, at: number, encoding: ReturnType<typeof encodingOf>): number {
+/** Returns the offset at which the character containing byte `at` begins. */
+function characterStart(bytes: Uint8Array, at: number, encoding: ReturnType<typeof encodingOf>): number {
   if (at >= bytes.length) return bytes.length;
   if (encoding !== 'utf-8') {
     const high = bytes[encoding === 'utf-16be' ? at - 2 : at - 1] ?? 0;

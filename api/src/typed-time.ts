@@ -22,16 +22,16 @@ export type TypedTime = {
   readonly lacksZone: boolean;
 };
 
-/** Ms since 1970 of a date and a time with its zone; undefined for any other text. */
+/** Parses a complete date and time with its zone into ms since 1970. Undefined for any other text. */
 export function completeTime(text: string): number | undefined {
   const [, day = '', minute, seconds = ':00', zoneHours = '+00', zoneMinutes = '00'] =
     COMPLETE.exec(text) ?? [];
   const time = Date.parse(`${day}T${minute}${seconds}${zoneHours}:${zoneMinutes}`);
-  // The platform takes 30 February for a day in March.
+  // Date.parse accepts 30 February as a day in March.
   return day === '' || Number.isNaN(time) || dayOf(Date.parse(day)) !== day ? undefined : time;
 }
 
-/** Also reads `10m ago`, `an hour ago`, and `03:12` as the last time that the clock showed it. */
+/** Parses a time that an operator typed. Also accepts `10m ago`, `an hour ago`, and `03:12` for the most recent such time. */
 export function typedTime(text: string, now: number): TypedTime | undefined {
   // The examples have the quotes that a shell needs, and may be copied into a form.
   const words = text

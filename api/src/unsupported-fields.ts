@@ -15,7 +15,7 @@ export type UnsupportedFields = {
    *   harmless  ignored, with the warning for unknown parameters.
    */
   readonly kind: 'refused' | 'unusable' | 'harmless';
-  /** Of a harmless field: it enables a feature, so an import reports that it drops the field. */
+  /** For a harmless field: it enables a feature, so an import reports that it drops the field. */
   readonly isNoted?: true;
   /** Values that count as not set, beside the zero value of each type. */
   readonly defaults?: readonly (string | number)[];
@@ -430,10 +430,14 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
   },
 ];
 
-type Place = Pick<Endpoint, 'backend' | 'path' | 'fields'>;
+type EndpointRef = Pick<Endpoint, 'backend' | 'path' | 'fields'>;
 
 /** The rows for `endpoint` by the name of their field, without the fields that it declares. */
-export function unsupportedAt({ backend, path, fields }: Place): ReadonlyMap<string, UnsupportedFields> {
+export function unsupportedAt({
+  backend,
+  path,
+  fields,
+}: EndpointRef): ReadonlyMap<string, UnsupportedFields> {
   const rows = UNSUPPORTED_FIELDS.filter(({ at = [] }) =>
     at.some((begin) => `${backend} ${path}/`.startsWith(`${begin}/`)),
   );
@@ -446,10 +450,10 @@ export function unsupportedAt({ backend, path, fields }: Place): ReadonlyMap<str
   );
 }
 
-/** As JSON or a command line gives the zero values of Go. Terraform and the SDKs send them for fields that nobody set. */
+/** Go's zero values, as JSON or a command line spells them. Terraform and the SDKs send them for unset fields. */
 const ZERO_TEXT = /^(?:|0s?|0\.0+|f|false|\[\]|\{\})$/i;
 
-/** Whether a request asks for something with this value of a field of `row`. */
+/** Whether `value` counts as set for a field of this row. */
 export function isSetIn({ defaults = [] }: Pick<UnsupportedFields, 'defaults'>, value: unknown): boolean {
   if (value === undefined || value === null) return false;
   if (Array.isArray(value)) return value.some((item) => item !== '' && item !== null);

@@ -31,7 +31,7 @@ export type SourceStatus = {
   /** A node of the source was unsealed at the last heartbeat. */
   readonly serves: boolean;
   readonly interval_seconds: number;
-  /** The one that a promotion would serve. The RPO counts from `requested`. */
+  /** The snapshot that a promotion would serve. The RPO counts from `requested`. */
   readonly snapshot: {
     readonly requested: string;
     readonly raft_index: number;
@@ -59,7 +59,7 @@ export type SourceDetails = {
   readonly exclude: readonly string[];
   readonly ca_cert: string;
   readonly tls_server_name: string;
-  /** Of the last conversion on the active node. */
+  /** The blockers of the last conversion on the active node. */
   readonly blockers: readonly SourceFinding[];
   readonly closed?: readonly SourceFinding[];
   readonly notes: readonly SourceFinding[];

@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type StatusAnswer, sightingOf, statusOfHealth, whoServes, writersIn } from './who-serves.ts';
+import {
+  observedClusterOf,
+  type StatusResponse,
+  statusOfHealth,
+  whoServes,
+  writersIn,
+} from './who-serves.ts';
 
 const seen = (name: string, data: Record<string, unknown>) =>
-  sightingOf({ cluster_name: name, cluster_id: '', api_address: `https://${name}` }, { data });
+  observedClusterOf({ cluster_name: name, cluster_id: '', api_address: `https://${name}` }, { data });
 
 const HARDENED = { cluster_name: 'a', cluster_id: 'id-a', api_address: '' };
 
@@ -27,7 +33,7 @@ test('another cluster behind the same address does not count as this one', () =>
 
 test('a rebuilt site is not its own rival at the addresses of its other nodes', () => {
   const at = (cluster_id: string, own: string) =>
-    sightingOf(
+    observedClusterOf(
       { cluster_name: 'a', cluster_id, api_address: `https://${cluster_id}` },
       { data: { mode: 'primary', serving: { this_cluster: true, cluster_id: own } } },
     );
@@ -38,8 +44,8 @@ test('a rebuilt site is not its own rival at the addresses of its other nodes', 
 
 test('a cluster that serves outside the replication set counts as a writer', () => {
   const cluster = { cluster_name: 'a', cluster_id: '1', api_address: 'https://a' };
-  const writes = (answer: StatusAnswer | 'sealed') =>
-    writersIn([sightingOf(cluster, answer, 'set')]).length === 1;
+  const writes = (answer: StatusResponse | 'sealed') =>
+    writersIn([observedClusterOf(cluster, answer, 'set')]).length === 1;
   assert.equal(writes({ data: { mode: 'disabled' } }), true);
   assert.equal(writes({ data: { mode: 'primary', cluster_id: 'another set' } }), true);
   assert.equal(writes({ data: { mode: 'secondary', cluster_id: 'another set' } }), false);
@@ -50,7 +56,7 @@ test('a cluster that serves outside the replication set counts as a writer', () 
   assert.deepEqual([writes(lapsed(false)), writes(lapsed(true))], [true, false]);
   assert.equal(writes(statusOfHealth(HARDENED, 200, { replication_dr_mode: 'primary' })), true);
   assert.equal(writes(statusOfHealth(HARDENED, 503, { replication_dr_mode: 'primary' })), false);
-  const { summary } = whoServes([sightingOf(cluster, { data: { mode: 'disabled' } })]);
+  const { summary } = whoServes([observedClusterOf(cluster, { data: { mode: 'disabled' } })]);
   assert.equal(summary, 'a (https://a) serves now, outside this replication set.');
 });
 
@@ -63,7 +69,7 @@ test('the redacted health of a cluster gives its state, and no more than it know
     replication_dr_epoch: { counter: 2 },
   };
   const seen = (status: number, more = {}) =>
-    sightingOf(HARDENED, statusOfHealth(HARDENED, status, { ...health, ...more }), 'set');
+    observedClusterOf(HARDENED, statusOfHealth(HARDENED, status, { ...health, ...more }), 'set');
   assert.deepEqual([seen(200).state, seen(200).epoch], ['serving', 2]);
   assert.equal(seen(503).state, 'replaced');
   assert.equal(seen(503, { write_lease_lapsed: true }).state, 'out-of-service');

@@ -1,10 +1,13 @@
-/** Who serves now, by what each cluster says of itself. The server and the CLI ask, and both conclude here. */
+/**
+ * Determines which cluster serves clients from each cluster's own status. The server and the CLI query the clusters, and share
+ * this logic.
+ */
 import { isSealedResponse } from './conditions/released.ts';
 import type { StatusFields } from './dr-status.ts';
-import type { Cluster, Sighting, WhoServes } from './failover.ts';
+import type { Cluster, ObservedCluster, WhoServes } from './failover.ts';
 
 /** A response of sys/replication/dr/status. Another server wrote it, so no field is certain. */
-export type StatusAnswer = {
+export type StatusResponse = {
   readonly data?: { readonly [field in keyof StatusFields]?: unknown };
   readonly errors?: unknown;
 };
@@ -12,19 +15,22 @@ export type StatusAnswer = {
 /** Vault's error on a listener with `disable_replication_status_endpoints`; its UI looks for it. */
 export const STATUS_CLOSED = 'disabled path';
 
-const STATES: ReadonlyMap<unknown, Sighting['state']> = new Map([
+const STATES: ReadonlyMap<unknown, ObservedCluster['state']> = new Map([
   ['primary', 'serving'],
   ['fenced', 'replaced'],
   ['replaced', 'replaced'],
   ['disabled', 'left'],
 ]);
 
-/** `answer` is undefined when none came. `setId` is the replication set of who asks; '' when that is unknown. */
-export function sightingOf(
+/**
+ * Derives a cluster's state from its status response, which is undefined when none came. `setId` is the caller's replication set;
+ * '' when that is unknown.
+ */
+export function observedClusterOf(
   cluster: Cluster,
-  answer: StatusAnswer | 'sealed' | undefined,
+  response: StatusResponse | 'sealed' | undefined,
   setId = '',
-): Sighting {
+): ObservedCluster {
   const { cluster_name, cluster_id, api_address } = cluster;
   const unseen = {
     cluster_name,
@@ -37,8 +43,8 @@ export function sightingOf(
     contact_address: '',
     last_index: null,
   };
-  if (answer === 'sealed' || isSealedResponse(answer?.errors)) return { ...unseen, state: 'sealed' };
-  const data = answer?.data ?? {};
+  if (response === 'sealed' || isSealedResponse(response?.errors)) return { ...unseen, state: 'sealed' };
+  const data = response?.data ?? {};
   // Behind a load balancer the address of one cluster may lead to another.
   const another = cluster_name !== '' && (data.cluster_name || cluster_name) !== cluster_name;
   if (data.mode === undefined || another) return { ...unseen, state: 'unreachable' };
@@ -63,12 +69,12 @@ export function sightingOf(
   };
 }
 
-/** What the answer of sys/health says in place of the status, which a listener can turn off. */
+/** Derives a status response from sys/health, because a listener can disable the status endpoint. */
 export function statusOfHealth(
   cluster: Cluster,
   status: number,
   health: Readonly<Record<string, unknown>>,
-): StatusAnswer | 'sealed' {
+): StatusResponse | 'sealed' {
   if (health['sealed'] === true) return 'sealed';
   const { replication_dr_mode: mode, cluster_name, cluster_id } = health;
   const isLapsed = health['write_lease_lapsed'] === true;
@@ -96,9 +102,9 @@ export function statusOfHealth(
   };
 }
 
-export function whoServes(sightings: readonly Sighting[]): WhoServes {
-  const clusters = sightings.filter((seen, at) => !sightings.slice(0, at).some(isSameWriterAs(seen)));
-  const inState = (state: Sighting['state']) => clusters.filter((cluster) => cluster.state === state);
+export function whoServes(observed: readonly ObservedCluster[]): WhoServes {
+  const clusters = observed.filter((seen, at) => !observed.slice(0, at).some(isSameWriterAs(seen)));
+  const inState = (state: ObservedCluster['state']) => clusters.filter((cluster) => cluster.state === state);
   const [first, ...rivals] = [
     ...inState('serving').toSorted((one, other) => (other.epoch ?? 0) - (one.epoch ?? 0)),
     ...inState('left').filter(({ serves }) => serves),
@@ -108,40 +114,45 @@ export function whoServes(sightings: readonly Sighting[]): WhoServes {
     return { serving: null, summary: `No reachable cluster is serving.${advice}`, clusters };
   }
   const { cluster_name, cluster_id, api_address } = first;
-  const outside = ({ state }: Sighting) => (state === 'left' ? ', outside this replication set' : '');
+  const outside = ({ state }: ObservedCluster) => (state === 'left' ? ', outside this replication set' : '');
   const warnings = rivals.map(
-    (rival) => ` ${placeOf(rival)} also accepts writes${outside(rival)}: keep clients away from it.`,
+    (rival) =>
+      ` ${clusterWithAddress(rival)} also accepts writes${outside(rival)}: keep clients away from it.`,
   );
-  const summary = `${placeOf(first)} serves now${outside(first)}.${warnings.join('')}`;
+  const summary = `${clusterWithAddress(first)} serves now${outside(first)}.${warnings.join('')}`;
   return { serving: { cluster_name, cluster_id, api_address }, summary, clusters };
 }
 
 /** The other clusters that take writes. Without a link to them, a promotion would not stop them. */
-export function writersIn(clusters: readonly Sighting[]): readonly Sighting[] {
+export function writersIn(clusters: readonly ObservedCluster[]): readonly ObservedCluster[] {
   return clusters.filter(({ this_cluster, serves }) => serves && !this_cluster);
 }
 
-/** Why `writer` stops a failover. */
-export function splitBrainText(writer: Sighting): string {
+/** Explains why `writer` blocks a failover. */
+export function splitBrainText(writer: ObservedCluster): string {
   const cause =
     writer.state === 'left'
       ? 'it has left this replication set, so a promotion cannot fence it'
       : 'this cluster has no link to it, so a promotion may not fence it';
-  return `serving: ${placeOf(writer)} still serves clients, and ${cause}. Both would serve (split brain). Stop or seal it first.`;
+  return `serving: ${clusterWithAddress(writer)} still serves clients, and ${cause}. Both would serve (split brain). Stop or seal it first.`;
 }
 
-/** Where a page asks a peer, up to its id. Undefined for an address that a content security policy cannot name. */
+/**
+ * Returns the URL at which a page queries a peer, without the trailing ID. Undefined for an address that a content security
+ * policy cannot name.
+ */
 export function servingUrl(apiAddress: string): string | undefined {
   const origin = /^(https?:\/\/[a-z\d.-]+(?::\d+)?)\/*$/i.exec(apiAddress)?.[1];
   return origin && `${origin}/v1/sys/replication/dr/serving/`;
 }
 
-export function placeOf({ cluster_name, cluster_id, api_address }: Cluster): string {
+/** Returns a cluster's name, or else its ID, followed by its address. */
+export function clusterWithAddress({ cluster_name, cluster_id, api_address }: Cluster): string {
   return `${cluster_name || cluster_id}${api_address && ` (${api_address})`}`;
 }
 
 /** The DR secondary with the newest data. A higher index of an older epoch may belong to a branch that was given up. */
-export function bestFailoverTarget<T extends Pick<Sighting, 'epoch' | 'last_index'>>(
+export function bestFailoverTarget<T extends Pick<ObservedCluster, 'epoch' | 'last_index'>>(
   secondaries: readonly T[],
 ): T | undefined {
   return secondaries.toSorted(
@@ -150,16 +161,16 @@ export function bestFailoverTarget<T extends Pick<Sighting, 'epoch' | 'last_inde
   )[0];
 }
 
-function failoverAdvice(secondaries: readonly Sighting[]): string {
+function failoverAdvice(secondaries: readonly ObservedCluster[]): string {
   const best = bestFailoverTarget(secondaries);
   if (best === undefined) return '';
   const ofEpoch = secondaries.some(({ epoch }) => epoch !== best.epoch) ? ' in the latest epoch' : '';
   return secondaries.some((other) => other !== best && other.last_index === null)
     ? ' It is unknown which DR secondary has the highest WAL index: read the status of each.'
-    : ` The DR secondary with the highest WAL index${ofEpoch} is ${placeOf(best)}.`;
+    : ` The DR secondary with the highest WAL index${ofEpoch} is ${clusterWithAddress(best)}.`;
 }
 
-function isSameWriterAs({ cluster_id, state }: Sighting): (other: Sighting) => boolean {
+function isSameWriterAs({ cluster_id, state }: ObservedCluster): (other: ObservedCluster) => boolean {
   return (other) =>
     cluster_id !== '' && other.cluster_id === cluster_id && state === 'serving' && other.state === 'serving';
 }
@@ -168,7 +179,7 @@ function numberOrNull(value: unknown): number | null {
   return typeof value === 'number' ? value : null;
 }
 
-/** A time or an address, and nothing that a terminal would obey. */
+/** Accepts a time or an address, and no terminal control characters. */
 function wordOrNull(value: unknown): string | null {
   return typeof value === 'string' && /^[!-~]{1,300}$/.test(value) ? value : null;
 }

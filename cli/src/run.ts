@@ -150,7 +150,7 @@ async function absentCommand(
   words: readonly string[],
 ): Promise<{ readonly name: string; readonly text: string; readonly code: number } | undefined> {
   if (name !== undefined && !(await load(name)).group) return undefined;
-  const { ABSENT_COMMANDS, absentAt, notInHoldfast } = await import('@holdfast/api/absent');
+  const { ABSENT_COMMANDS, findAbsent: absentAt, notInHoldfast } = await import('@holdfast/api/absent');
   const found = absentAt(ABSENT_COMMANDS, words.join(' '), ' ');
   return found && { name: found.name, text: notInHoldfast(found), code: found.code };
 }

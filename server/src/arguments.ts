@@ -1,6 +1,6 @@
 /** The flags of `holdfast server`, as Vault spells them: `-flag=value`, `-flag value`, one dash or two. */
 
-import { ABSENT_SERVER_OPTIONS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { ABSENT_SERVER_OPTIONS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
 import { didYouMean } from '@holdfast/api/suggest';
 import { parseBool } from '@holdfast/api/values';
 import { parseDuration } from '@holdfast/core/base/time';
@@ -127,7 +127,7 @@ export function parseArguments(
     const name = parts?.[1] ?? '';
     const flag = Object.hasOwn(FLAGS, name) ? FLAGS[name] : undefined;
     if (parts === null) throw new ArgumentError(`unexpected argument "${argument}": server takes only flags`);
-    const absent = absentAt(ABSENT_SERVER_OPTIONS, `-${name}`, '=');
+    const absent = findAbsent(ABSENT_SERVER_OPTIONS, `-${name}`, '=');
     if (absent !== undefined) throw new ArgumentError(`${absent.name} is ${notInHoldfast(absent)}`);
     if (flag === undefined) {
       throw new ArgumentError(

@@ -30,7 +30,7 @@ export const THRESHOLDS = {
  */
 export type Scope = 'node' | 'site' | 'peer' | 'set' | 'stopped-cause' | 'stopped-consequence';
 
-/** By the code of each cause. */
+/** The scope of each cause, by the cause's condition code. */
 export type Causes = Readonly<Record<string, Scope>>;
 
 export type Alert = {
@@ -41,11 +41,11 @@ export type Alert = {
   readonly delay: string;
   readonly expr: string;
   readonly summary: string;
-  /** In addition to those of its condition: what pages in its place, while the status shows both. */
+  /** Causes in addition to those of its condition. They page instead of this alert, while the status shows both. */
   readonly causes?: Causes;
   /** The next step of a condition that is only this alert. */
   readonly next?: string;
-  /** What the rule cannot tell, and so says before the next step. */
+  /** A caveat about what the rule cannot detect, shown before the next step. */
   readonly caution?: string;
   /** The labels that identify it, if it has no `instance`. */
   readonly by?: string;

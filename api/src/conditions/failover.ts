@@ -2,13 +2,13 @@
 
 import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import {
-  ask,
   BLOCKING,
+  commandStep,
   MAYBE_NO_SERVICE,
   NO_FAILOVER,
   NO_SERVICE,
-  run,
   SITE_STOPPED,
+  statusStep,
 } from './shared-advice.ts';
 
 /** A DR secondary has lost its primary, and Prometheus sees no primary serve. */
@@ -28,10 +28,15 @@ export const FAILOVER_CONDITIONS = {
     kind: 'two-primaries',
     text: '{primary} and {site} both accept writes (split brain).',
     risk: 'Their data diverges, and a revocation on one does not apply on the other.',
-    next: run('demote', 'Demote {site}, the former primary. It keeps its writes, and can then rejoin.'),
+    next: commandStep(
+      'demote',
+      'Demote {site}, the former primary. It keeps its writes, and can then rejoin.',
+    ),
     section: 'two-clusters-are-primary',
     variants: {
-      undecided: { next: ask('Ask {site} for its epoch. Unless one is newer, choose which to demote.') },
+      undecided: {
+        next: statusStep('Ask {site} for its epoch. Unless one is newer, choose which to demote.'),
+      },
     },
     alerts: page('SplitBrain', '30s', {
       expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
@@ -44,14 +49,14 @@ export const FAILOVER_CONDITIONS = {
     kind: 'failover-pending',
     text: '{primary} is not seen to serve, and automatic failover is armed. The last contact was {silence} s ago.',
     risk: `${MAYBE_NO_SERVICE} {loss}`,
-    next: run(
+    next: commandStep(
       'doctor',
       '{site} has not taken over, so {primary} may still serve and renew its lease at the witness. Check the link before any failover.',
     ),
     section: 'an-automatic-failover-is-pending',
     variants: {
       waiting: {
-        next: ask('Wait: {site} takes over by itself after {delay} s of silence. Then check again.'),
+        next: statusStep('Wait: {site} takes over by itself after {delay} s of silence. Then check again.'),
       },
     },
     alerts: page('FailoverPending', '1m', {
@@ -64,20 +69,20 @@ export const FAILOVER_CONDITIONS = {
     kind: 'primary-down',
     text: '{outage}',
     risk: NO_SERVICE,
-    next: run('failover', FAIL_OVER, '{override}'),
+    next: commandStep('failover', FAIL_OVER, '{override}'),
     section: 'the-primary-is-down',
     variants: {
       ready: { risk: `${NO_SERVICE} {loss}` },
       demoted: {
         risk: `${NO_SERVICE} {loss}`,
-        next: run('failover', 'Unless a switchover is still running, promote {site}.', '{override}'),
+        next: commandStep('failover', 'Unless a switchover is still running, promote {site}.', '{override}'),
       },
       stopped: {
         text: '{site} was demoted, and {primary} does not respond here.',
         risk: MAYBE_NO_SERVICE,
         next: 'Ask {primary} for its status. Promote {site} only if {primary} is lost, and otherwise repair the link.',
       },
-      unread: { next: ask('Ask {site} whether it can take over, with the on-call token.') },
+      unread: { next: statusStep('Ask {site} whether it can take over, with the on-call token.') },
       unready: {
         text: '{outage} {site} cannot take over: {reason}',
         next: 'Start {primary} if you can. Otherwise repair {site} first: {remedy}',
@@ -85,7 +90,7 @@ export const FAILOVER_CONDITIONS = {
       left: {
         text: '{site} has left this replication set, and may still serve.',
         risk: 'Its writes are not replicated.',
-        next: ask('Do not fail over while it serves. Read its status.'),
+        next: statusStep('Do not fail over while it serves. Read its status.'),
       },
       sealed: { text: '{primary} is sealed.', next: 'Unseal {primary}.' },
       alone: {
@@ -100,7 +105,7 @@ export const FAILOVER_CONDITIONS = {
       refusing: {
         text: '{primary} does not respond here, but it is up and refuses {site}. {reason}',
         risk: MAYBE_NO_SERVICE,
-        next: run('doctor', 'Do not fail over while it may serve. Find out why it refuses the link.'),
+        next: commandStep('doctor', 'Do not fail over while it may serve. Find out why it refuses the link.'),
       },
     },
     alerts: page('PrimarySilent', '15s', {
@@ -128,7 +133,8 @@ export const FAILOVER_CONDITIONS = {
     next: `${START} Keep clients away from it, and check again.`,
     section: 'the-old-primary-is-back',
     causes: causesIn('set', 'split-brain', 'fenced'),
-    // The only warning that hides pages: somebody has just failed over, or was paged for it. So it ends by itself.
+    // The only warning that inhibits paging alerts, because an operator has just failed over or was paged for it. It therefore
+    // expires by itself.
     alerts: warn('FormerPrimaryAway', '', {
       expr: `vault_replication_dr_former_primary_away_seconds >= 0 < ${THRESHOLDS.failoverSeconds}`,
       summary: '{node} took over, and the former primary has not rejoined yet: {status}',
@@ -138,19 +144,19 @@ export const FAILOVER_CONDITIONS = {
     kind: 'fenced',
     text: '{site} serves no clients, and does not follow {primary} yet. {reason}',
     risk: UNKNOWN_LOSS,
-    next: run('follow', 'Rejoin it as a DR secondary. Its unreplicated writes are saved.'),
+    next: commandStep('follow', 'Rejoin it as a DR secondary. Its unreplicated writes are saved.'),
     section: 'the-old-primary-is-back',
     variants: {
-      rejoining: { next: ask('Wait: it rejoins by itself. Its own status says if that fails.') },
+      rejoining: { next: statusStep('Wait: it rejoins by itself. Its own status says if that fails.') },
       unlinked: {
-        next: run(
+        next: commandStep(
           'follow',
           'After an outage, first have the network between the sites checked. Then rejoin it. Its unreplicated writes are saved.',
         ),
       },
     },
     causes: { 'auto-failover': 'set' },
-    // Whoever has just started the site gets time to rejoin it.
+    // The delay gives the operator who has just started the site time to rejoin it.
     alerts: page('Replaced', '5m', {
       expr: 'vault_core_fenced == 1',
       summary: '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
@@ -161,18 +167,18 @@ export const FAILOVER_CONDITIONS = {
     kind: 'revived',
     text: 'Revoked credentials that a {event} made valid again: {count}.',
     risk: ACCESS,
-    next: run('revived', 'Revoke them again.', '-revoke'),
+    next: commandStep('revived', 'Revoke them again.', '-revoke'),
     section: 'revoked-credentials-are-valid-again',
     variants: {
       restore: {
-        next: run(
+        next: commandStep(
           'revived',
           'List them, and revoke those that the restore was not meant to bring back. Dropping the stranded set keeps the rest.',
         ),
         section: 'the-whole-cluster-must-go-back-in-time',
       },
     },
-    // The rejoin finds them, and whoever has run it gets time to revoke them.
+    // The rejoin finds them. The delay gives the operator time to revoke them.
     alerts: page('CredentialsRevived', '5m', {
       expr: 'vault_replication_dr_revived_credentials > 0',
       caution: 'Unless a restore was meant to bring them back:',
@@ -183,12 +189,16 @@ export const FAILOVER_CONDITIONS = {
     kind: 'lost-writes',
     text: 'Writes that a failover lost, and that can be put back: {count}.',
     risk: 'Clients read older values than they wrote.',
-    next: run('put-back', 'Put them back. Paths that have changed since are skipped.', '-id={id} -all'),
+    next: commandStep(
+      'put-back',
+      'Put them back. Paths that have changed since are skipped.',
+      '-id={id} -all',
+    ),
     section: 'the-old-primary-is-back',
     variants: {
       conflicts: {
         text: 'Lost writes that conflict with newer data, or wait for a revocation: {count}.',
-        next: run(
+        next: commandStep(
           'put-back',
           'List them, and decide each with its owner. Then drop the stranded set.',
           '-id={id}',
@@ -197,7 +207,7 @@ export const FAILOVER_CONDITIONS = {
       revocations: {
         text: 'Lost revocations that need a decision: {count}.',
         risk: ACCESS,
-        next: run('revived', 'List them, and revoke by ID those that must not work.'),
+        next: commandStep('revived', 'List them, and revoke by ID those that must not work.'),
       },
     },
     checks: [{ name: 'lag', subject: 'lost writes' }],

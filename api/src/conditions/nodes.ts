@@ -1,7 +1,14 @@
-/** The conditions of nodes and their clusters, and of the way by which clients reach them. */
+/** The conditions of nodes, their clusters, and the network path from clients to them. */
 
 import { causesIn, type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
-import { ask, BLOCKING, NO_REPLICATION, ROLE_CHANGES, run, WRITES_BLOCKED } from './shared-advice.ts';
+import {
+  BLOCKING,
+  commandStep,
+  NO_REPLICATION,
+  ROLE_CHANGES,
+  statusStep,
+  WRITES_BLOCKED,
+} from './shared-advice.ts';
 
 const ASK_NODE: Step = {
   text: 'A start or an election takes seconds. If this lasts, ask the node for the cause.',
@@ -109,10 +116,10 @@ export const NODE_CONDITIONS = {
     section: 'a-node-is-down',
     variants: {
       apart: { text: '{subject} runs, but takes no part in its cluster.', next: ASK_NODE },
-      check: { next: run('doctor', 'Check its nodes.') },
+      check: { next: commandStep('doctor', 'Check its nodes.') },
       unlisted: {
         text: '{site} announces only 2 Raft nodes.',
-        next: ask('Ask {site} which node is missing.'),
+        next: statusStep('Ask {site} which node is missing.'),
       },
     },
     causes: {
@@ -145,7 +152,10 @@ export const NODE_CONDITIONS = {
     kind: 'seal',
     text: 'A seal is failing {where}.',
     risk: 'A node that restarts may stay sealed.',
-    next: run('doctor', 'Do not restart a node. Find the affected nodes, and repair their key service.'),
+    next: commandStep(
+      'doctor',
+      'Do not restart a node. Find the affected nodes, and repair their key service.',
+    ),
     section: 'a-seal-is-failing',
     variants: { fault: { severity: 'warning', alert: 'HoldfastSealFailing' } },
     checks: [{ name: 'seal' }],

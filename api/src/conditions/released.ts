@@ -1,4 +1,4 @@
-/** The only decisions that read a message: a server up to 0.4.0 has a text where later ones add a field. */
+/** The only checks that parse message text. Servers up to 0.4.0 send a text where later ones add a field. */
 import type { AutoFailoverStatus } from '../auto-failover.ts';
 import type { Reported, ReportedStatus } from '../dr-status.ts';
 import type { Cluster, Plan } from '../failover.ts';

@@ -3,13 +3,13 @@
 import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import {
   AFTER_EXPORT,
-  ask,
+  commandStep,
   FAILING_OVER,
   NO_FAILOVER,
   NO_REPLICATION,
   NO_SERVICE,
   REMEDY,
-  run,
+  statusStep,
   WRITES_BLOCKED,
 } from './shared-advice.ts';
 
@@ -32,7 +32,7 @@ const LINK_DOWN = {
   kind: 'link-down',
   text: '{primary} serves, but its replication link to {peer} is down.',
   risk: NO_FAILOVER,
-  next: run(
+  next: commandStep(
     'doctor',
     'Do not fail over. A start or an election takes seconds. If this lasts, find out where the link fails.',
   ),
@@ -41,12 +41,15 @@ const BEHIND = {
   ...LINK_DOWN,
   kind: 'secondary-behind',
   text: '{peer} is behind {primary}. {reason}',
-  next: run('doctor', 'It catches up by itself. If the lag keeps growing, check its network and disks.'),
+  next: commandStep(
+    'doctor',
+    'It catches up by itself. If the lag keeps growing, check its network and disks.',
+  ),
 } as const;
 const COUNTED = {
   kind: 'secondary-behind',
   text: 'DR secondaries of {primary} that have caught up: {count} of {known}.',
-  next: run('doctor', 'If this lasts, check the secondaries and their links.'),
+  next: commandStep('doctor', 'If this lasts, check the secondaries and their links.'),
 } as const;
 
 export const REPLICATION_CONDITIONS = {
@@ -55,7 +58,7 @@ export const REPLICATION_CONDITIONS = {
     kind: 'writes-blocked',
     text: '{reason}',
     risk: 'Writes and logins fail.',
-    next: run(
+    next: commandStep(
       'doctor',
       'Bring back the DR secondary or its link. If that takes too long and it was not promoted, suspend the requirement as the runbook describes.',
     ),
@@ -134,7 +137,7 @@ export const REPLICATION_CONDITIONS = {
       fault: {
         text: 'A readiness check fails {where}.',
         risk: 'This DR secondary cannot take over.',
-        next: ask('Read the cause in the status of that cluster.'),
+        next: statusStep('Read the cause in the status of that cluster.'),
         alert: 'HoldfastStandbyCannotTakeOver',
       },
     },
@@ -193,7 +196,7 @@ export const REPLICATION_CONDITIONS = {
     kind: 'witness',
     text: '{reason}',
     risk: BY_HAND,
-    next: run('doctor', '{remedy} The doctor tries it from each node.'),
+    next: commandStep('doctor', '{remedy} The doctor tries it from each node.'),
     section: 'automatic-failover-is-not-armed',
     causes: { 'writes-blocked': 'site' },
     checks: [{ name: 'witness' }],
@@ -207,9 +210,11 @@ export const REPLICATION_CONDITIONS = {
     kind: 'not-armed',
     text: '{reason}',
     risk: BY_HAND,
-    next: run('auto-failover status', 'It arms itself once that cause is gone. Read the details.'),
+    next: commandStep('auto-failover status', 'It arms itself once that cause is gone. Read the details.'),
     section: 'automatic-failover-is-not-armed',
-    variants: { held: { next: run('auto-failover resume', 'Once both sites are stable, arm it again.') } },
+    variants: {
+      held: { next: commandStep('auto-failover resume', 'Once both sites are stable, arm it again.') },
+    },
     causes: { ...UNPROTECTED, witness: 'set' },
     checks: [{ name: 'auto-failover' }],
     alerts: warn('AutoFailoverNotArmed', '10m', {
@@ -238,7 +243,7 @@ export const REPLICATION_CONDITIONS = {
       check: { next: { text: REMEDY, page: ['Open backups', 'backups'] } },
       fault: {
         text: 'A backup or its restore test is failing {where}.',
-        next: ask('Read the error in the status of that cluster.'),
+        next: statusStep('Read the error in the status of that cluster.'),
         alert: 'HoldfastBackupFailing',
       },
     },
@@ -321,10 +326,10 @@ export const REPLICATION_CONDITIONS = {
     section: 'a-node-is-down',
     variants: {
       token: { next: 'Check again with a valid on-call token.', section: 'the-on-call-token' },
-      site: { next: ask('Ask {site} itself, with the on-call token.') },
-      nodes: { next: run('doctor', 'Check again in a few seconds. If this lasts, check each node.') },
-      pending: { next: ask('Ask again in a few seconds.'), section: 'the-old-primary-is-back' },
-      revived: { next: run('revived', 'List the revived credentials with the on-call token.') },
+      site: { next: statusStep('Ask {site} itself, with the on-call token.') },
+      nodes: { next: commandStep('doctor', 'Check again in a few seconds. If this lasts, check each node.') },
+      pending: { next: statusStep('Ask again in a few seconds.'), section: 'the-old-primary-is-back' },
+      revived: { next: commandStep('revived', 'List the revived credentials with the on-call token.') },
     },
     alerts: page('NotScraped', '5m', {
       expr: 'absent(up{job="holdfast"})',

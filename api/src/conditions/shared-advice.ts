@@ -18,12 +18,14 @@ const PAGES = {
   'auto-failover resume': ['Open automatic failover', 'dr/auto-failover'],
 } as const;
 
-export function run(name: keyof typeof PAGES, text: string, flags = ''): Step {
+/** Returns a step that runs an `operator dr` command, with the matching page of the Web UI. */
+export function commandStep(name: keyof typeof PAGES, text: string, flags = ''): Step {
   return { text, command: `operator dr ${name} ${flags}`.trim(), page: PAGES[name] };
 }
 
-export function ask(text: string): Step {
-  return run('status -brief', text);
+/** Returns a step that reads the brief DR status. */
+export function statusStep(text: string): Step {
+  return commandStep('status -brief', text);
 }
 
 /** For a check whose remedy depends on what it has found. */

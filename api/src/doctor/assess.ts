@@ -3,7 +3,7 @@
 import { fill, stepOf } from '../conditions/condition.ts';
 import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
 import { counted } from '../counted.ts';
-import type { Sighting } from '../failover.ts';
+import type { ObservedCluster } from '../failover.ts';
 import { whoServes } from '../who-serves.ts';
 import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
 import {
@@ -51,14 +51,17 @@ const SPLIT_BRAIN = {
   remedy: `${fill(stepOf(CONDITIONS['split-brain']).text, { site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
 } as const;
 
-/** `sightings` says which clusters serve, including those that gave no report. Files are checked only with `generated`. */
+/**
+ * Builds the doctor's report from a survey. `observed` says which clusters serve, including those that gave no report. Files are
+ * checked only with `generated`.
+ */
 export function assessDeployment(
   survey: Survey,
-  sightings: readonly Sighting[] = [],
+  observed: readonly ObservedCluster[] = [],
   generated?: Generated,
 ): DeploymentReport {
   const { visits } = survey;
-  const rivals = unvisitedRivals(visits, sightings);
+  const rivals = unreportedPrimaries(visits, observed);
   const missing = [
     ...rivals,
     ...survey.missing.filter(({ node }) => !rivals.some((rival) => rival.node === node)),
@@ -170,12 +173,12 @@ function primariesOf(visits: Visits): Visits {
   return visits.filter(({ report }) => report.role === 'primary' && report.active);
 }
 
-/** The primaries of a split brain that gave no report. A report overrides a sighting, which may be cached. */
-function unvisitedRivals(visits: Visits, sightings: readonly Sighting[]): readonly MissingNode[] {
-  const isIn = (nodes: Visits, { cluster_id }: Sighting) =>
+/** Returns the primaries of a split brain that gave no report. A report overrides an observed state, which may be cached. */
+function unreportedPrimaries(visits: Visits, observed: readonly ObservedCluster[]): readonly MissingNode[] {
+  const isIn = (nodes: Visits, { cluster_id }: ObservedCluster) =>
     nodes.some(({ report }) => report.cluster_id === cluster_id);
   const primaries = visits.filter(({ report }) => report.role === 'primary');
-  const writers = sightings.filter(
+  const writers = observed.filter(
     (seen) => seen.state === 'serving' && (isIn(primaries, seen) || !isIn(visits, seen)),
   );
   if (writers.length < 2) return [];
@@ -189,7 +192,10 @@ function unvisitedRivals(visits: Visits, sightings: readonly Sighting[]): readon
     }));
 }
 
-/** If the public name verifies although no node has it, a load balancer terminates TLS, and no node needs it. */
+/**
+ * Returns the checks that the nodes ran themselves. If the public name verifies although no node has it, a load balancer
+ * terminates TLS, and no node needs it.
+ */
 function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
   const checks = visits.flatMap(({ node, report }) => report.checks.map((check) => ({ ...check, node })));
   const ofName = checks.filter(({ name, subject }) => name === 'certificates' && subject === PUBLIC_NAME);
@@ -244,7 +250,10 @@ function settingChecks(visits: Visits): readonly Located[] {
   );
 }
 
-/** Names the minority. A tie goes to the primary, which comes first. Nodes that do not report a setting are left out. */
+/**
+ * Reports the nodes whose setting differs from the majority. A tie goes to the primary, which comes first. Nodes that do not
+ * report a setting are left out.
+ */
 function disagreements(subject: string, visits: Visits): readonly Located[] {
   const values = visits.flatMap(({ node, report }) =>
     report.settings.filter(({ name }) => name === subject).map(({ value }) => ({ node, value })),
@@ -269,7 +278,7 @@ function disagreements(subject: string, visits: Visits): readonly Located[] {
   }));
 }
 
-/** Against the median clock. Only what the duration of the calls cannot explain counts as skew. */
+/** Compares each clock with the median. Only a difference that the duration of the calls cannot explain counts as skew. */
 function clockChecks(visits: Visits): readonly Located[] {
   const median = visits.toSorted((one, other) => one.aheadMs[0] - other.aheadMs[0])[visits.length >> 1];
   if (median === undefined) return [];
@@ -291,7 +300,7 @@ function clockChecks(visits: Visits): readonly Located[] {
   });
 }
 
-/** A node tries only the addresses that it has learned. */
+/** Reports the routes that were not tested: a node tries only the addresses that it has learned. */
 function untriedRoutes(visits: Visits): readonly Located[] {
   return visits.flatMap(({ node, report }) =>
     visits
@@ -313,7 +322,7 @@ function untriedRoutes(visits: Visits): readonly Located[] {
   );
 }
 
-/** Unlike the nodes, the visitor verifies the certificate, as a client does. */
+/** Checks `public_addr`. Unlike the nodes, the visitor verifies the certificate, as a client does. */
 function publicChecks({ visits, publicHealth }: Survey): readonly Located[] {
   if (publicHealth === undefined) return [];
   const base = { name: 'public-name', subject: '', node: 'this machine' } as const;

@@ -1,4 +1,4 @@
-/** Compares a description with its generated directory, and that with the files of each node. Pure. */
+/** Compares a deployment description with its generated directory, and that directory with the files on each node. Pure. */
 import { type FileState, hostOf, type LocatedCheck, type NodeFiles } from './report.ts';
 import type { Survey } from './survey.ts';
 
@@ -19,7 +19,7 @@ export type Generated = {
   readonly podSites: readonly string[];
 };
 
-/** What cannot be known, although nothing is wrong with it. It is no finding. */
+/** Something that could not be checked, although nothing is wrong. It is not a finding. */
 export type Gap = { readonly node: string; readonly gap: string };
 
 type Result = LocatedCheck | Gap;
@@ -48,7 +48,7 @@ export function compareFiles({ visits, missing }: Survey, generated: Generated):
       ? [warning(node, '', 'No files were generated for this host.', `Run "${DRY_RUN}".`)]
       : host.files.flatMap((file) => compareFile(node, file, files));
   });
-  // Only a node of its site can tell that a host is no member.
+  // Only a node of the same site can report that a host is not a cluster member.
   const isSiteKnown = (site: string) =>
     missing.length === 0 || visits.some(({ report }) => report.cluster_name === site);
   const absent = hosts
@@ -75,7 +75,7 @@ function planResults(plan: Generated['plan']): readonly Result[] {
   return paths === '' ? [] : [warning(HERE, '', `Generating the files again would change ${paths}.`, remedy)];
 }
 
-/** Only the first step that is missing: copy, install or restart. */
+/** Reports only the first outstanding step for a file: copy, install or restart. */
 function compareFile(node: string, { name, state }: GeneratedFile, host: NodeFiles): readonly Result[] {
   const found = host.files.find((file) => file.name === name);
   if (found === undefined) return [{ node, gap: `${name}, which the node does not report` }];

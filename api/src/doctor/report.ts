@@ -121,7 +121,7 @@ export function unknownCheck(name: DoctorCheckName, reason: string, remedy: stri
   return { name, subject: '', state: 'unknown', reason, remedy };
 }
 
-/** `host:port`, or only `host`, of an address with or without a scheme. */
+/** Returns `host:port`, or only `host`, of an address with or without a scheme. */
 export function authorityOf(address: string): string {
   return address.replace(/^\w+:\/\/(?:[^/]*@)?/, '').replace(/[/?#].*/s, '');
 }
@@ -130,7 +130,7 @@ export function hostOf(address: string): string {
   return authorityOf(address).replace(/:\d+$/, '');
 }
 
-/** The scheme and port of `apiAddress`, on the host of a cluster address. */
+/** Returns a URL with the scheme and port of `apiAddress` and the host of `clusterAddress`. */
 export function onHostOf(clusterAddress: string, apiAddress: string): string {
   const port = /:\d+$/.exec(authorityOf(apiAddress))?.[0] ?? '';
   return `${apiAddress.startsWith('http:') ? 'http' : 'https'}://${hostOf(clusterAddress)}${port}`;

@@ -107,7 +107,7 @@ export async function surveyDeployment(
     const addresses = [...given, ...targetsOf(reports())]
       .filter(({ authenticated }) => authenticated)
       .map(({ address }) => address);
-    // The last round may have introduced the cluster of a stranger.
+    // The last round may have identified the cluster of a node that was unknown before.
     const due = [...new Set(addresses)].filter(
       (address) => !problems.has(address) || problems.get(address) === STRANGER,
     );
@@ -138,7 +138,7 @@ function hasReport(reports: readonly NodeReport[], clusterId: string, node: Node
   return reports.some((one) => one.cluster_id === clusterId && one.cluster_address === node.cluster_address);
 }
 
-/** The nodes that have not reported. A cluster's own list replaces what its peers know of it. */
+/** Returns the nodes that have not reported. A cluster's own list replaces what its peers know of it. */
 function targetsOf(reports: readonly NodeReport[]): readonly Target[] {
   const members = reports.flatMap((report) =>
     report.nodes

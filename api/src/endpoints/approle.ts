@@ -1,4 +1,4 @@
-/** Logging machines in with the id of a role and a secret id. */
+/** The AppRole auth method: machines log in with a role ID and a secret ID. */
 import { declare, type Field } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
@@ -25,7 +25,7 @@ const OLD_PERIOD = {
   deprecated: true,
 } as const satisfies Field;
 
-/** What a role says of its logins and secret ids. */
+/** A role's settings for its logins and secret IDs. */
 const ROLE_OPTIONS = {
   bind_secret_id: {
     type: 'bool',
@@ -71,7 +71,7 @@ const SECRET_ID_ACCESSOR = {
   description: 'Required. Accessor of a secret ID.',
 } as const satisfies Field;
 
-/** What a new secret id is made of. */
+/** The options of a new secret ID. */
 const SECRET_ID_OPTIONS = {
   metadata: {
     type: 'string',

@@ -1,4 +1,4 @@
-/** auth/token: making, seeing, renewing and revoking tokens. */
+/** auth/token: creating, looking up, renewing and revoking tokens. */
 import { declare, type Field } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 

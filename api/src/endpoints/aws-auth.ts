@@ -7,7 +7,7 @@ import { TOKEN_FIELDS } from './token-fields.ts';
 const backend = 'aws-auth';
 const { num_uses: _uses, bound_cidrs: _cidrs, ...OLD_FIELDS } = OLD_TOKEN_FIELDS;
 
-/** `endpoint`, followed by the same under the name that it had before Vault 1.7. */
+/** Returns `endpoint` and a copy at the path that it had before Vault 1.7. */
 function withOldName<const E extends Endpoint>(endpoint: E): readonly [E, E] {
   const path = endpoint.path.replace('accesslist', 'whitelist').replace('denylist', 'blacklist');
   return [endpoint, { ...endpoint, path }];

@@ -1,4 +1,4 @@
-/** Logging in with a certificate of TLS. */
+/** The cert auth method: login with a TLS client certificate. */
 import { declare } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';

@@ -1,4 +1,4 @@
-/** The cubbyhole: storage that belongs to one token and ends with it. */
+/** The cubbyhole: storage that belongs to one token and is deleted with it. */
 import { declare } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 

@@ -1,4 +1,4 @@
-/** Users and passwords of databases. */
+/** The database secrets engine: connections, dynamic credentials and static roles. */
 import { declare, type Field } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 

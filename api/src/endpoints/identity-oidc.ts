@@ -1,4 +1,4 @@
-/** Identity tokens: signed statements (JWT) about the entity of a caller, which other services check by themselves. */
+/** Identity tokens: signed JWTs about the caller's entity, which other services verify on their own. */
 import { declare, type Field } from '../endpoint.ts';
 
 export const identityOidcConfig = declare({

@@ -1,4 +1,4 @@
-/** Logging in with a JSON Web Token, or by way of an OpenID Connect provider. */
+/** The JWT/OIDC auth method: login with a JSON Web Token, or through an OpenID Connect provider. */
 import { declare, type Field } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';

@@ -14,7 +14,7 @@ function flag(description: string, value = false) {
   return { type: 'bool', default: value, description } as const;
 }
 
-/** A write changes only the given ones. The defaults hold for the first write. */
+/** A write changes only the settings that it includes. The defaults apply to the first write. */
 export const LDAP_SETTINGS = {
   url: text('ldap:// or ldaps:// URLs, separated by commas. They are tried in order.', 'ldap://127.0.0.1'),
   starttls: flag('Secure ldap:// connections with StartTLS.'),

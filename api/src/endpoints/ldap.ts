@@ -1,4 +1,4 @@
-/** Passwords and users of an LDAP directory. */
+/** The LDAP secrets engine: static roles, dynamic credentials and account check-out. */
 import { declare, type Field } from '../endpoint.ts';
 import { LDAP_CONNECTION, LDAP_SCHEDULE } from './ldap-connection.ts';
 import { LIST_PAGE } from './paging.ts';
@@ -204,7 +204,7 @@ export const ldapCheckOut = declare({
   synopsis: 'Borrows an account.',
   description: 'Returns the name and password of an available account. It is checked in when its lease ends.',
   fields: { ...SET, ttl: { type: 'duration', description: 'TTL of the check-out, up to that of the set.' } },
-  // One cluster has to hold both the loan and its lease.
+  // The check-out and its lease must be stored on the same cluster.
   operations: {
     update: { summary: 'Check an account out.', access: 'token', onPerformanceSecondary: 'refuse' },
   },

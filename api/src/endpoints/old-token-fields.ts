@@ -1,4 +1,4 @@
-/** Names that the fields of tokens had once, in auth methods that are older than the new ones. */
+/** Deprecated names of the token fields, which the older auth methods still accept. */
 import type { Field } from '../endpoint.ts';
 
 export const OLD_TOKEN_FIELDS = {

@@ -1,6 +1,6 @@
 /** PKI: the ACME server (RFC 8555), with a directory for the mount, for each role and for each issuer. */
 import { LIST_PAGE } from './paging.ts';
-import { byAnyone, byToken, field, ISSUER_PATH, locally, pkiPaths } from './pki-fields.ts';
+import { field, ISSUER_PATH, locally, pkiPaths, unauthenticated, withToken } from './pki-fields.ts';
 
 const inDirectories = (...paths: readonly string[]) =>
   ['', 'roles/{role}/', `${ISSUER_PATH}/`, `${ISSUER_PATH}/roles/{role}/`].flatMap((before) =>
@@ -39,13 +39,16 @@ export const ACME_SETTINGS = {
 export const pkiConfigAcme = pkiPaths(['config/acme'], {
   description: 'Configures which roles and issuers ACME clients may use.',
   fields: ACME_SETTINGS,
-  operations: { read: byToken('Read the settings of ACME'), update: byToken('Change the settings of ACME') },
+  operations: {
+    read: withToken('Read the settings of ACME'),
+    update: withToken('Change the settings of ACME'),
+  },
 });
 
 export const pkiAcmeStart = pkiPaths(inDirectories('directory', 'new-nonce'), {
   description: 'An ACME client needs only the URL of the directory.',
   fields: {},
-  operations: { read: locally(byAnyone('Begin an ACME exchange')) },
+  operations: { read: locally(unauthenticated('Begin an ACME exchange')) },
 });
 
 export const pkiAcmeMessage = pkiPaths(
@@ -69,39 +72,39 @@ export const pkiAcmeMessage = pkiPaths(
       payload: field.text('Payload of the JWS, base64url.'),
       signature: field.text('Signature of the JWS, base64url.'),
     },
-    operations: { update: locally(byAnyone('Send a signed ACME request')) },
+    operations: { update: locally(unauthenticated('Send a signed ACME request')) },
   },
 );
 
 export const pkiNewEab = pkiPaths(inDirectories('new-eab'), {
   description: 'The key lets one account register in this directory.',
   fields: {},
-  operations: { update: locally(byToken('Create an external account key')) },
+  operations: { update: locally(withToken('Create an external account key')) },
 });
 
 export const pkiEabs = pkiPaths(['eab'], {
   description: 'Keys that no account has used yet.',
   fields: LIST_PAGE,
-  operations: { list: locally(byToken('List external account keys')) },
+  operations: { list: locally(withToken('List external account keys')) },
 });
 
 export const pkiEab = pkiPaths(['eab/{key_id}'], {
   description: 'The key then can no longer be used.',
   fields: {},
-  operations: { delete: locally(byToken('Delete an external account key')) },
+  operations: { delete: locally(withToken('Delete an external account key')) },
 });
 
 export const pkiAcmeAccounts = pkiPaths(['acme/mgmt/account/keyid'], {
   description: 'The accounts of all directories.',
   fields: LIST_PAGE,
-  operations: { list: locally(byToken('List ACME accounts')) },
+  operations: { list: locally(withToken('List ACME accounts')) },
 });
 
 export const pkiAcmeAccount = pkiPaths(['acme/mgmt/account/keyid/{keyid}'], {
   description: 'A revoked account can order nothing. Its certificates stay valid.',
   fields: { status: field.text('Status of the account: valid or revoked.') },
   operations: {
-    read: locally(byToken('Read an ACME account')),
-    update: locally(byToken('Change the status of an ACME account')),
+    read: locally(withToken('Read an ACME account')),
+    update: locally(withToken('Change the status of an ACME account')),
   },
 });

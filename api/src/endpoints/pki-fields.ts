@@ -1,4 +1,4 @@
-/** Fields that several endpoints of PKI share, and the form of an endpoint that has several paths. */
+/** Fields that several PKI endpoints share, and a helper that declares an endpoint at several paths. */
 import type { Endpoint, Field, OperationDeclaration } from '../endpoint.ts';
 
 export const field = {
@@ -16,10 +16,10 @@ export const field = {
     ({ type: 'string', default: choices[0], choices, description }) as const,
 };
 
-export const byToken = (summary: string) => ({ summary, access: 'token' }) as const;
-export const byAnyone = (summary: string) => ({ summary, access: 'unauthenticated' }) as const;
+export const withToken = (summary: string) => ({ summary, access: 'token' }) as const;
+export const unauthenticated = (summary: string) => ({ summary, access: 'unauthenticated' }) as const;
 
-/** For operations on what each cluster of a performance replication set has for itself. */
+/** Marks an operation as local to each cluster of a performance replication set. */
 export const locally = <const O extends OperationDeclaration>(operation: O) =>
   ({ ...operation, onPerformanceSecondary: 'local' }) as const;
 
@@ -43,7 +43,7 @@ const PARAMETERS = {
 type Parameter = keyof typeof PARAMETERS;
 type Shared = Pick<Endpoint, 'description' | 'fields' | 'operations'>;
 
-/** A handler finds a parameter only when the path of the request has it. */
+/** A PKI endpoint. Its handler gets a path parameter only if the request's path has it. */
 export type PkiEndpoint<S extends Shared> = Pick<
   Endpoint,
   'backend' | 'path' | 'synopsis' | 'description'
@@ -54,7 +54,7 @@ export type PkiEndpoint<S extends Shared> = Pick<
   };
 };
 
-/** One endpoint for each path, with the parameters of that path among its fields. */
+/** Declares one endpoint for each path, with the parameters of that path among its fields. */
 export function pkiPaths<const S extends Shared>(
   paths: readonly string[],
   shared: S,
@@ -125,8 +125,8 @@ export const BACKDATING_FIELD = {
   not_before_duration: field.duration('How far the start of validity is backdated.', 30),
 } as const;
 
-/** Of every request for a certificate. */
-export const WISH_FIELDS = {
+/** The fields of every certificate request. */
+export const CERTIFICATE_REQUEST_FIELDS = {
   common_name: field.name(
     'Common name of the subject. A role with require_cn requires it, here or in the CSR.',
   ),

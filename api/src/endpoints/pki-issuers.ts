@@ -1,9 +1,8 @@
-/** PKI: the authorities of a mount and their keys. */
+/** PKI: the issuers (CAs) of a mount and their keys. */
 import { LIST_PAGE } from './paging.ts';
 import {
   BACKDATING_FIELD,
-  byAnyone,
-  byToken,
+  CERTIFICATE_REQUEST_FIELDS,
   CSR_FIELD,
   field,
   ISSUER_FIELD,
@@ -15,7 +14,8 @@ import {
   SUBJECT_FIELDS,
   TEMPLATING_FIELD,
   URL_FIELDS,
-  WISH_FIELDS,
+  unauthenticated,
+  withToken,
 } from './pki-fields.ts';
 
 const KEY_NAME = { key_name: field.name('A name for the key.') } as const;
@@ -28,8 +28,8 @@ const NEW_KEY = {
   managed_key_id: field.text('Unsupported: only for the key type kms, which is refused.'),
 } as const;
 
-const AUTHORITY = {
-  ...WISH_FIELDS,
+const CA_FIELDS = {
+  ...CERTIFICATE_REQUEST_FIELDS,
   ...SUBJECT_FIELDS,
   ...SIGNATURE_FIELDS,
   ...BACKDATING_FIELD,
@@ -37,7 +37,7 @@ const AUTHORITY = {
 } as const;
 
 const GENERATION = {
-  ...AUTHORITY,
+  ...CA_FIELDS,
   ...NEW_KEY,
   key_ref: field.nameOr('Name or ID of the key, for the type existing.', 'default'),
 } as const;
@@ -63,7 +63,7 @@ export const pkiGenerateRoot = pkiPaths(
     description:
       'Adds a self-signed issuer. The first one becomes the default. With root/rotate, its name defaults to "next".',
     fields: { ...GENERATION, ...ISSUER_NAME, ...CONSTRAINTS },
-    operations: { update: byToken('Generate a root') },
+    operations: { update: withToken('Generate a root') },
   },
 );
 
@@ -75,7 +75,7 @@ export const pkiGenerateIntermediate = pkiPaths(
       ...GENERATION,
       add_basic_constraints: field.flag('The request says CA:TRUE, as Active Directory expects.'),
     },
-    operations: { update: byToken('Generate the CSR of an intermediate') },
+    operations: { update: withToken('Generate the CSR of an intermediate') },
   },
 );
 
@@ -84,7 +84,7 @@ export const pkiSignIntermediate = pkiPaths(['root/sign-intermediate', `${ISSUER
   fields: {
     ...CSR_FIELD,
     ...ISSUER_FIELD,
-    ...AUTHORITY,
+    ...CA_FIELDS,
     ...CONSTRAINTS,
     issuer_name: {
       ...field.text('Has no effect: an issuer gets its name after its import.'),
@@ -96,7 +96,7 @@ export const pkiSignIntermediate = pkiPaths(['root/sign-intermediate', `${ISSUER
       'The issuer refuses a lifetime beyond its own, as it does for leaves.',
     ),
   },
-  operations: { update: locally(byToken('Sign an intermediate')) },
+  operations: { update: locally(withToken('Sign an intermediate')) },
 });
 
 const SELF_ISSUED = {
@@ -115,7 +115,7 @@ export const pkiSignSelfIssued = [
   }),
   ...pkiPaths([`${ISSUER_PATH}/sign-self-issued`], {
     ...SELF_ISSUED,
-    operations: { update: locally(byToken('Sign a self-issued certificate')) },
+    operations: { update: locally(withToken('Sign a self-issued certificate')) },
   }),
 ];
 
@@ -139,14 +139,14 @@ export const pkiImportIssuers = pkiPaths(
       },
       certificate: field.text('A signed certificate and its chain, PEM.'),
     },
-    operations: { update: byToken('Import issuers') },
+    operations: { update: withToken('Import issuers') },
   },
 );
 
 export const pkiIssuers = pkiPaths(['issuers'], {
   description: 'IDs of the issuers, with name, key and serial number.',
   fields: LIST_PAGE,
-  operations: { list: byAnyone('List the issuers') },
+  operations: { list: unauthenticated('List the issuers') },
 });
 
 export const ISSUER_SETTINGS = {
@@ -183,10 +183,10 @@ export const pkiIssuer = pkiPaths([ISSUER_PATH], {
   description: 'An update resets the settings that it leaves out. A patch keeps them.',
   fields: ISSUER_SETTINGS,
   operations: {
-    read: byToken('Read an issuer'),
-    update: byToken('Replace the settings of an issuer'),
-    patch: byToken('Change some settings of an issuer'),
-    delete: byToken('Delete an issuer'),
+    read: withToken('Read an issuer'),
+    update: withToken('Replace the settings of an issuer'),
+    patch: withToken('Change some settings of an issuer'),
+    delete: withToken('Delete an issuer'),
   },
 });
 
@@ -195,7 +195,7 @@ export const pkiIssuerCertificate = pkiPaths(
   {
     description: 'The JSON form also has the chain.',
     fields: {},
-    operations: { read: byAnyone('Read the certificate of an issuer') },
+    operations: { read: unauthenticated('Read the certificate of an issuer') },
   },
 );
 
@@ -203,7 +203,7 @@ export const pkiRevokeIssuer = pkiPaths([`${ISSUER_PATH}/revoke`], {
   description: 'The issuer stops issuing, and its parent in this mount lists it as revoked.',
   fields: {},
   revokes: 'certificate',
-  operations: { update: byToken('Revoke an issuer') },
+  operations: { update: withToken('Revoke an issuer') },
 });
 
 const DEFAULT_ISSUER = {
@@ -216,28 +216,28 @@ const DEFAULT_ISSUER = {
 export const pkiConfigIssuers = pkiPaths(['config/issuers'], {
   description: 'The default issuer is used by paths and roles that specify none.',
   fields: DEFAULT_ISSUER,
-  operations: { read: byToken('Read the default issuer'), update: byToken('Set the default issuer') },
+  operations: { read: withToken('Read the default issuer'), update: withToken('Set the default issuer') },
 });
 
 export const pkiReplaceRoot = pkiPaths(['root/replace'], {
   description: 'Makes the issuer "next" the default, or the one that the request names.',
   fields: DEFAULT_ISSUER,
-  operations: { update: byToken('Switch to the next root') },
+  operations: { update: withToken('Switch to the next root') },
 });
 
 export const pkiKeys = pkiPaths(['keys'], {
   description: 'IDs of the keys, with their names.',
   fields: LIST_PAGE,
-  operations: { list: byToken('List the keys') },
+  operations: { list: withToken('List the keys') },
 });
 
 export const pkiKey = pkiPaths(['key/{key_ref}'], {
   description: 'The private key never leaves the server. A key cannot be deleted while an issuer uses it.',
   fields: KEY_NAME,
   operations: {
-    read: byToken('Read a key'),
-    update: byToken('Rename a key'),
-    delete: byToken('Delete a key'),
+    read: withToken('Read a key'),
+    update: withToken('Rename a key'),
+    delete: withToken('Delete a key'),
   },
 });
 
@@ -246,7 +246,7 @@ export const pkiGenerateKey = pkiPaths(
   {
     description: 'A key for a later issuer. The response of "exported" contains the private key.',
     fields: NEW_KEY,
-    operations: { update: byToken('Generate a key') },
+    operations: { update: withToken('Generate a key') },
   },
 );
 
@@ -256,13 +256,13 @@ export const pkiImportKey = pkiPaths(['keys/import'], {
     ...KEY_NAME,
     pem_bundle: { ...field.text('Required. One unencrypted private key, PEM.'), sensitive: true },
   },
-  operations: { update: byToken('Import a key') },
+  operations: { update: withToken('Import a key') },
 });
 
 export const pkiConfigKeys = pkiPaths(['config/keys'], {
   description: 'The default key is used by requests that specify none.',
   fields: { default: field.name('Required. Name or ID of the default key.') },
-  operations: { read: byToken('Read the default key'), update: byToken('Set the default key') },
+  operations: { read: withToken('Read the default key'), update: withToken('Set the default key') },
 });
 
 export const URL_SETTINGS = { ...URL_FIELDS, enable_templating: TEMPLATING_FIELD } as const;
@@ -271,8 +271,8 @@ export const pkiConfigUrls = pkiPaths(['config/urls'], {
   description: 'For all issuers without URLs of their own.',
   fields: URL_SETTINGS,
   operations: {
-    read: byToken('Read the URLs in certificates'),
-    update: byToken('Set the URLs in certificates'),
+    read: withToken('Read the URLs in certificates'),
+    update: withToken('Set the URLs in certificates'),
   },
 });
 
@@ -289,7 +289,7 @@ export const pkiConfigCluster = pkiPaths(['config/cluster'], {
   description: 'ACME and the templates of URLs use these addresses.',
   fields: CLUSTER_SETTINGS,
   operations: {
-    read: locally(byToken('Read the addresses of the mount')),
-    update: locally(byToken('Set the addresses of the mount')),
+    read: locally(withToken('Read the addresses of the mount')),
+    update: locally(withToken('Set the addresses of the mount')),
   },
 });

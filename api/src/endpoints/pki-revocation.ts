@@ -1,5 +1,5 @@
 /** PKI: revocation, CRLs, OCSP, and the removal of expired certificates. */
-import { byAnyone, byToken, field, ISSUER_PATH, locally, pkiPaths } from './pki-fields.ts';
+import { field, ISSUER_PATH, locally, pkiPaths, unauthenticated, withToken } from './pki-fields.ts';
 
 const REVOKED = {
   serial_number: {
@@ -17,7 +17,7 @@ export const pkiRevoke = pkiPaths(['revoke'], {
   description: 'OCSP and the next CRL report the certificate as revoked.',
   fields: REVOKED,
   revokes: 'certificate',
-  operations: { update: locally(byToken('Revoke a certificate')) },
+  operations: { update: locally(withToken('Revoke a certificate')) },
 });
 
 export const pkiRevokeWithKey = pkiPaths(['revoke-with-key'], {
@@ -27,10 +27,10 @@ export const pkiRevokeWithKey = pkiPaths(['revoke-with-key'], {
     private_key: { ...field.text('Required. The private key of the certificate, PEM.'), sensitive: true },
   },
   revokes: 'certificate',
-  operations: { update: locally(byToken('Revoke a certificate with its key')) },
+  operations: { update: locally(withToken('Revoke a certificate with its key')) },
 });
 
-/** Vault gives these durations back as they were written. */
+/** Vault returns these durations exactly as they were written. */
 const period = field.nameOr;
 
 export const CRL_SETTINGS = {
@@ -64,8 +64,8 @@ export const pkiConfigCrl = pkiPaths(['config/crl'], {
   description: 'Lifetimes and rebuilding of CRLs and OCSP responses.',
   fields: CRL_SETTINGS,
   operations: {
-    read: byToken('Read the settings of revocation'),
-    update: byToken('Change the settings of revocation'),
+    read: withToken('Read the settings of revocation'),
+    update: withToken('Change the settings of revocation'),
   },
 });
 
@@ -86,14 +86,14 @@ export const pkiCrl = pkiPaths(
   {
     description: 'The revocation list of an issuer, or of the default one.',
     fields: {},
-    operations: { read: locally(byAnyone('Read a CRL')) },
+    operations: { read: locally(unauthenticated('Read a CRL')) },
   },
 );
 
 export const pkiRotateCrl = pkiPaths(['crl/rotate', 'crl/rotate-delta'], {
   description: 'Every issuer signs a new list.',
   fields: {},
-  operations: { read: locally(byToken('Rebuild the CRLs')) },
+  operations: { read: locally(withToken('Rebuild the CRLs')) },
 });
 
 const OWN_LIST = {
@@ -110,7 +110,7 @@ const OWN_LIST = {
 export const pkiResignCrls = pkiPaths([`${ISSUER_PATH}/resign-crls`], {
   description: 'Combines lists that this issuer signed in several places.',
   fields: { ...OWN_LIST, crls: field.list('The lists, each in PEM.') },
-  operations: { update: locally(byToken('Combine CRLs')) },
+  operations: { update: locally(withToken('Combine CRLs')) },
 });
 
 export const pkiSignRevocationList = pkiPaths([`${ISSUER_PATH}/sign-revocation-list`], {
@@ -120,19 +120,19 @@ export const pkiSignRevocationList = pkiPaths([`${ISSUER_PATH}/sign-revocation-l
     revoked_certs: { type: 'any', description: 'A list of {serial_number, revocation_time, extensions}.' },
     extensions: { type: 'any', description: 'A list of {id, critical, value}, each value DER in base64.' },
   },
-  operations: { update: locally(byToken('Sign a CRL')) },
+  operations: { update: locally(withToken('Sign a CRL')) },
 });
 
 export const pkiOcspByPost = pkiPaths(['ocsp', 'unified-ocsp'], {
   description: 'The responder of RFC 6960. The body has the type application/ocsp-request.',
   fields: { req: field.text('The request in base64, where the body is JSON.') },
-  operations: { update: locally(byAnyone('Ask for the status of a certificate')) },
+  operations: { update: locally(unauthenticated('Ask for the status of a certificate')) },
 });
 
 export const pkiOcspByGet = pkiPaths(['ocsp/{req...}', 'unified-ocsp/{req...}'], {
   description: 'The responder of RFC 6960.',
   fields: {},
-  operations: { read: locally(byAnyone('Ask for the status of a certificate')) },
+  operations: { read: locally(unauthenticated('Ask for the status of a certificate')) },
 });
 
 const UNUSED = 'Accepted for compatibility; has no effect.';
@@ -182,19 +182,19 @@ export const pkiTidy = pkiPaths(['tidy'], {
     tidy_revocation_list: OLD_TIDY_NAME,
     revoked_safety_buffer: REVOKED_BUFFER,
   },
-  operations: { update: locally(byToken('Remove expired certificates')) },
+  operations: { update: locally(withToken('Remove expired certificates')) },
 });
 
 export const pkiTidyStatus = pkiPaths(['tidy-status'], {
   description: 'Settings, progress and counts of the latest run.',
   fields: {},
-  operations: { read: locally(byToken('Read the status of tidy')) },
+  operations: { read: locally(withToken('Read the status of tidy')) },
 });
 
 export const pkiTidyCancel = pkiPaths(['tidy-cancel'], {
   description: 'Stops the current run.',
   fields: {},
-  operations: { update: locally(byToken('Cancel tidy')) },
+  operations: { update: locally(withToken('Cancel tidy')) },
 });
 
 export const AUTO_TIDY_SETTINGS = {
@@ -223,7 +223,7 @@ export const pkiConfigAutoTidy = pkiPaths(['config/auto-tidy'], {
     revoked_safety_buffer: REVOKED_BUFFER,
   },
   operations: {
-    read: byToken('Read the settings of automatic tidy'),
-    update: byToken('Change the settings of automatic tidy'),
+    read: withToken('Read the settings of automatic tidy'),
+    update: withToken('Change the settings of automatic tidy'),
   },
 });

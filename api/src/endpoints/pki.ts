@@ -2,8 +2,7 @@
 import { LIST_PAGE } from './paging.ts';
 import {
   BACKDATING_FIELD,
-  byAnyone,
-  byToken,
+  CERTIFICATE_REQUEST_FIELDS,
   CSR_FIELD,
   field,
   ISSUER_FIELD,
@@ -14,14 +13,15 @@ import {
   SIGNATURE_FIELDS,
   SUBJECT_FIELDS,
   USAGE_FIELDS,
-  WISH_FIELDS,
+  unauthenticated,
+  withToken,
 } from './pki-fields.ts';
 
 export const ROLE_SETTINGS = {
   ...ISSUER_FIELD,
   ttl: field.duration('Lifetime of a certificate whose request names none. 0 uses that of the mount.'),
   max_ttl: field.duration('A longer requested TTL is shortened to this. 0 uses that of the mount.'),
-  not_after: WISH_FIELDS.not_after,
+  not_after: CERTIFICATE_REQUEST_FIELDS.not_after,
   not_after_bound: field.nameOr(
     'For the not_after of a request: permit, forbid, or ttl-limited. A time is the latest expiry of all certificates.',
     'permit',
@@ -75,7 +75,7 @@ export const ROLE_SETTINGS = {
 export const pkiRoles = pkiPaths(['roles'], {
   description: 'Names of the roles.',
   fields: LIST_PAGE,
-  operations: { list: byToken('List the roles') },
+  operations: { list: withToken('List the roles') },
 });
 
 export const pkiRole = pkiPaths(['roles/{name}'], {
@@ -83,15 +83,15 @@ export const pkiRole = pkiPaths(['roles/{name}'], {
     'A role defines which certificates can be issued. An update resets the settings that it leaves out.',
   fields: { ...ROLE_SETTINGS, backend: { ...field.text('Has no effect.'), deprecated: true } },
   operations: {
-    read: byToken('Read a role'),
-    update: byToken('Create or replace a role'),
-    patch: byToken('Change some settings of a role'),
-    delete: byToken('Delete a role'),
+    read: withToken('Read a role'),
+    update: withToken('Create or replace a role'),
+    patch: withToken('Change some settings of a role'),
+    delete: withToken('Delete a role'),
   },
 });
 
 const LEAF = {
-  ...WISH_FIELDS,
+  ...CERTIFICATE_REQUEST_FIELDS,
   issuer_ref: field.name(
     'Applies only to sign-verbatim without a role: elsewhere the path or the role decides.',
   ),
@@ -103,13 +103,13 @@ const LEAF = {
 export const pkiIssue = pkiPaths(['issue/{role}', `${ISSUER_PATH}/issue/{role}`], {
   description: 'Generates a key and its certificate. The server keeps no copy of the key.',
   fields: LEAF,
-  operations: { update: locally(byToken('Issue a certificate')) },
+  operations: { update: locally(withToken('Issue a certificate')) },
 });
 
 export const pkiSign = pkiPaths(['sign/{role}', `${ISSUER_PATH}/sign/{role}`], {
   description: 'Issues a certificate for the key of a CSR, within the limits of a role.',
   fields: { ...CSR_FIELD, ...LEAF },
-  operations: { update: locally(byToken('Sign a CSR')) },
+  operations: { update: locally(withToken('Sign a CSR')) },
 });
 
 export const pkiSignVerbatim = pkiPaths(
@@ -129,7 +129,7 @@ export const pkiSignVerbatim = pkiPaths(
       ...SIGNATURE_FIELDS,
       role: field.text('A role that sets the lifetimes.'),
     },
-    operations: { update: locally(byToken('Sign a CSR as it is')) },
+    operations: { update: locally(withToken('Sign a CSR as it is')) },
   },
 );
 
@@ -139,26 +139,26 @@ export const pkiCertificates = pkiPaths(
     description:
       'Serial numbers in order. unified-revoked and revocation-queue cover a performance replication set, the others this cluster.',
     fields: LIST_PAGE,
-    operations: { list: locally(byToken('List certificates')) },
+    operations: { list: locally(withToken('List certificates')) },
   },
 );
 
 export const pkiCertificateDetails = pkiPaths(['certs/detailed'], {
   description: 'Serial numbers with names, key and lifetime of each certificate.',
   fields: LIST_PAGE,
-  operations: { list: locally(byToken('List certificates with details')) },
+  operations: { list: locally(withToken('List certificates with details')) },
 });
 
 export const pkiCertificate = pkiPaths(['cert/{serial}', 'cert/{serial}/raw', 'cert/{serial}/raw/pem'], {
   description: 'The JSON form also has the time of a revocation.',
   fields: {},
-  operations: { read: locally(byAnyone('Read a certificate')) },
+  operations: { read: locally(unauthenticated('Read a certificate')) },
 });
 
 export const pkiCertificateMetadata = pkiPaths(['cert-metadata/{serial}'], {
   description: 'The cert_metadata of the request, with role and issuer.',
   fields: {},
-  operations: { read: locally(byToken('Read the metadata of a certificate')) },
+  operations: { read: locally(withToken('Read the metadata of a certificate')) },
 });
 
 export const pkiAuthority = pkiPaths(
@@ -166,12 +166,12 @@ export const pkiAuthority = pkiPaths(
   {
     description: 'The certificate of the default issuer, or its chain.',
     fields: {},
-    operations: { read: byAnyone('Read the CA certificate') },
+    operations: { read: unauthenticated('Read the CA certificate') },
   },
 );
 
 export const pkiDetails = pkiPaths(['cert/{serial}/details', `${ISSUER_PATH}/details`], {
   description: 'Names, key and lifetime, for clients that cannot parse X.509.',
   fields: {},
-  operations: { read: locally(byAnyone('Read the details of a certificate')) },
+  operations: { read: locally(unauthenticated('Read the details of a certificate')) },
 });

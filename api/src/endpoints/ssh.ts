@@ -1,4 +1,4 @@
-/** Certificates and one-time passwords for SSH. The paths of several issuers are OpenBao's. */
+/** Certificates and one-time passwords for SSH. The paths for multiple issuers come from OpenBao. */
 import { declare } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 
@@ -28,7 +28,7 @@ const NEW_KEY = {
   },
 } as const;
 
-const AUTHORITY = {
+const CA_FIELDS = {
   generate_signing_key: {
     type: 'bool',
     description: 'Whether the server generates the key. It does when no key is given.',
@@ -309,7 +309,7 @@ export const sshConfigCa = declare({
   synopsis: 'The key that signs certificates.',
   description: 'Generates or imports the key of the default issuer. The private key never leaves the server.',
   fields: {
-    ...AUTHORITY,
+    ...CA_FIELDS,
     issuer_name: { type: 'string', name: true, description: 'A name by which roles choose the issuer.' },
   },
   operations: {
@@ -374,7 +374,7 @@ export const sshIssuersImport = declare({
   fields: {
     issuer_name: sshConfigCa.fields.issuer_name,
     set_default: { type: 'bool', default: false, description: 'Whether it becomes the default issuer.' },
-    ...AUTHORITY,
+    ...CA_FIELDS,
   },
   operations: { update: { summary: 'Add an issuer.', access: 'token' } },
 });

@@ -1,4 +1,4 @@
-/** Audit devices and what their lines show. */
+/** Audit devices, audit hashes and audited request headers. */
 import { declare, type Field } from '../endpoint.ts';
 
 const PATH = {

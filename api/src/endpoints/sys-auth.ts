@@ -1,4 +1,4 @@
-/** Auth methods and where they are enabled. */
+/** sys/auth: enabling, listing and tuning auth methods. */
 import { declare, type Field } from '../endpoint.ts';
 import { MOUNT_FIELDS, TUNE_FIELDS } from './sys-mounts.ts';
 

@@ -1,4 +1,4 @@
-/** What a token may do on given paths. */
+/** sys/capabilities: the capabilities of a token on given paths. */
 import { declare, type Field } from '../endpoint.ts';
 
 const PATHS = {
@@ -11,7 +11,7 @@ const PATHS = {
   },
 } as const satisfies Readonly<Record<string, Field>>;
 
-const ANSWER = `The response has one list of capabilities for each path, and for a single path repeats it as
+const RESPONSE_HELP = `The response has one list of capabilities for each path, and for a single path repeats it as
 "capabilities". "deny" means no access, "root" means full access.`;
 
 export const sysCapabilities = declare({
@@ -19,7 +19,7 @@ export const sysCapabilities = declare({
   path: 'capabilities',
   inNamespaces: true,
   synopsis: 'Shows what a token may do on paths.',
-  description: ANSWER,
+  description: RESPONSE_HELP,
   fields: {
     token: { type: 'string', pasted: true, description: 'The token in question.', sensitive: true },
     ...PATHS,
@@ -39,7 +39,7 @@ export const sysCapabilitiesSelf = declare({
   path: 'capabilities-self',
   inNamespaces: true,
   synopsis: 'Shows what the calling token may do on paths.',
-  description: ANSWER,
+  description: RESPONSE_HELP,
   fields: {
     token: {
       type: 'string',
@@ -66,7 +66,7 @@ export const sysCapabilitiesAccessor = declare({
   path: 'capabilities-accessor',
   inNamespaces: true,
   synopsis: 'Shows what the token behind an accessor may do on paths.',
-  description: ANSWER,
+  description: RESPONSE_HELP,
   fields: {
     accessor: { type: 'string', pasted: true, description: 'Accessor of the token in question.' },
     ...PATHS,

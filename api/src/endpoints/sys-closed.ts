@@ -1,4 +1,4 @@
-/** What the conversion of a Vault or OpenBao snapshot has kept closed. */
+/** sys/closed: data that the conversion of a Vault or OpenBao snapshot has kept, but that is not served. */
 import { declare } from '../endpoint.ts';
 
 export const sysClosed = declare({

@@ -3,7 +3,7 @@ import { declare } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { DR_OPERATION } from './sys-states.ts';
 
-/** Records stay with a cluster when it is promoted. */
+/** A cluster keeps its drill records when it is promoted. */
 const IN_BOTH_ROLES = {
   access: 'token',
   onDrSecondary: 'dr-operation',

@@ -1,4 +1,4 @@
-/** sys/export: the way back to Vault or OpenBao. */
+/** sys/export: migrating the data back to Vault or OpenBao. */
 import { declare } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { OVERRIDES } from '../overrides.ts';

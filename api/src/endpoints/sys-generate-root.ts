@@ -1,4 +1,4 @@
-/** sys/*: tokens made by a quorum of key holders. */
+/** sys/*: generating root tokens and DR operation tokens with a quorum of key shares. */
 import { declare, type Field } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { ALWAYS, UNSEALED } from './sys-states.ts';
@@ -40,9 +40,9 @@ const UPDATE_FIELDS = {
   },
 } as const satisfies Record<string, Field>;
 
-const OPEN = { access: 'unauthenticated', unaudited: true, outsideTransaction: true } as const;
+const UNAUTHENTICATED = { access: 'unauthenticated', unaudited: true, outsideTransaction: true } as const;
 
-const HOW_IT_GOES = `An operator starts an attempt and gives its nonce to the key holders. Each holder submits one share
+const PROCEDURE_HELP = `An operator starts an attempt and gives its nonce to the key holders. Each holder submits one share
 with that nonce; the response to the last one contains the token, encoded with the one-time password or encrypted to
 the OpenPGP key of the attempt. Only one attempt can be in progress. Wrong shares are detected at the threshold: the
 progress is reset to 0, and the valid shares stay accepted.`;
@@ -51,20 +51,20 @@ const ROOT_ATTEMPT = {
   synopsis: 'Starts, shows or cancels the generation of a root token.',
   description: `Generates a new root token from a quorum of key shares.
 
-${HOW_IT_GOES}`,
+${PROCEDURE_HELP}`,
   fields: ATTEMPT_FIELDS,
   operations: {
-    read: { summary: 'Show the attempt.', states: ALWAYS, ...OPEN },
-    update: { summary: 'Start an attempt.', states: ALWAYS, ...OPEN },
-    delete: { summary: 'Cancel the attempt.', states: UNSEALED, status: 204, ...OPEN },
+    read: { summary: 'Show the attempt.', states: ALWAYS, ...UNAUTHENTICATED },
+    update: { summary: 'Start an attempt.', states: ALWAYS, ...UNAUTHENTICATED },
+    delete: { summary: 'Cancel the attempt.', states: UNSEALED, status: 204, ...UNAUTHENTICATED },
   },
 } as const;
 
 const ROOT_UPDATE = {
   synopsis: 'Accepts one key share for a root token.',
-  description: HOW_IT_GOES,
+  description: PROCEDURE_HELP,
   fields: UPDATE_FIELDS,
-  operations: { update: { summary: 'Submit a key share.', states: ALWAYS, ...OPEN } },
+  operations: { update: { summary: 'Submit a key share.', states: ALWAYS, ...UNAUTHENTICATED } },
 } as const;
 
 export const sysGenerateRootAttempt = declare({
@@ -79,7 +79,7 @@ export const sysGenerateRootUpdate = declare({
   ...ROOT_UPDATE,
 });
 
-/** Where the command line of OpenBao asks since its version 2.5. */
+/** The path that OpenBao's CLI uses since version 2.5. */
 export const sysGenerateRootTokenAttempt = declare({
   backend: 'sys',
   path: 'generate-root-token/attempt',
@@ -100,12 +100,12 @@ export const sysGenerateOperationTokenAttempt = declare({
 shares. A fenced primary can also generate one, to be demoted. A new token replaces the previous one. It does not
 expire: delete it after use.
 
-${HOW_IT_GOES}`,
+${PROCEDURE_HELP}`,
   fields: ATTEMPT_FIELDS,
   operations: {
-    read: { summary: 'Show the attempt.', states: ALWAYS, ...OPEN },
-    update: { summary: 'Start an attempt.', states: ALWAYS, ...OPEN },
-    delete: { summary: 'Cancel the attempt.', states: ALWAYS, status: 204, ...OPEN },
+    read: { summary: 'Show the attempt.', states: ALWAYS, ...UNAUTHENTICATED },
+    update: { summary: 'Start an attempt.', states: ALWAYS, ...UNAUTHENTICATED },
+    delete: { summary: 'Cancel the attempt.', states: ALWAYS, status: 204, ...UNAUTHENTICATED },
   },
 });
 
@@ -113,7 +113,7 @@ export const sysGenerateOperationTokenUpdate = declare({
   backend: 'sys',
   path: 'replication/dr/secondary/generate-operation-token/update',
   synopsis: 'Accepts one key share for a DR operation token.',
-  description: HOW_IT_GOES,
+  description: PROCEDURE_HELP,
   fields: {
     ...UPDATE_FIELDS,
     reject_wrong_key: {
@@ -127,7 +127,7 @@ export const sysGenerateOperationTokenUpdate = declare({
         'If this is the last share, show the encoded token in last_attempt, where the person who started the attempt fetches it. Set it only for a nonce that this person gave you.',
     },
   },
-  operations: { update: { summary: 'Submit a key share.', states: ALWAYS, ...OPEN } },
+  operations: { update: { summary: 'Submit a key share.', states: ALWAYS, ...UNAUTHENTICATED } },
 });
 
 export const sysDecodeToken = declare({
@@ -151,5 +151,5 @@ without the server; nothing is looked up or kept.`,
       description: 'The one-time password.',
     },
   },
-  operations: { update: { summary: 'Decode a token.', states: ALWAYS, ...OPEN } },
+  operations: { update: { summary: 'Decode a token.', states: ALWAYS, ...UNAUTHENTICATED } },
 });

@@ -1,6 +1,6 @@
 /**
- * sys/import: what `operator import` needs beside the usual paths, because those make up ids, numbers and times by
- * themselves. Fields are named as a read at the old server names them. These paths reach into every mount, as root does.
+ * sys/import: endpoints that `operator import` needs because the usual ones generate IDs, numbers and timestamps themselves.
+ * Fields are named as in the source server's read responses. These paths can write to every mount, as a root token can.
  */
 import { declare } from '../endpoint.ts';
 import { awsAuthRole } from './aws-auth.ts';

@@ -1,4 +1,4 @@
-/** What the clients themselves ask to find their way. */
+/** sys/internal: discovery endpoints for the CLI and the Web UI. */
 import { declare } from '../endpoint.ts';
 
 export const sysInternalUiMounts = declare({

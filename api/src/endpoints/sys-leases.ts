@@ -1,4 +1,4 @@
-/** sys/leases: what ends at a time unless it is renewed. With the paths of before Vault 0.8. */
+/** sys/leases: looking up, renewing and revoking leases. Includes the paths from before Vault 0.8. */
 import { declare, type Field } from '../endpoint.ts';
 
 const LEASE_ID = {

@@ -1,4 +1,4 @@
-/** sys/loggers: how much the server writes to its log. */
+/** sys/loggers: the server's log levels. */
 import { declare } from '../endpoint.ts';
 import { CONTROL } from './sys-states.ts';
 

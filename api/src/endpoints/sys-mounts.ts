@@ -1,7 +1,7 @@
 /** Secrets engines and where they are mounted. */
 import { declare, type Field } from '../endpoint.ts';
 
-/** What a mount is made of; auth methods take the same. */
+/** The fields that create a mount, for secrets engines and auth methods alike. */
 export const MOUNT_FIELDS = {
   type: { type: 'string', description: 'Type of the backend, for example "kv" or "userpass".' },
   description: { type: 'string', description: 'Description of the mount.' },
@@ -36,7 +36,7 @@ export const MOUNT_FIELDS = {
   options: { type: 'kvpairs', description: 'Options of the backend; for kv "version": "1" or "2".' },
 } as const satisfies Readonly<Record<string, Field>>;
 
-/** What can be changed while it is mounted. */
+/** The settings that can be tuned on an existing mount. */
 export const TUNE_FIELDS = {
   default_lease_ttl: {
     type: 'string',

@@ -1,4 +1,4 @@
-/** How many requests clients may send, and how many leases they may hold. */
+/** sys/quotas: rate limit quotas and lease count quotas. */
 import { declare, type Field } from '../endpoint.ts';
 
 const NAME = {

@@ -1,4 +1,4 @@
-/** When mounts and namespaces were deleted. */
+/** sys/recovery/deleted: deleted mounts and namespaces, with the time of each deletion. */
 import { declare } from '../endpoint.ts';
 
 export const sysRecoveryDeleted = declare({

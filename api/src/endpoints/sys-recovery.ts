@@ -1,3 +1,4 @@
+/** sys/recovery: comparing a loaded snapshot with the live data, and recovering items from it. */
 import { declare } from '../endpoint.ts';
 
 const SNAPSHOT_ID = {
@@ -7,8 +8,8 @@ const SNAPSHOT_ID = {
   description: 'ID of a loaded snapshot.',
 } as const;
 
-/** A snapshot is loaded on one cluster. */
-const HERE = { access: 'token', onPerformanceSecondary: 'local' } as const;
+/** These operations are never forwarded, because a snapshot is loaded on one cluster only. */
+const LOCAL = { access: 'token', onPerformanceSecondary: 'local' } as const;
 
 export const sysRecoveryChanges = declare({
   backend: 'sys',
@@ -23,7 +24,7 @@ export const sysRecoveryChanges = declare({
     limit: { type: 'int', default: 1000, description: 'Maximum number of changes per page.' },
     cursor: { type: 'string', default: '', description: 'The "next" of the previous page.' },
   },
-  operations: { read: { summary: 'List the changes since a snapshot.', ...HERE } },
+  operations: { read: { summary: 'List the changes since a snapshot.', ...LOCAL } },
 });
 
 export const sysRecoveryRecover = declare({
@@ -46,7 +47,7 @@ path below sys/. Anything but one item needs a dry run first. While the state is
     },
     plan_id: { type: 'string', default: '', uuid: true, description: 'The "id" of the dry run.' },
   },
-  operations: { update: { summary: 'Start a recovery or its dry run.', ...HERE } },
+  operations: { update: { summary: 'Start a recovery or its dry run.', ...LOCAL } },
 });
 
 export const sysRecoveryStatus = declare({
@@ -57,7 +58,7 @@ export const sysRecoveryStatus = declare({
   description: 'Only for the token or entity that started it. What a canceled recovery has completed stays.',
   fields: { id: { type: 'string', in: 'path', uuid: true, description: 'ID of the recovery or dry run.' } },
   operations: {
-    read: { summary: 'Read the progress and the result.', ...HERE },
-    delete: { summary: 'Cancel the recovery.', status: 204, ...HERE },
+    read: { summary: 'Read the progress and the result.', ...LOCAL },
+    delete: { summary: 'Cancel the recovery.', status: 204, ...LOCAL },
   },
 });

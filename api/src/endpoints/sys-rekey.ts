@@ -1,16 +1,16 @@
 /**
- * sys/rekey/*: new key shares with the consent of their holders. OpenBao does the same at sys/rotate/root/*, always with a
- * token and with answers in the usual envelope. Recovery keys have the same pair: sys/rekey-recovery-key/* and
+ * sys/rekey/*: generating new key shares with a quorum of the current ones. OpenBao does the same at sys/rotate/root/*, always
+ * with a token and with responses in the usual envelope. Recovery keys have the same pair: sys/rekey-recovery-key/* and
  * sys/rotate/recovery/*.
  */
 import { declare, type Field, type NodeState } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { CONTROL } from './sys-states.ts';
 
-/** Not on a DR secondary: its shares are its primary's. */
+/** Not on a DR secondary, which uses its primary's key shares. */
 const STATES: readonly NodeState[] = ['uninitialized', 'sealed', 'active'];
 
-const OPEN = {
+const UNAUTHENTICATED = {
   access: 'unauthenticated',
   states: STATES,
   unaudited: true,
@@ -70,9 +70,9 @@ export const sysRekeyInit = declare({
   path: 'rekey/init',
   ...REKEY_INIT,
   operations: {
-    read: { summary: 'Show the rekey.', ...OPEN },
-    update: { summary: 'Start a rekey.', ...OPEN },
-    delete: { summary: 'Cancel the rekey.', status: 204, ...OPEN },
+    read: { summary: 'Show the rekey.', ...UNAUTHENTICATED },
+    update: { summary: 'Start a rekey.', ...UNAUTHENTICATED },
+    delete: { summary: 'Cancel the rekey.', status: 204, ...UNAUTHENTICATED },
   },
 });
 
@@ -99,7 +99,7 @@ export const sysRekeyUpdate = declare({
   path: 'rekey/update',
   ...REKEY_UPDATE,
   operations: {
-    update: { summary: 'Submit a current key share.', ...OPEN },
+    update: { summary: 'Submit a current key share.', ...UNAUTHENTICATED },
   },
 });
 
@@ -124,9 +124,9 @@ export const sysRekeyVerify = declare({
   path: 'rekey/verify',
   ...REKEY_VERIFY,
   operations: {
-    read: { summary: 'Show the verification.', ...OPEN },
-    update: { summary: 'Submit a new key share.', ...OPEN },
-    delete: { summary: 'Restart the verification.', ...OPEN },
+    read: { summary: 'Show the verification.', ...UNAUTHENTICATED },
+    update: { summary: 'Submit a new key share.', ...UNAUTHENTICATED },
+    delete: { summary: 'Restart the verification.', ...UNAUTHENTICATED },
   },
 });
 
@@ -193,9 +193,9 @@ export const sysRekeyRecoveryKeyInit = declare({
   path: 'rekey-recovery-key/init',
   ...RECOVERY_INIT,
   operations: {
-    read: { summary: 'Show the rekey.', ...OPEN },
-    update: { summary: 'Start a rekey.', ...OPEN },
-    delete: { summary: 'Cancel the rekey.', status: 204, ...OPEN },
+    read: { summary: 'Show the rekey.', ...UNAUTHENTICATED },
+    update: { summary: 'Start a rekey.', ...UNAUTHENTICATED },
+    delete: { summary: 'Cancel the rekey.', status: 204, ...UNAUTHENTICATED },
   },
 });
 
@@ -215,7 +215,7 @@ export const sysRekeyRecoveryKeyUpdate = declare({
   path: 'rekey-recovery-key/update',
   ...REKEY_UPDATE,
   operations: {
-    update: { summary: 'Submit a current key share.', ...OPEN },
+    update: { summary: 'Submit a current key share.', ...UNAUTHENTICATED },
   },
 });
 
@@ -233,9 +233,9 @@ export const sysRekeyRecoveryKeyVerify = declare({
   path: 'rekey-recovery-key/verify',
   ...REKEY_VERIFY,
   operations: {
-    read: { summary: 'Show the verification.', ...OPEN },
-    update: { summary: 'Submit a new key share.', ...OPEN },
-    delete: { summary: 'Restart the verification.', ...OPEN },
+    read: { summary: 'Show the verification.', ...UNAUTHENTICATED },
+    update: { summary: 'Submit a new key share.', ...UNAUTHENTICATED },
+    delete: { summary: 'Restart the verification.', ...UNAUTHENTICATED },
   },
 });
 

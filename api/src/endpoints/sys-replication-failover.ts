@@ -1,4 +1,4 @@
-/** sys/replication/dr/*: readiness, the four workflows and their reports. `../failover.ts` has the types of the answers. */
+/** sys/replication/dr/*: readiness, the four workflows and their reports. `../failover.ts` has the types of the responses. */
 import { declare, type Field } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
@@ -8,7 +8,7 @@ import { DR_OPERATION } from './sys-states.ts';
 
 const PLAN = { summary: 'Show the plan without changing anything.', ...STATUS } as const;
 
-const VERB = {
+const WORKFLOW = {
   ...DR_OPERATION_TOKEN,
   cluster: {
     type: 'string',
@@ -85,7 +85,7 @@ export const sysReplicationDrFailover = declare({
   synopsis: 'Fails over to this DR secondary after the loss of its primary.',
   description: `Requires force while the primary is connected or a readiness check fails. ${REPEATABLE}`,
   fields: {
-    ...VERB,
+    ...WORKFLOW,
     ...TAKE_OVER,
     force: { ...TAKE_OVER.force, description: OVERRIDES.failover },
     ...WITHOUT_WITNESS,
@@ -98,7 +98,7 @@ export const sysReplicationDrSwitchover = declare({
   path: 'replication/dr/switchover',
   synopsis: 'Swaps the roles of this DR secondary and its running primary.',
   description: `The primary stops writes, sends its last WAL entries and follows this cluster. ${REPEATABLE}`,
-  fields: { ...VERB, ...TAKE_OVER },
+  fields: { ...WORKFLOW, ...TAKE_OVER },
   operations: { read: PLAN, update: { summary: 'Switch over to this cluster.', ...DR_OPERATION } },
 });
 
@@ -107,7 +107,7 @@ export const sysReplicationDrFailback = declare({
   path: 'replication/dr/failback',
   synopsis: 'Returns the primary role to this former primary.',
   description: `Rejoins the current primary, catches up, then runs a switchover. ${REPEATABLE}`,
-  fields: { ...VERB, ...TAKE_OVER, ...JOIN },
+  fields: { ...WORKFLOW, ...TAKE_OVER, ...JOIN },
   operations: { read: PLAN, update: { summary: 'Fail back to this cluster.', ...DR_OPERATION } },
 });
 
@@ -117,7 +117,7 @@ export const sysReplicationDrFollow = declare({
   synopsis: 'Rejoins this cluster as a DR secondary of the current primary.',
   description: `Run this on a fenced or demoted primary, and on its other DR secondaries. Unreplicated writes are kept as a
 stranded set. A fenced primary also accepts its own tokens. ${REPEATABLE}`,
-  fields: { ...VERB, ...JOIN },
+  fields: { ...WORKFLOW, ...JOIN },
   operations: { read: PLAN, update: { summary: 'Rejoin as a DR secondary.', ...DR_OPERATION } },
 });
 

@@ -1,8 +1,11 @@
-/** What a cluster has seen of its replication. Open like the status: nobody can log in on a DR secondary. */
+/**
+ * A cluster's replication events, lag history and topology. Unauthenticated like the status, because nobody can log in on a DR
+ * secondary.
+ */
 import { declare } from '../endpoint.ts';
 import { UNSEALED } from './sys-states.ts';
 
-const OPEN = {
+const UNAUTHENTICATED = {
   access: 'unauthenticated',
   unaudited: true,
   outsideTransaction: true,
@@ -18,7 +21,7 @@ failovers, backups and drills. Each cluster keeps its own last 500 events.`,
   fields: {
     limit: { type: 'int', in: 'query', default: 100, description: 'Number of most recent events to return.' },
   },
-  operations: { read: { summary: 'List the events.', ...OPEN } },
+  operations: { read: { summary: 'List the events.', ...UNAUTHENTICATED } },
 });
 
 export const sysReplicationDrLag = declare({
@@ -30,7 +33,7 @@ secondary reports itself. An interval has no data point if this cluster was down
   fields: {
     window: { type: 'duration', in: 'query', description: 'How far back, from 1m to 48h; 1h when absent.' },
   },
-  operations: { read: { summary: 'Read the lag over time.', ...OPEN } },
+  operations: { read: { summary: 'Read the lag over time.', ...UNAUTHENTICATED } },
 });
 
 export const sysReplicationDrTopology = declare({
@@ -45,5 +48,5 @@ Merkle roots last matched. The primary comes first.`,
       description: 'Adds to each cluster the "health" of its nodes. Ignored without a valid token.',
     },
   },
-  operations: { read: { summary: 'Read the topology.', ...OPEN } },
+  operations: { read: { summary: 'Read the topology.', ...UNAUTHENTICATED } },
 });

@@ -1,4 +1,4 @@
-/** sys/replication/dr/lost-rekey: a rekey that a failover has lost. `../lost-rekey.ts` has the type of the answers. */
+/** sys/replication/dr/lost-rekey: a rekey that a failover has lost. `../lost-rekey.ts` has the type of the responses. */
 import { declare } from '../endpoint.ts';
 import { STATUS } from './sys-replication-status.ts';
 import { SUDO_CONTROL } from './sys-states.ts';

@@ -9,10 +9,10 @@ import {
 import { STATUS } from './sys-replication-status.ts';
 import { CONTROL } from './sys-states.ts';
 
-type Unplaced = Omit<Endpoint, 'backend' | 'path'>;
+type EndpointWithoutPath = Omit<Endpoint, 'backend' | 'path'>;
 
-/** `command` at `replication/performance/<path>`, and at its older path. */
-function withOldName<const E extends Unplaced>(path: string, command: E) {
+/** Declares `command` at `replication/performance/<path>` and at its older path. */
+function withOldName<const E extends EndpointWithoutPath>(path: string, command: E) {
   const at = (path: string) => ({ ...command, backend: 'sys' as const, path });
   return [at(`replication/performance/${path}`), at(`replication/${path}`)] as const;
 }

@@ -1,4 +1,4 @@
-/** sys/replication/dr/*: what limits the loss of a failover, what repairs it afterwards, and the check before an enable. */
+/** sys/replication/dr/*: safety options that limit the loss in a failover, recovery of lost writes afterwards, and the doctor. */
 import { declare } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';

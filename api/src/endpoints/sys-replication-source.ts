@@ -1,4 +1,4 @@
-/** sys/replication/dr/source: the warm standby of a Vault or OpenBao cluster. `../warm-standby.ts` has the types of the answers. */
+/** sys/replication/dr/source: the warm standby of a Vault or OpenBao cluster. `../warm-standby.ts` has the types of the responses. */
 import { declare, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { STATUS } from './sys-replication-status.ts';

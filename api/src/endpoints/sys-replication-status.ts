@@ -1,4 +1,7 @@
-/** The status of replication. Every page of the Web UI polls it, and loads none of the commands for that. */
+/**
+ * The replication status endpoints. They have their own file because every page of the Web UI polls them, and should not have to
+ * load the commands.
+ */
 import { declare } from '../endpoint.ts';
 import { UNSEALED } from './sys-states.ts';
 

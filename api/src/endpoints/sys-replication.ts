@@ -4,7 +4,7 @@ import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CONTROL, DR_OPERATION, SUDO_CONTROL } from './sys-states.ts';
 
-/** Ways out of being a primary. Key holders have them on a fenced cluster, too. */
+/** Operations that end the primary role. On a fenced cluster, a DR operation token authorizes them too. */
 const LEAVING = { ...CONTROL, states: ['active', 'fenced'], onFenced: 'dr-operation' } as const;
 
 export const CLUSTER_ADDR = {

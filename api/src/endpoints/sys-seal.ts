@@ -1,4 +1,4 @@
-/** sys/*: the life of the seal (init, unseal, seal). */
+/** sys/*: init, unseal, seal, step-down and key rotation. */
 import { declare } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
@@ -248,7 +248,7 @@ to read older data. Key shares are not changed, and nothing is interrupted.`,
 
 export const sysRotate = declare({ backend: 'sys', path: 'rotate', ...ROTATE });
 
-/** Where the command line of OpenBao asks. */
+/** The path that OpenBao's CLI uses. */
 export const sysRotateKeyring = declare({ backend: 'sys', path: 'rotate/keyring', ...ROTATE });
 
 export const sysRotateRoot = declare({

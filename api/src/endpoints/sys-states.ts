@@ -1,13 +1,13 @@
 /** Sets of node states in which system endpoints answer, and the kinds of operation that several of them share. */
 import type { NodeState } from '../endpoint.ts';
 
-/** Whatever the node that answers for its cluster is. */
+/** Every state of a node that responds for its cluster, which is all but `standby`. */
 export const ALWAYS: readonly NodeState[] = ['uninitialized', 'sealed', 'active', 'dr-secondary', 'fenced'];
 
-/** Whenever the barrier is open. */
+/** The states in which the barrier is unsealed. */
 export const UNSEALED: readonly NodeState[] = ['active', 'dr-secondary', 'fenced'];
 
-/** On every node of a cluster, each for itself: standbys send all else to the active node. */
+/** Every node serves the request itself. Standby nodes send all other requests to the active node. */
 export const ON_EACH_NODE: readonly NodeState[] = [...ALWAYS, 'standby'];
 
 export const CONTROL = { access: 'token', outsideTransaction: true } as const;

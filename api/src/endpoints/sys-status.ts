@@ -1,4 +1,4 @@
-/** sys/*: what the node says about itself. */
+/** sys/*: health, leader, version, metrics and other status of a node. */
 import { declare } from '../endpoint.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 

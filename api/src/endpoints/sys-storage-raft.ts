@@ -5,9 +5,9 @@ import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 
 const ON_DR_SECONDARY = { onDrSecondary: 'dr-operation', states: ['active', 'dr-secondary'] } as const;
-/** They ask other nodes, which a transaction must not wait for. */
+/** These operations call other nodes, which a transaction must not wait for. */
 const WITH_TOKEN = { access: 'token', outsideTransaction: true, ...ON_DR_SECONDARY } as const;
-/** Clients that carry a DR operation token in the body write where others read. */
+/** A read through POST, for clients that send a DR operation token in the body. */
 const READ_BY_UPDATE = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 
 export const sysStorageRaftConfiguration = declare({
@@ -114,7 +114,7 @@ that carries nothing but its DR operation token shows the settings.`,
   },
 });
 
-/** A joining node has no token. It proves the seal instead. */
+/** A joining node has no token. It proves that it can open the seal instead. */
 const JOINING = { access: 'unauthenticated', states: UNSEALED, outsideTransaction: true } as const;
 
 export const sysStorageRaftBootstrapChallenge = declare({
@@ -212,9 +212,9 @@ node that has data is never changed.`,
 const SNAPSHOT = `A snapshot is one file with all data of this cluster, encrypted as in storage: it requires the
 unseal keys of the cluster that it was taken from.`;
 
-/** They take as long as there is data, and hold no other request up. */
-const OF_ANY_SIZE = { access: 'token', outsideTransaction: true } as const;
-const UPLOAD = { ...OF_ANY_SIZE, stream: 'upload' } as const;
+/** These operations take time in proportion to the data, and must not block other requests. */
+const LONG_RUNNING = { access: 'token', outsideTransaction: true } as const;
+const UPLOAD = { ...LONG_RUNNING, stream: 'upload' } as const;
 
 export const sysStorageRaftSnapshot = declare({
   backend: 'sys',
@@ -231,7 +231,7 @@ given as X-Vault-Token.`,
     },
   },
   operations: {
-    read: { summary: 'Save a snapshot.', stream: 'download', ...OF_ANY_SIZE, ...ON_DR_SECONDARY },
+    read: { summary: 'Save a snapshot.', stream: 'download', ...LONG_RUNNING, ...ON_DR_SECONDARY },
     update: { summary: 'Restore a snapshot.', ...UPLOAD, status: 204 },
   },
 });
@@ -285,7 +285,7 @@ audit devices that the snapshot names, which may create an empty file.`,
   operations: { update: { summary: 'Start a dry run.', ...UPLOAD, access: 'sudo' } },
 });
 
-const ALSO_PENDING = { ...OF_ANY_SIZE, duringRestore: true } as const;
+const ALSO_PENDING = { ...LONG_RUNNING, duringRestore: true } as const;
 
 export const sysStorageRaftConversion = declare({
   backend: 'sys',
@@ -309,7 +309,7 @@ The report of a restore is stored; that of a dry run is kept in the memory of th
   },
   operations: {
     read: { summary: 'Show the status and the report.', ...ALSO_PENDING },
-    update: { summary: 'Submit a key share to a dry run.', ...OF_ANY_SIZE },
+    update: { summary: 'Submit a key share to a dry run.', ...LONG_RUNNING },
     delete: {
       summary: 'Cancel it, or dismiss the notice of a failed restore.',
       ...ALSO_PENDING,

@@ -72,7 +72,7 @@ export const sysToolsRandomSourceBytes = declare({
   },
 });
 
-/** Generated clients send this parameter of the path in the body. */
+/** Generated clients send this path parameter in the body. */
 export const URL_ALGORITHM = {
   type: 'string',
   sameAs: 'algorithm',
@@ -90,7 +90,7 @@ export const HASH_FIELDS = {
   },
 } as const satisfies Readonly<Record<string, Field>>;
 
-/** Those of the families SHA-2 and SHA-3. */
+/** The SHA-2 and SHA-3 algorithms. */
 export const HASHES: readonly string[] = ['sha2', 'sha3'].flatMap((family) =>
   [224, 256, 384, 512].map((bits) => `${family}-${bits}`),
 );

@@ -1,8 +1,8 @@
-/** sys/monitor and sys/in-flight-req: what the node does at the moment. */
+/** sys/monitor and sys/in-flight-req: a node's live log and the requests in progress. */
 import { declare } from '../endpoint.ts';
 
-/** It is the node that is looked at, not its data. */
-const LOOK = { access: 'token', outsideTransaction: true, states: ['standby', 'active'] } as const;
+/** These operations inspect the node, not its data. */
+const INSPECT_NODE = { access: 'token', outsideTransaction: true, states: ['standby', 'active'] } as const;
 
 export const sysMonitor = declare({
   backend: 'sys',
@@ -26,7 +26,7 @@ or stops serving. A client that reads too slowly loses lines, and gets a line wi
       description: 'Log format: standard or json.',
     },
   },
-  operations: { read: { summary: 'Follow the log.', stream: 'log', ...LOOK } },
+  operations: { read: { summary: 'Follow the log.', stream: 'log', ...INSPECT_NODE } },
 });
 
 export const sysInFlightReq = declare({
@@ -36,5 +36,5 @@ export const sysInFlightReq = declare({
   description: `By request ID, as the audit log has it: when each began, from which address and client it came, and
 what it asks for. The request for the list is among them.`,
   fields: {},
-  operations: { read: { summary: 'List the requests in flight.', ...LOOK } },
+  operations: { read: { summary: 'List the requests in flight.', ...INSPECT_NODE } },
 });

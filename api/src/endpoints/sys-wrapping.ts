@@ -1,4 +1,4 @@
-/** sys/wrapping: answers inside of single-use tokens. */
+/** sys/wrapping: response wrapping with single-use tokens. */
 import { declare, type Field } from '../endpoint.ts';
 
 const TOKEN = {

@@ -1,4 +1,4 @@
-/** What an auth method may fix for the tokens it gives out. */
+/** The token settings that all auth methods share. */
 import type { Field } from '../endpoint.ts';
 
 export const TOKEN_FIELDS = {

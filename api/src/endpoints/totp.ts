@@ -1,4 +1,4 @@
-/** Codes that change with the time (RFC 6238). */
+/** The TOTP secrets engine: time-based one-time passwords (RFC 6238). */
 import { declare } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 

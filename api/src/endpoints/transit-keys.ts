@@ -1,4 +1,4 @@
-/** Encryption as a service: the keys themselves. */
+/** The transit secrets engine: key management. */
 import { declare, type Field } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 

@@ -1,4 +1,4 @@
-/** Encryption as a service: what is done with keys. */
+/** The transit secrets engine: cryptographic operations. */
 import { declare, type Field } from '../endpoint.ts';
 import { HASHES, URL_ALGORITHM } from './sys-tools.ts';
 import { TRANSIT_KEY_NAME, TRANSIT_KEY_TYPES } from './transit-keys.ts';

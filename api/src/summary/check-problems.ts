@@ -1,12 +1,12 @@
-/** The readiness checks of a site as problems, and the backups and the token, which only the primary knows. Pure. */
+/** Derives problems from a site's readiness checks, and from the backups and the token, which only the primary knows. Pure. */
 import { THRESHOLDS } from '../conditions/condition.ts';
 import { isCoolingDown } from '../conditions/released.ts';
 import { CONDITIONS, codeOf } from '../conditions/table.ts';
 import type { Reported } from '../dr-status.ts';
 import type { Check } from '../failover.ts';
 import { utc } from '../time.ts';
-import { checksOf, type Facts, nameOf, type Site } from './facts.ts';
-import { found, type Occurrence } from './problem.ts';
+import { checksOf, clusterLabel, type Facts, type Site } from './facts.ts';
+import { type Occurrence, occurrenceOf } from './problem.ts';
 
 export function checkProblems(site: Site, primary: Site | undefined, facts: Facts): readonly Occurrence[] {
   const failed = failedBackups(facts).map(({ name }) => name);
@@ -14,7 +14,7 @@ export function checkProblems(site: Site, primary: Site | undefined, facts: Fact
   const isHeld = site.state === 'serving' && (auto.paused || isCoolingDown(auto));
   return checksOf(site)
     .filter(({ name, subject }) => name !== 'backup' || !failed.includes(subject))
-    .filter((check) => check.state !== 'go' && isNews(check, site, primary))
+    .filter((check) => check.state !== 'go' && isReportable(check, site, primary))
     .map(
       ({
         name = '',
@@ -28,7 +28,7 @@ export function checkProblems(site: Site, primary: Site | undefined, facts: Fact
         code: Object.hasOwn(CONDITIONS, code) ? code : 'not-ready',
         variant: name === 'auto-failover' && isHeld ? 'held' : 'check',
         site,
-        text: `${nameOf(site)}${subject && ` (${name === 'backup' ? 'backup ' : ''}${subject})`}: ${reason}`,
+        text: `${clusterLabel(site)}${subject && ` (${name === 'backup' ? 'backup ' : ''}${subject})`}: ${reason}`,
         values: { remedy },
         isMinor: state !== 'stop' || site.state !== 'serving',
       }),
@@ -40,11 +40,14 @@ export function primaryProblems(site: Site, facts: Facts): readonly Occurrence[]
   return [
     ...failedBackups(facts).map(({ name = '', last_error, proof }) => {
       const what = last_error ? 'backup' : 'restore test of';
-      return found('backup', { site, values: { what, name, reason: last_error || proof?.error || '' } });
+      return occurrenceOf('backup', {
+        site,
+        values: { what, name, reason: last_error || proof?.error || '' },
+      });
     }),
-    ...(backups?.length === 0 ? [found('no-backup', { site })] : []),
+    ...(backups?.length === 0 ? [occurrenceOf('no-backup', { site })] : []),
     ...(tokenExpires - now < THRESHOLDS.tokenSeconds * 1000
-      ? [found('token', { site, values: { time: utc(tokenExpires), role: tokenRole } })]
+      ? [occurrenceOf('token', { site, values: { time: utc(tokenExpires), role: tokenRole } })]
       : []),
   ];
 }
@@ -53,11 +56,15 @@ export function primaryProblems(site: Site, facts: Facts): readonly Occurrence[]
 export function storageNotes(site: Site): readonly string[] {
   return checksOf(site)
     .filter(({ name, subject, state }) => name === 'storage' && subject !== 'raft' && state === 'warn')
-    .map(({ reason }) => `${nameOf(site)}: ${reason}`);
+    .map(({ reason }) => `${clusterLabel(site)}: ${reason}`);
 }
 
-/** False for what another rule reports with more context, and for routine reminders. */
-function isNews({ name, subject, state }: Reported<Check>, site: Site, primary: Site | undefined): boolean {
+/** Whether a check is reported as a problem. False for what another rule reports with more context, and for routine reminders. */
+function isReportable(
+  { name, subject, state }: Reported<Check>,
+  site: Site,
+  primary: Site | undefined,
+): boolean {
   const active = site.nodes.find((node) => node.state === 'active');
   const isEcho = site !== primary && (primary === undefined || primary.status !== undefined);
   if (subject === 'this node' && active?.unfit) return false;

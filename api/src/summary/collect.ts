@@ -6,11 +6,11 @@
  */
 import type { BackupStatus } from '../backup.ts';
 import type { Reported, ReportedStatus } from '../dr-status.ts';
-import type { Cluster, Readiness, Sighting, WhoServes } from '../failover.ts';
+import type { Cluster, ObservedCluster, Readiness, WhoServes } from '../failover.ts';
 import type { Topology, TopologyCluster } from '../history.ts';
 import { apiAddressesOf, isUp, type NodeHealth } from '../node-health.ts';
 import { onCallRoleOf } from '../operator-policies.ts';
-import { sightingOf } from '../who-serves.ts';
+import { observedClusterOf } from '../who-serves.ts';
 import {
   addressOf,
   awaitsStrandedCount,
@@ -44,12 +44,12 @@ export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
   readonly read: Read;
   /** From earlier runs, for when that node names no cluster. */
   readonly known?: readonly KnownSite[];
-  /** What a browser has found itself. */
-  readonly sightings?: readonly Sighting[] | undefined;
+  /** Cluster states that a browser has observed itself. */
+  readonly sightings?: readonly ObservedCluster[] | undefined;
   readonly network?: Network;
 };
 
-type Lead = KnownSite & Reported<Sighting>;
+type Lead = KnownSite & Reported<ObservedCluster>;
 type Token = { type: string; orphan: boolean; policies: readonly string[]; expire_time: string | null };
 
 const DR = 'sys/replication/dr';
@@ -158,7 +158,7 @@ function leadsOf(who: Reported<WhoServes> | undefined, asked: NodeHealth, source
   const { status, known = [] } = sources;
   const blank = { cluster_name: '', cluster_id: '', api_address: asked.api_address };
   const self = { cluster_name: status?.cluster_name ?? '', this_cluster: true };
-  const named: readonly Reported<Sighting>[] | undefined = who?.clusters?.length
+  const named: readonly Reported<ObservedCluster>[] | undefined = who?.clusters?.length
     ? who.clusters
     : status && [self, ...(status.peers ?? [])];
   if (named !== undefined)
@@ -192,8 +192,8 @@ async function siteOf(
       listed.nodes.map(({ address = '' }) => address),
     );
   const all = probed.length > 0 ? probed.map((node) => node.api_address) : (derived ?? lead.nodes ?? []);
-  // The operator often reaches a site that the other site does not, and the reverse.
-  const look = async (address: string) => {
+  // The operator can often reach a site that the other site cannot, and the reverse.
+  const checkHealth = async (address: string) => {
     const seen = probed.find((node) => node.api_address === address);
     if (seen !== undefined && seen.state !== 'down') return seen;
     return address === asked.api_address || (isAsked && all.length === 1)
@@ -203,7 +203,7 @@ async function siteOf(
   const isSource = !isAsked && status?.source !== undefined;
   const addresses = isSource ? [] : all.length > 0 ? all : [isAsked ? asked.api_address : api_address];
   // A load balancer or a rebuilt site answers for another cluster.
-  const nodes = (await Promise.all(addresses.map(look)))
+  const nodes = (await Promise.all(addresses.map(checkHealth)))
     .filter((node) => node !== undefined)
     .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
   const hasAllNodes = all.length > 0 && nodes.length === all.length;
@@ -236,7 +236,7 @@ function stateOf(
 
 function withStatus(site: Site, status: ReportedStatus | undefined): Site {
   if (status === undefined) return site;
-  const { state, epoch } = sightingOf(site, { data: status });
+  const { state, epoch } = observedClusterOf(site, { data: status });
   // The address leads to another cluster.
   if (state === 'unreachable') return site;
   return { ...site, status, state: site.isAsked && state === 'left' ? 'serving' : state, epoch: epoch ?? 0 };

@@ -1,13 +1,13 @@
-/** What `collect.ts` finds out about a deployment, and `summarize.ts` decides on. */
+/** The facts that `collect.ts` gathers about a deployment, from which `summarize.ts` builds the summary. */
 import type { BackupRow } from '../backup.ts';
 import type { Reported, ReportedStatus } from '../dr-status.ts';
-import type { Cluster, Sighting } from '../failover.ts';
+import type { Cluster, ObservedCluster } from '../failover.ts';
 import { isUp, type NodeHealth } from '../node-health.ts';
 
 export type Site = Cluster & {
   /** The node that was asked belongs to it. */
   readonly isAsked: boolean;
-  readonly state: Sighting['state'];
+  readonly state: ObservedCluster['state'];
   readonly epoch: number;
   readonly nodes: readonly NodeHealth[];
   /** False if `nodes` may lack some. */
@@ -37,7 +37,7 @@ export type LostWork = {
 export type PrimaryFacts = {
   readonly backups?: readonly Reported<BackupRow>[] | undefined;
   readonly lost?: LostWork | undefined;
-  /** Of the caller's token if that is the on-call token, ms since 1970. */
+  /** When the caller's token expires, in ms since 1970, if it is the on-call token. */
   readonly tokenExpires?: number | undefined;
   readonly tokenRole?: string | undefined;
 };
@@ -55,23 +55,23 @@ export type Facts = PrimaryFacts & {
   readonly sites: readonly Site[];
 };
 
-/** If several serve, the one that was promoted last. */
+/** Returns the site that serves clients. If several do, the one that was promoted last. */
 export function servingSite(sites: readonly Site[]): Site | undefined {
   return sites
     .filter(({ state }) => state === 'serving')
     .toSorted((one, other) => other.epoch - one.epoch)[0];
 }
 
-export function nameOf({ cluster_name, api_address }: Cluster): string {
+export function clusterLabel({ cluster_name, api_address }: Cluster): string {
   return cluster_name || api_address;
 }
 
-/** A node of the site that takes commands now. */
+/** Returns the address of a node of the site that accepts commands now. */
 export function addressOf(site: Site): string {
-  return (inState(site, 'active')[0] ?? inState(site, 'standby')[0] ?? site).api_address;
+  return (nodesInState(site, 'active')[0] ?? nodesInState(site, 'standby')[0] ?? site).api_address;
 }
 
-/** An earlier release has no verdict, and checks only its host. */
+/** Returns a site's readiness checks. An earlier release reports no readiness, only host checks. */
 export function checksOf({ status }: Pick<Site, 'status'>) {
   return status?.verdict?.checks ?? status?.checks ?? [];
 }
@@ -97,11 +97,11 @@ export function isRunning({ nodes, status }: Site): boolean {
   return status !== undefined || nodes.some(isUp);
 }
 
-export function inState({ nodes }: Site, wanted: NodeHealth['state']): readonly NodeHealth[] {
+export function nodesInState({ nodes }: Site, wanted: NodeHealth['state']): readonly NodeHealth[] {
   return nodes.filter(({ state }) => state === wanted);
 }
 
-export function listOf(nodes: readonly NodeHealth[]): string {
+export function addressList(nodes: readonly NodeHealth[]): string {
   return nodes.map(({ api_address }) => api_address).join(', ');
 }
 

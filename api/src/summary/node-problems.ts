@@ -3,18 +3,18 @@ import { NO_FAILOVER, NO_SERVICE } from '../conditions/shared-advice.ts';
 import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { isUp, NODE_FAULTS, type NodeHealth } from '../node-health.ts';
 import {
+  addressList,
   awaitsFormerPrimary,
   checksOf,
+  clusterLabel,
   type Facts,
   failedCheckOf,
-  inState,
   isRunning,
-  listOf,
-  nameOf,
+  nodesInState,
   responds,
   type Site,
 } from './facts.ts';
-import { found, type Occurrence } from './problem.ts';
+import { type Occurrence, occurrenceOf } from './problem.ts';
 
 /** The other causes lie outside the node, and show as a problem of the link or the witness. */
 const UNFIT: Readonly<Record<string, Code>> = {
@@ -27,12 +27,12 @@ const UNFIT: Readonly<Record<string, Code>> = {
 /** Some nodes respond, but too few voters, and unsealing them would not help. */
 export function lacksQuorum(site: Site): boolean {
   if (!responds(site) || isRunning(site)) return false;
-  const count = (state: NodeHealth['state']) => inState(site, state).length;
+  const count = (state: NodeHealth['state']) => nodesInState(site, state).length;
   const lacksMajority = site.nodes.some(({ raft }) => raft) && count('down') * 2 >= site.nodes.length;
   return lacksMajority || (count('no-quorum') > 0 && count('sealed') === 0);
 }
 
-/** No key helps a node that is sealed for want of a quorum or of its key service. */
+/** Whether the queried node needs key shares. They do not help a node that is sealed because it lacks a quorum or its key service. */
 export function askedNeedsShares({ asked, sites }: Facts): boolean {
   if (asked.state !== 'sealed' || asked.seal_state !== undefined) return false;
   return !sites.some((site) => site.isAsked && lacksQuorum(site));
@@ -48,9 +48,9 @@ export function nodeProblems(site: Site, facts: Facts, isOutage: boolean): reado
   ];
 }
 
-/** The cluster's own view decides, because a firewall may hide a healthy node. */
+/** Returns the nodes that did not respond, but that their cluster reports as healthy: a firewall may hide them. */
 export function hiddenNodes(site: Site): readonly NodeHealth[] {
-  return raftCheckOf(site)?.state === 'go' || !responds(site) ? inState(site, 'down') : [];
+  return raftCheckOf(site)?.state === 'go' || !responds(site) ? nodesInState(site, 'down') : [];
 }
 
 function raftCheckOf(site: Site) {
@@ -63,9 +63,10 @@ function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
   const unfit = isUp(node) ? UNFIT[node.unfit ?? ''] : undefined;
   const path = `sys/replication/${site.state === 'standby' ? 'dr/secondary/' : ''}merkle-check`;
   return [
-    unfit && found(unfit, at),
-    node.isolated && found('isolated-copy', at),
-    node.damaged && found('damage', { ...at, variant: isActive ? undefined : 'standby', values: { path } }),
+    unfit && occurrenceOf(unfit, at),
+    node.isolated && occurrenceOf('isolated-copy', at),
+    node.damaged &&
+      occurrenceOf('damage', { ...at, variant: isActive ? undefined : 'standby', values: { path } }),
   ].filter((one) => one !== undefined);
 }
 
@@ -92,19 +93,21 @@ function missingNodes(site: Site): readonly Occurrence[] {
   const raft = raftCheckOf(site);
   if (missing.length > 0) return missing.map((node) => missingNode(node, site));
   if (raft !== undefined && raft.state !== 'go')
-    return [found('node-down', { site, variant: 'check', text: `${nameOf(site)}: ${raft.reason}` })];
+    return [
+      occurrenceOf('node-down', { site, variant: 'check', text: `${clusterLabel(site)}: ${raft.reason}` }),
+    ];
   // A cluster stops announcing a node that has been down for a while.
   const lacksOne = raft === undefined && site.hasAllNodes && site.nodes.length === 2 && site.nodes[0]?.raft;
-  return lacksOne ? [found('node-down', { site, variant: 'unlisted' })] : [];
+  return lacksOne ? [occurrenceOf('node-down', { site, variant: 'unlisted' })] : [];
 }
 
 function missingNode(node: NodeHealth, site: Site): Occurrence {
-  const subject = `The node ${node.api_address} of ${nameOf(site)}`;
+  const subject = `The node ${node.api_address} of ${clusterLabel(site)}`;
   const values = { subject, risk: CONDITIONS['node-down'].risk };
   const at = { site, nodes: [node], target: node, values, isMinor: true };
-  if (node.state === 'sealed') return found('sealed', { ...at, variant: node.seal_state });
-  if (node.state === 'no-quorum') return found('quorum', { ...at, variant: 'node' });
-  return found('node-down', { ...at, variant: node.state === 'down' ? undefined : 'apart' });
+  if (node.state === 'sealed') return occurrenceOf('sealed', { ...at, variant: node.seal_state });
+  if (node.state === 'no-quorum') return occurrenceOf('quorum', { ...at, variant: 'node' });
+  return occurrenceOf('node-down', { ...at, variant: node.state === 'down' ? undefined : 'apart' });
 }
 
 /** Some nodes respond, and none works. */
@@ -115,12 +118,12 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Occurrence {
     : 'This node serves nothing. The state of the other nodes is unknown.';
   const at = { site, isMinor: !(site.hasAllNodes && isOutage) };
   if (lacksQuorum(site)) {
-    const down = inState(site, 'down');
-    const voters = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
+    const down = nodesInState(site, 'down');
+    const voters = down.length > 0 ? `the servers on ${addressList(down)}` : 'the missing voters';
     const failover = isOutage ? failoverAdvice(site, facts) : '';
-    return found('quorum', { ...at, values: { risk, voters, failover } });
+    return occurrenceOf('quorum', { ...at, values: { risk, voters, failover } });
   }
-  const [sealed] = inState(site, 'sealed');
+  const [sealed] = nodesInState(site, 'sealed');
   if (sealed !== undefined) {
     const isFormerPrimaryAway = facts.sites.some(
       (one) => one.state === 'serving' && awaitsFormerPrimary(one),
@@ -128,12 +131,18 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Occurrence {
     const caution = isFormerPrimaryAway
       ? ' If it is the former primary, keep clients away from it first: it may accept writes until it is fenced.'
       : '';
-    const values = { risk, subject: nameOf(site), caution };
-    return found('sealed', { ...at, nodes: [sealed], target: sealed, variant: sealed.seal_state, values });
+    const values = { risk, subject: clusterLabel(site), caution };
+    return occurrenceOf('sealed', {
+      ...at,
+      nodes: [sealed],
+      target: sealed,
+      variant: sealed.seal_state,
+      values,
+    });
   }
   const target = site.nodes.find(({ state }) => state !== 'down') ?? facts.asked;
   const variant = target.state === 'not-joined' ? target.state : undefined;
-  return found('no-active-node', { ...at, target, variant, values: { risk } });
+  return occurrenceOf('no-active-node', { ...at, target, variant, values: { risk } });
 }
 
 /** Empty unless a running DR secondary may follow `site` and fails no readiness check. */

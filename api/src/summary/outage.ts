@@ -8,8 +8,8 @@ import { isLinkRefused } from '../conditions/released.ts';
 import type { Variant } from '../conditions/table.ts';
 import { utcOf } from '../time.ts';
 import { bestFailoverTarget } from '../who-serves.ts';
-import { checksOf, type Facts, failedCheckOf, nameOf, responds, type Site } from './facts.ts';
-import { found, type Occurrence } from './problem.ts';
+import { checksOf, clusterLabel, type Facts, failedCheckOf, responds, type Site } from './facts.ts';
+import { type Occurrence, occurrenceOf } from './problem.ts';
 
 /** A promotion and the election before it. */
 const TAKEOVER_SECONDS_MAX = 30;
@@ -28,15 +28,16 @@ export function outageProblems({ sites }: Facts): readonly Occurrence[] {
   const followed = others.find(({ cluster_id }) => cluster_id === best?.status?.serving?.cluster_id);
   const suspects = followed ? [followed] : others;
   const suspect = (wanted: Site['state']) => suspects.find(({ state }) => state === wanted);
-  const primary = suspects.map(nameOf).join(' or ') || best?.status?.serving?.cluster_name || 'the primary';
+  const primary =
+    suspects.map(clusterLabel).join(' or ') || best?.status?.serving?.cluster_name || 'the primary';
   const down = (variant: Variant<'primary-down'>, values = {}, site = best) => [
-    found('primary-down', { site, variant, values: { primary, ...values } }),
+    occurrenceOf('primary-down', { site, variant, values: { primary, ...values } }),
   ];
 
   if (suspect('left')) return down('left', {}, suspect('left'));
   if (best?.status?.auto_failover?.armed && !suspect('sealed')) return [pending(best, primary)];
   const lapsed = suspect('out-of-service');
-  if (lapsed) return [found('writes-blocked', { site: lapsed, variant: 'lapsed' })];
+  if (lapsed) return [occurrenceOf('writes-blocked', { site: lapsed, variant: 'lapsed' })];
   if (suspects.some(responds) || sites.length === 0) return [];
   if (suspect('sealed')) return down('sealed');
   if (best === undefined) return down('alone');
@@ -68,7 +69,7 @@ export function outageProblems({ sites }: Facts): readonly Occurrence[] {
 function pending(site: Site, primary: string): Occurrence {
   const { delay = 0, ttl = 0 } = site.status?.auto_failover ?? {};
   const silence = Math.round(site.status?.seconds_since_contact ?? 0);
-  return found('failover-pending', {
+  return occurrenceOf('failover-pending', {
     site,
     variant: silence <= delay + ttl + TAKEOVER_SECONDS_MAX ? 'waiting' : undefined,
     values: { primary, silence, delay, loss: lossOf(site) },

@@ -12,7 +12,7 @@ import { CONDITIONS, type Code, type Variant } from '../conditions/table.ts';
 import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
 import type { NodeHealth } from '../node-health.ts';
 import { shellWord } from '../shell-word.ts';
-import { addressOf, type Facts, isRunning, listOf, nameOf, type Site } from './facts.ts';
+import { addressList, addressOf, clusterLabel, type Facts, isRunning, type Site } from './facts.ts';
 
 export type Occurrence = {
   readonly code: Code;
@@ -49,14 +49,15 @@ export type Problem = Pick<Advice, 'kind' | 'severity' | 'text' | 'risk' | 'aler
 
 const SEVERITIES: readonly Severity[] = ['critical', 'warning', 'unknown'];
 
-export function found<C extends Code>(
+/** Creates an occurrence of the condition `code`. */
+export function occurrenceOf<C extends Code>(
   code: C,
   more: Omit<Occurrence, 'code' | 'variant'> & { readonly variant?: Variant<C> | undefined },
 ): Occurrence {
   return { code, ...more };
 }
 
-/** Causes first, and of those the worst. A cause is as severe as its worst consequence. */
+/** Converts occurrences to problems, causes first and the worst of those first. A cause is as severe as its worst consequence. */
 export function problemsOf(
   all: readonly Occurrence[],
   { asked, sites }: Pick<Facts, 'asked' | 'sites'>,
@@ -87,7 +88,10 @@ export function problemsOf(
     );
 }
 
-/** Addresses and IDs come from servers, and the operator pastes the result into a shell. */
+/**
+ * Builds a shell-quoted command for `address`. Addresses and IDs come from servers, and the operator pastes the result into a
+ * shell.
+ */
 export function commandAt(address: string, name: string, ...args: readonly string[]): string {
   return [name, ...[`-address=${address}`, ...args].map(shellWord)].join(' ');
 }
@@ -124,11 +128,11 @@ function problemOf(occurrence: Occurrence, asked: string, manualHost: string): P
   const [{ severity, kind, text, risk, section, alert }, next] = [advice, stepOf(advice)];
   const address = target && 'nodes' in target ? addressOf(target) : (target?.api_address ?? asked);
   const isAsked = target && 'nodes' in target ? target.isAsked : address === asked;
-  const name = site ? nameOf(site) : '';
-  const where = `on ${listOf(nodes)} (${name})`;
+  const name = site ? clusterLabel(site) : '';
+  const where = `on ${addressList(nodes)} (${name})`;
   const values = {
     site: name,
-    nodes: listOf(nodes),
+    nodes: addressList(nodes),
     where,
     address,
     asked,

@@ -1,17 +1,17 @@
 /** What is wrong between the clusters while one of them serves, including the work that a failover leaves. Pure. */
 import { utcOf } from '../time.ts';
 import {
+  addressList,
   awaitsFormerPrimary,
   checksOf,
+  clusterLabel,
   type Facts,
   isRunning,
   type LostWork,
-  listOf,
-  nameOf,
   responds,
   type Site,
 } from './facts.ts';
-import { found, type Occurrence } from './problem.ts';
+import { type Occurrence, occurrenceOf } from './problem.ts';
 
 export function replicationProblems(primary: Site, { sites, lost }: Facts): readonly Occurrence[] {
   const others = sites.filter((site) => site !== primary && isMember(site, primary));
@@ -24,7 +24,7 @@ export function replicationProblems(primary: Site, { sites, lost }: Facts): read
   ];
 }
 
-/** A cluster stays in the list of peers after it was revoked or retired. */
+/** Whether a site still belongs to the replication set. A cluster stays in the list of peers after it was revoked or retired. */
 export function isMember(site: Site, primary: Site | undefined): boolean {
   if (site.isAsked || primary === undefined) return true;
   if (site.state === 'left') return false;
@@ -46,17 +46,17 @@ function isConnected(site: Site, { status }: Site): boolean {
 }
 
 function peerProblem(site: Site, primary: Site): Occurrence | undefined {
-  const values = { primary: nameOf(primary), peer: nameOf(site) };
+  const values = { primary: clusterLabel(primary), peer: clusterLabel(site) };
   if (site.state === 'serving') {
     const isOlder = site.epoch > 0 && site.epoch < primary.epoch;
-    return found('split-brain', { site, values, variant: isOlder ? undefined : 'undecided' });
+    return occurrenceOf('split-brain', { site, values, variant: isOlder ? undefined : 'undecided' });
   }
   if (site.state === 'replaced' || site.state === 'out-of-service' || site.status?.role === 'idle')
     return rejoinProblem(site, primary);
   if (site.state === 'standby') return site.status?.source ? undefined : linkProblem(site, primary);
   if (responds(site)) return undefined;
   const { last_promotion } = primary.status ?? {};
-  const addresses = ` (${listOf(site.nodes) || site.api_address})`;
+  const addresses = ` (${addressList(site.nodes) || site.api_address})`;
   const away = tookOverAutomatically(primary) ? 'auto-failover' : 'old-primary-away';
   const all = { ...values, addresses, time: utcOf(last_promotion?.time ?? '') };
   // A secondary that has enrolled since the failover is not the former primary.
@@ -64,8 +64,8 @@ function peerProblem(site: Site, primary: Site): Occurrence | undefined {
     ({ cluster_name }) => cluster_name === site.cluster_name,
   );
   return awaitsFormerPrimary(primary) && (!isEnrolled || tookOverAutomatically(primary))
-    ? found(away, { site: primary, values: all })
-    : found('secondary-down', { site, values: all });
+    ? occurrenceOf(away, { site: primary, values: all })
+    : occurrenceOf('secondary-down', { site, values: all });
 }
 
 function tookOverAutomatically({ status, epoch }: Site): boolean {
@@ -77,10 +77,10 @@ function rejoinProblem(site: Site, primary: Site): Occurrence {
   const isAutomatic = site.status
     ? state === 'running' || state === 'retrying'
     : tookOverAutomatically(primary);
-  const values = { primary: nameOf(primary), peer: nameOf(site), reason };
-  // A fenced cluster has heard from its successor, so the link has worked.
+  const values = { primary: clusterLabel(primary), peer: clusterLabel(site), reason };
+  // A fenced cluster has been contacted by its successor, so the link has worked.
   const byHand = site.state === 'replaced' ? undefined : 'unlinked';
-  return found('fenced', { site, values, variant: isAutomatic ? 'rejoining' : byHand });
+  return occurrenceOf('fenced', { site, values, variant: isAutomatic ? 'rejoining' : byHand });
 }
 
 function linkProblem(site: Site, primary: Site): Occurrence | undefined {
@@ -95,21 +95,34 @@ function linkProblem(site: Site, primary: Site): Occurrence | undefined {
     return rejoinProblem(site, primary);
   const lag = failing('lag') ?? failing('epoch');
   if (!isCut && lag === undefined) return undefined;
-  const values = { primary: nameOf(primary), peer: nameOf(site), reason: lag?.reason ?? '' };
+  const values = { primary: clusterLabel(primary), peer: clusterLabel(site), reason: lag?.reason ?? '' };
   return primary.status?.protection?.protected
-    ? found(isCut ? 'link-down' : 'secondary-behind', { site, values })
-    : found('unprotected', { site: primary, target: site, values, variant: isCut ? undefined : 'behind' });
+    ? occurrenceOf(isCut ? 'link-down' : 'secondary-behind', { site, values })
+    : occurrenceOf('unprotected', {
+        site: primary,
+        target: site,
+        values,
+        variant: isCut ? undefined : 'behind',
+      });
 }
 
 function protectionProblems(site: Site): readonly Occurrence[] {
   const { mode, protection } = site.status ?? {};
   if (mode === 'disabled' || protection?.known === 0)
-    return [found('no-secondary', { site, variant: mode === 'disabled' ? mode : undefined })];
+    return [occurrenceOf('no-secondary', { site, variant: mode === 'disabled' ? mode : undefined })];
   if (protection === undefined || (protection.protected && protection.connected === protection.known))
     return [];
-  const values = { primary: nameOf(site), count: protection.caught_up ?? 0, known: protection.known ?? 0 };
+  const values = {
+    primary: clusterLabel(site),
+    count: protection.caught_up ?? 0,
+    known: protection.known ?? 0,
+  };
   return [
-    found(protection.protected ? 'secondary-behind' : 'unprotected', { site, variant: 'counted', values }),
+    occurrenceOf(protection.protected ? 'secondary-behind' : 'unprotected', {
+      site,
+      variant: 'counted',
+      values,
+    }),
   ];
 }
 
@@ -119,11 +132,15 @@ function lostProblems(site: Site, { revocable, undecided, sets }: LostWork): rea
   const event = ofFailover.length > 0 ? 'failover' : 'restore';
   const variant = ofFailover.length < sets.length ? 'restore' : undefined;
   return [
-    found('revived', { site, variant, values: { event, count: revocable } }),
-    ...ofFailover.map(({ id, ready }) => found('lost-writes', { site, values: { id, count: ready } })),
+    occurrenceOf('revived', { site, variant, values: { event, count: revocable } }),
+    ...ofFailover.map(({ id, ready }) => occurrenceOf('lost-writes', { site, values: { id, count: ready } })),
     ...ofFailover.map(({ id, undecided: count }) =>
-      found('lost-writes', { site, variant: 'conflicts', values: { id, count } }),
+      occurrenceOf('lost-writes', { site, variant: 'conflicts', values: { id, count } }),
     ),
-    found('lost-writes', { site, variant: 'revocations', values: { count: ofFailover.length && undecided } }),
+    occurrenceOf('lost-writes', {
+      site,
+      variant: 'revocations',
+      values: { count: ofFailover.length && undecided },
+    }),
   ].filter(({ values }) => values?.['count'] !== 0);
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReportedStatus } from '../dr-status.ts';
 import { nodeHealthOf } from '../node-health.ts';
-import { sightingOf, whoServes } from '../who-serves.ts';
+import { observedClusterOf, whoServes } from '../who-serves.ts';
 import { collectFacts, type Read } from './collect.ts';
 import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
 import { askedNeedsShares } from './node-problems.ts';
@@ -378,7 +378,7 @@ test('the status and the list of who serves name the same failover target, the o
   const newer = { ...b({ last_wal: 700 }), epoch: 2 };
   assert.match(summarize(of(dead('a'), older, newer)).problems[0]?.next.command ?? '', /failover \S+b1$/);
   const sightings = [older, newer].map((one) =>
-    sightingOf(one, {
+    observedClusterOf(one, {
       data: { mode: 'secondary', epoch: { counter: one.epoch }, last_wal: one.status?.last_wal },
     }),
   );

@@ -6,23 +6,23 @@ import { isUp } from '../node-health.ts';
 import { utcOf } from '../time.ts';
 import { checkProblems, primaryProblems, storageNotes } from './check-problems.ts';
 import {
+  addressList,
   addressOf,
   awaitsFormerPrimary,
   awaitsStrandedCount,
   checksOf,
+  clusterLabel,
   type Facts,
   hasStrandedWrites,
-  inState,
   isRunning,
-  listOf,
-  nameOf,
+  nodesInState,
   responds,
   type Site,
   servingSite,
 } from './facts.ts';
 import { hiddenNodes, lacksQuorum, nodeProblems } from './node-problems.ts';
 import { outageProblems } from './outage.ts';
-import { found, type Occurrence, type Problem, problemsOf } from './problem.ts';
+import { type Occurrence, occurrenceOf, type Problem, problemsOf } from './problem.ts';
 import { isMember, replicationProblems } from './replication-problems.ts';
 
 export type Summary = {
@@ -59,7 +59,7 @@ export function summarize(facts: Facts): Summary {
   const gaps = gapsOf(facts, sites, primary);
   const occurrences =
     exported && !primary
-      ? [found('writes-blocked', { site: exported, variant: 'exported' })]
+      ? [occurrenceOf('writes-blocked', { site: exported, variant: 'exported' })]
       : [
           ...(primary ? [...replicationProblems(primary, facts), ...primaryProblems(primary, facts)] : []),
           ...(primary || (isBlind && sites.some(responds)) ? [] : outageProblems(facts)),
@@ -102,14 +102,14 @@ export function servingLine({ serving }: Summary): string {
 
 function siteLine(site: Site, occurrences: readonly Occurrence[]): string {
   const { nodes, hasAllNodes } = site;
-  const up = nodes.length - inState(site, 'down').length;
-  const sealed = inState(site, 'sealed').length;
+  const up = nodes.length - nodesInState(site, 'down').length;
+  const sealed = nodesInState(site, 'sealed').length;
   const ofThem = sealed > 0 ? ` (${sealed} sealed)` : '';
   const count = hasAllNodes && nodes.length > 1 ? `, ${up} of ${nodes.length} nodes up${ofThem}` : '';
   // The status of a site across a partition may be unread.
   const mustRejoin = occurrences.some((one) => one.code === 'fenced' && one.site === site);
   const isIdle = site.state === 'standby' && (mustRejoin || site.status?.role === 'idle');
-  return `${nameOf(site)}: ${roleOf(site)}${count}${isIdle ? ', follows no active primary' : ''}`;
+  return `${clusterLabel(site)}: ${roleOf(site)}${count}${isIdle ? ', follows no active primary' : ''}`;
 }
 
 function roleOf(site: Site): string {
@@ -129,13 +129,15 @@ function addressProblems(
     isExpired &&
     !sites.some(({ nodes }) => nodes.some(({ faults }) => faults?.includes('certificate-expired')))
   )
-    return [found('certificate-expired', { site: primary, values: { where: `on ${asked.api_address}` } })];
+    return [
+      occurrenceOf('certificate-expired', { site: primary, values: { where: `on ${asked.api_address}` } }),
+    ];
   if (asked.state !== 'down' || isNode || (primary === undefined && sites.length > 0)) return [];
-  return [found('public-address', { site: primary, variant: primary ? 'asked' : 'blind' })];
+  return [occurrenceOf('public-address', { site: primary, variant: primary ? 'asked' : 'blind' })];
 }
 
 function gap(text: string, variant: Variant<'unchecked'> | undefined, site?: Site): Gap {
-  return { text, problem: found('unchecked', { variant, site }) };
+  return { text, problem: occurrenceOf('unchecked', { variant, site }) };
 }
 
 function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined): readonly Gap[] {
@@ -152,10 +154,10 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
   const older = sites.flatMap(({ nodes }) => nodes).filter((node) => isUp(node) && node.faults === undefined);
   if (older.length > 0)
     gaps.push({
-      text: `The seals, hooks and error rates of ${listOf(older)}: on that version, only the alerts cover them.`,
+      text: `The seals, hooks and error rates of ${addressList(older)}: on that version, only the alerts cover them.`,
     });
   if (primary?.status === undefined) return gaps;
-  const unseen = sites.filter((site) => site.state === 'unreachable' && !responds(site)).map(nameOf);
+  const unseen = sites.filter((site) => site.state === 'unreachable' && !responds(site)).map(clusterLabel);
   if (unseen.length > 0 && !awaitsFormerPrimary(primary))
     gaps.push({
       text: `The role of ${unseen.join(', ')}: if it is only cut off, it may have been promoted. Ask it from its own site.`,
@@ -176,7 +178,7 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
 }
 
 function siteGap(site: Site, { readsOtherSites }: Facts): Gap | undefined {
-  const name = nameOf(site);
+  const name = clusterLabel(site);
   if (site.status === undefined) {
     const seesNodes = site.hasAllNodes && isRunning(site);
     const what = site.state === 'serving' ? 'backups and lost writes' : 'readiness checks';
@@ -187,7 +189,7 @@ function siteGap(site: Site, { readsOtherSites }: Facts): Gap | undefined {
     return gap(`The readiness of ${name}: it reports none.`, 'nodes', site);
   const hidden = hiddenNodes(site);
   if (hidden.length === 0) return undefined;
-  return gap(`${listOf(hidden)}: no response here, but ${name} reports healthy nodes.`, 'nodes', site);
+  return gap(`${addressList(hidden)}: no response here, but ${name} reports healthy nodes.`, 'nodes', site);
 }
 
 function takeoverNotes({ status }: Site, { now }: Facts): readonly string[] {
@@ -200,7 +202,7 @@ function takeoverNotes({ status }: Site, { now }: Facts): readonly string[] {
 function notesOf(primary: Site, { lost }: Facts): readonly string[] {
   const { lost_writes, protection } = primary.status ?? {};
   const ofSets = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
-    const set = `stranded set ${id} on ${keeper || nameOf(primary)}`;
+    const set = `stranded set ${id} on ${keeper || clusterLabel(primary)}`;
     if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
     // A set is also the only record of a lost revocation.
     const advice = lost?.isComplete && lost.revocable + lost.undecided === 0 ? ' It can be dropped.' : '';

@@ -5,7 +5,7 @@
 
 import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
-import { isPassingStatus, jittered } from '@holdfast/api/retry';
+import { isTransientStatus, jittered } from '@holdfast/api/retry';
 import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { DialError } from '@holdfast/server/outside/dial';
 import { parseProxy, proxyFor, type Variables } from '@holdfast/server/outside/proxy';
@@ -77,7 +77,7 @@ export function pauseBeforeRetry(settings: TransportSettings, retry: number): Pr
 }
 
 function retryable(status: number): boolean {
-  return status === 412 || isPassingStatus(status);
+  return status === 412 || isTransientStatus(status);
 }
 
 async function once(settings: TransportSettings, request: Exchange, signal: AbortSignal): Promise<Answer> {

@@ -1,6 +1,6 @@
 /** `login`: gets a token and keeps it for the commands that follow. */
 
-import { ABSENT_AUTH_METHODS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { ABSENT_AUTH_METHODS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
 import { originOf } from '@holdfast/api/known-plugins';
 import { messageOf } from '@holdfast/api/values';
 import { sanitizePath } from '../client/address.ts';
@@ -71,7 +71,7 @@ Usage: {program} login [options] [AUTH K=V...]
     const type = sanitizePath(given.method) || 'token';
     const method = loginMethods[type];
     if (method === undefined) {
-      const absent = absentAt(ABSENT_AUTH_METHODS, type, '/');
+      const absent = findAbsent(ABSENT_AUTH_METHODS, type, '/');
       const withPlugin = originOf({ kind: 'auth', name: type })
         ? ". If the server runs it as a plugin, log in with Vault's CLI, or write to its login path."
         : '';

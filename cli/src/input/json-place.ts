@@ -1,5 +1,5 @@
 /** Where a text stops being JSON. The parser's own message quotes the text, which may hold secrets. */
-import { placeWithInvisible } from '@holdfast/api/invisible';
+import { positionWithInvisible } from '@holdfast/api/invisible';
 
 const TOKEN =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON asks for escapes instead of them.
@@ -43,5 +43,5 @@ function placeOf(json: string, from: number): string | undefined {
   const at = from + (/^[ \t\r\n]*/.exec(json.slice(from))?.[0].length ?? 0);
   if (at >= json.length) return undefined;
   const before = json.slice(0, at).split('\n');
-  return placeWithInvisible(`line ${before.length}, column ${(before.at(-1)?.length ?? 0) + 1}`, json, at);
+  return positionWithInvisible(`line ${before.length}, column ${(before.at(-1)?.length ?? 0) + 1}`, json, at);
 }

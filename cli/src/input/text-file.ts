@@ -1,7 +1,7 @@
-/** Files and pipes that hold text, in every encoding that `textOf` knows. */
+/** Files and pipes that hold text, in every encoding that `decodeText` knows. */
 import { readFileSync } from 'node:fs';
 import { pkcs7Pem } from '@holdfast/api/pem';
-import { NotText, textOf } from '@holdfast/api/text';
+import { decodeText, NotText } from '@holdfast/api/text';
 import { Failure } from '../failure.ts';
 
 /** The text of the file at `path`. Throws what the system says of a file that cannot be read, and BinaryInput. */
@@ -25,7 +25,7 @@ export class BinaryInput extends Failure {
 /** @param from names the source, for the message. */
 export function decoded(bytes: Uint8Array, from: string): string {
   try {
-    return textOf(bytes);
+    return decodeText(bytes);
   } catch (error) {
     if (!(error instanceof NotText)) throw error;
     throw new BinaryInput(

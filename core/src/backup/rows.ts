@@ -1,5 +1,5 @@
 /** What a cluster stores about its backups. DR secondaries get it, so settings and proofs outlive a failover. */
-import type { BackupProof } from '@holdfast/api/backup';
+import type { RestoreTestResult } from '@holdfast/api/backup';
 import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { getJson } from '../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../storage/barrier/store.ts';
@@ -14,7 +14,7 @@ export const WINDOWS_PREFIX = 'local/backup/windows/';
 export const ORDERS_PREFIX = 'own/backup/order/';
 
 export type Proofs = {
-  readonly newest?: BackupProof;
+  readonly newest?: RestoreTestResult;
   /** The time of the newest proof that passed. */
   readonly verified?: number;
   /** The proof of the newest state failed. A proof of an older moment does not make up for that. */

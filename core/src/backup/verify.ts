@@ -1,5 +1,5 @@
 /** The proof of a backup: a real restore of the destination's files into a scratch server. */
-import type { BackupProof } from '@holdfast/api/backup';
+import type { RestoreTestResult } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
 import { backupThrottle } from '../base/budget.ts';
 import { wipe } from '../base/bytes.ts';
@@ -39,11 +39,11 @@ export async function prove(
   deps: BackupDeps,
   archiver: Archiver,
   { moment, signal, progress, onRead }: RestoreTest,
-): Promise<{ readonly proof: BackupProof; readonly isDamaged: boolean }> {
+): Promise<{ readonly proof: RestoreTestResult; readonly isDamaged: boolean }> {
   const { env, barrier } = deps;
   const begun = env.clock.monotonic();
   let found = { restored_to: '', files: 0, index: 0, entries: 0, root: '', expected_root: '' };
-  const outcome = (passed: boolean, error: string): BackupProof => {
+  const outcome = (passed: boolean, error: string): RestoreTestResult => {
     const duration_ms = Math.round(env.clock.monotonic() - begun);
     return { time: rfc3339(env.clock.now()), passed, error, ...found, duration_ms };
   };

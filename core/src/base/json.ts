@@ -11,8 +11,8 @@
  * `1e400`) is kept as it was written, as JSON.rawJSON, which JSON.stringify writes back verbatim. Vault keeps stored numbers in
  * the same way (json.Number).
  */
-import { placeWithInvisible } from '@holdfast/api/invisible';
-import { NOTHING_PASSED, NotText, passedAfter, textOf, textsOf } from '@holdfast/api/text';
+import { positionWithInvisible } from '@holdfast/api/invisible';
+import { decodeText, decodeTextChunks, NotText, positionAfter, TEXT_START } from '@holdfast/api/text';
 import type { Bytes } from './bytes.ts';
 import {
   DOCUMENT_FIELDS_MAX,
@@ -79,7 +79,7 @@ export function parseJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string
 /** Like `parseJsonBody`, but in steps, for bodies of any size. */
 export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string[] = []): Steps<unknown> {
   try {
-    const reader = new Reader(textsOf(bytes), limits);
+    const reader = new Reader(decodeTextChunks(bytes), limits);
     const value = yield* reader.document();
     warnings.push(...reader.warnings());
     return value;
@@ -91,7 +91,7 @@ export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string
 /** Decodes the start of a body: some ten thousand characters. Throws like `bodyText`. */
 export function bodyPrefix(bytes: Bytes): string {
   try {
-    const [begin = ''] = textsOf(bytes);
+    const [begin = ''] = decodeTextChunks(bytes);
     return begin;
   } catch (error) {
     throw error instanceof NotText ? notText(error) : error;
@@ -101,7 +101,7 @@ export function bodyPrefix(bytes: Bytes): string {
 /** Decodes a body as text. Throws Refusal 400 that names the first invalid byte. */
 export function bodyText(bytes: Bytes): string {
   try {
-    return textOf(bytes);
+    return decodeText(bytes);
   } catch (error) {
     throw error instanceof NotText ? notText(error) : error;
   }
@@ -187,7 +187,7 @@ class Reader {
   /** Whether it is time to yield: another part, or many fields, were read since the last time. */
   #shouldYield = false;
   /** The lines and columns before `#source`. */
-  #before = NOTHING_PASSED;
+  #before = TEXT_START;
   #fields = 0;
   #entityIds = 0;
   /** The position of the first duplicate key. */
@@ -220,7 +220,7 @@ class Reader {
   }
 
   #position(at: number): string {
-    const { lines, letters } = passedAfter(this.#before, this.#source.slice(0, at));
+    const { lines, letters } = positionAfter(this.#before, this.#source.slice(0, at));
     return `line ${lines + 1}, column ${letters + 1}`;
   }
 
@@ -228,7 +228,7 @@ class Reader {
     const where =
       this.#at >= this.#source.length
         ? 'unexpected end'
-        : `malformed at ${placeWithInvisible(this.#position(this.#at), this.#source, this.#at)}`;
+        : `malformed at ${positionWithInvisible(this.#position(this.#at), this.#source, this.#at)}`;
     return badRequest(`failed to parse JSON input: ${where}`);
   }
 
@@ -239,7 +239,7 @@ class Reader {
       this.#isComplete = true;
       return false;
     }
-    this.#before = passedAfter(this.#before, this.#source.slice(0, this.#at));
+    this.#before = positionAfter(this.#before, this.#source.slice(0, this.#at));
     this.#source = this.#source.slice(this.#at) + next.value;
     this.#at = 0;
     this.#shouldYield = true;

@@ -1,5 +1,5 @@
 /** Transient failures of external services. They say nothing about the request, so none becomes a 4xx or is cached. */
-import { backoffMs, isPassingStatus, jittered } from '@holdfast/api/retry';
+import { backoffMs, isTransientStatus, jittered } from '@holdfast/api/retry';
 import type { Env, Signal } from './env.ts';
 import { Fault } from './refusal.ts';
 
@@ -18,7 +18,7 @@ const PAUSE_MS_FIRST = 250;
 
 /** Creates the error for an unexpected HTTP status: an Outage if the status is transient. */
 export function statusFault(status: number, message: string): Fault {
-  return isPassingStatus(status) ? new Outage(message) : new Fault(message);
+  return isTransientStatus(status) ? new Outage(message) : new Fault(message);
 }
 
 /** The HTTP status for a request that ended with `failure`: `OUTAGE_STATUS` for an Outage, otherwise `final`. */

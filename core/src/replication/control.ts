@@ -1,7 +1,7 @@
 /** The interface through which sys/replication/* controls this cluster's replication. */
 
 import type { DrStatus } from '@holdfast/api/dr-status';
-import type { Readiness, Sighting, WhoServes } from '@holdfast/api/failover';
+import type { ObservedCluster, Readiness, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
 import type { NodeHealth } from '@holdfast/api/node-health';
 import type { SourceDetails, SourceKeyProgress } from '@holdfast/api/warm-standby';
@@ -89,7 +89,7 @@ export interface ReplicationControl {
   readiness(): Promise<Readiness>;
   whoServes(): Promise<WhoServes>;
   /** These two contact no other cluster, and work while this node is sealed. */
-  ownSighting(): Promise<Sighting | undefined>;
+  ownSighting(): Promise<ObservedCluster | undefined>;
   peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
   /** `address` must be that of a node of the replication set. */

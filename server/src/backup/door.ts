@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { DrillAnswer } from '@holdfast/api/drill';
+import type { DrillResponse } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
 import { continueWithList, restoreMethod } from '../http/list-method.ts';
 
@@ -11,7 +11,7 @@ type Question = { method: string; target: string; headers: Record<string, string
 
 export type Door = Disposable & { readonly address: string };
 
-export async function openDoor(carry: (question: Question) => Promise<DrillAnswer>): Promise<Door> {
+export async function openDoor(carry: (question: Question) => Promise<DrillResponse>): Promise<Door> {
   const server = createServer(async (request, response) => {
     restoreMethod(request);
     response.setHeader('content-type', 'application/json');

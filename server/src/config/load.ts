@@ -1,7 +1,7 @@
 /** Reads configuration files and folders. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { NotText, textOf } from '@holdfast/api/text';
+import { decodeText, NotText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { HclError } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
@@ -118,7 +118,7 @@ export function readText(file: string, findings: Findings): string | undefined {
     return undefined;
   }
   try {
-    const text = textOf(bytes);
+    const text = decodeText(bytes);
     // In a file whose lines end with CR alone, the first comment would swallow the rest.
     return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {

@@ -1,7 +1,7 @@
 /** The values of one seal, from its stanza and the environment. No message repeats the value of a secret. */
 
 import { createHash } from 'node:crypto';
-import { withoutMark } from '@holdfast/api/text';
+import { withoutBom } from '@holdfast/api/text';
 import { parseBool } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
 import type { Placed } from './place.ts';
@@ -51,7 +51,7 @@ export class SealValues<Name extends string> {
   }
 
   text(name: Name): string | undefined {
-    return withoutMark(this.bytes(name)?.toString() ?? '').trim() || undefined;
+    return withoutBom(this.bytes(name)?.toString() ?? '').trim() || undefined;
   }
 
   /** '' after a problem. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
-import { textOf } from '@holdfast/api/text';
+import { decodeText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
 import type { Environment } from '../config/assemble.ts';
@@ -47,7 +47,8 @@ export function backupFields({ file, backup }: Description, environment: Environ
     const [, scheme, rest = ''] = /^(env|file):\/\/(.*)$/.exec(String(value)) ?? [];
     if (scheme === undefined) return [name, value];
     try {
-      const text = scheme === 'env' ? environment[rest] : textOf(readFileSync(resolve(dirname(file), rest)));
+      const text =
+        scheme === 'env' ? environment[rest] : decodeText(readFileSync(resolve(dirname(file), rest)));
       if (!text?.trim()) throw new Error(`${rest} is empty or not set`);
       return [name, text.trim()];
     } catch (error) {

@@ -9,7 +9,7 @@
 import { hash } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import type { Signal } from '@holdfast/core/base/env';
 import { SharedCache } from '@holdfast/core/base/shared-cache';
@@ -121,7 +121,7 @@ export function overKeptConnection(
           request.destroy();
           return repeat();
         }
-        if (isPassingStatus(response.statusCode ?? 0)) {
+        if (isTransientStatus(response.statusCode ?? 0)) {
           // Behind a load balancer, the retry may then reach another server.
           connection.retire();
           closeIdle();

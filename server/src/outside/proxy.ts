@@ -6,7 +6,7 @@
  */
 import type { ClientRequestArgs, OutgoingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
 import { DialError, dial, dialTls, establish, isPassingError } from './dial.ts';
 import { type Trust, tlsOptions } from './trust.ts';
@@ -139,7 +139,7 @@ async function askConnect(socket: Socket, proxy: URL, url: URL): Promise<void> {
   const said = process.getBuiltinModule('node:http').STATUS_CODES[statusCode] ?? '';
   throw new DialError(
     `the proxy returned ${statusCode} ${said}`,
-    isPassingStatus(statusCode) ? 'EHOSTUNREACH' : undefined,
+    isTransientStatus(statusCode) ? 'EHOSTUNREACH' : undefined,
   );
 }
 

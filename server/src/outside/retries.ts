@@ -1,5 +1,5 @@
 /** Retries of the HTTP requests that the server makes for itself. Core repeats those of mounts, and the SDK those to AWS. */
-import { backoffMs, isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
+import { backoffMs, isTransientStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Signal } from '@holdfast/core/base/env';
 import { Outage, Unreachable } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
@@ -25,7 +25,7 @@ export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'head
     const outcome = attempt();
     const leastMs = await outcome.then(
       ({ status, headers }) =>
-        isPassingStatus(status)
+        isTransientStatus(status)
           ? Math.max(backoffMs(retry, FIRST_PAUSE_MS), retryAfterMs(headers['retry-after'], Date.now()) ?? 0)
           : undefined,
       (error: unknown) => (isPassingError(error) ? backoffMs(retry, FIRST_REDIAL_MS) : undefined),

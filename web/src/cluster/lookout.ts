@@ -3,7 +3,7 @@
  * lives, the page starts a worker whose policy names the peers, and starts it anew when they change.
  */
 import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
-import type { Sighting, WhoServes } from '@holdfast/api/failover';
+import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
 import { servingUrl, whoServes } from '@holdfast/api/who-serves';
 import { useEffect, useState } from 'react';
 import { useAnswer } from '../api/use-answer.ts';
@@ -17,7 +17,13 @@ declare const trustedTypes: { createPolicy(name: string, rules: ScriptPolicy): S
 const SCRIPT = '/ui/lookout.js';
 const PEERS_MS = 30_000;
 const ASK_MS = 2_000;
-const STATES: readonly Sighting['state'][] = ['serving', 'standby', 'replaced', 'sealed', 'out-of-service'];
+const STATES: readonly ObservedCluster['state'][] = [
+  'serving',
+  'standby',
+  'replaced',
+  'sealed',
+  'out-of-service',
+];
 
 /** Undefined until the peers were asked. Unless `always`, they are asked only while the server does not answer. */
 export function useLookout(always = false): WhoServes | undefined {
@@ -54,7 +60,7 @@ export function useLookout(always = false): WhoServes | undefined {
 /** Adds what this browser has seen of the clusters that the server cannot reach. */
 export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): WhoServes {
   const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
-  const seen = (cluster: Sighting) =>
+  const seen = (cluster: ObservedCluster) =>
     (cluster.state === 'unreachable' &&
       serving.find(({ cluster_id }) => cluster_id === cluster.cluster_id)) ||
     cluster;
@@ -62,7 +68,7 @@ export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): Wh
 }
 
 /** As the server named them last. */
-function usePeers(): readonly Sighting[] {
+function usePeers(): readonly ObservedCluster[] {
   const { dr, screen, reachable } = useCluster();
   const when = reachable && (screen === 'sealed' || dr?.mode === 'primary' || dr?.mode === 'secondary');
   const { data, again } = useAnswer<WhoServes>(
@@ -89,7 +95,7 @@ function startWorker(): Worker | undefined {
   }
 }
 
-function sighted(peer: Sighting, answer: unknown): Sighting {
+function sighted(peer: ObservedCluster, answer: unknown): ObservedCluster {
   const { state, epoch } = object(answer) ?? {};
   return {
     ...peer,

@@ -1,7 +1,7 @@
 /** What roles and states are called on the screen. */
 
 import type { DrRole } from '@holdfast/api/dr-status';
-import type { Sighting } from '@holdfast/api/failover';
+import type { ObservedCluster } from '@holdfast/api/failover';
 import type { Tone } from '../components/tone.ts';
 import type { DrStatus, Seal } from './facts.ts';
 import type { Locked } from './screen.ts';
@@ -86,7 +86,7 @@ export function connectionWords(state: string): StateWords {
   return known ?? { text: state === '' ? 'Unknown' : state, tone: 'neutral', help: '' };
 }
 
-export const SIGHTING: Readonly<Record<Sighting['state'], Words>> = {
+export const SIGHTING: Readonly<Record<ObservedCluster['state'], Words>> = {
   serving: { text: 'Primary, serving', tone: 'success' },
   standby: { text: 'DR secondary', tone: 'info' },
   replaced: { text: 'Must rejoin', tone: 'warning' },

@@ -1,6 +1,11 @@
 /** A recovery through sys/recovery: the dry run, the confirmation, and the run of that plan. */
 import type { Deletion, Recovery } from '@holdfast/api/recovery';
-import { createdNamespaces, deletedEarlier, isIncomplete, written } from '@holdfast/api/recovery-outcome';
+import {
+  createdNamespaces,
+  deletedEarlier,
+  isIncomplete,
+  writtenCount,
+} from '@holdfast/api/recovery-outcome';
 import type { Client } from '../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure, hinting } from '../../failure.ts';
@@ -31,11 +36,11 @@ export async function planAndRecover(
 ): Promise<ExitCode> {
   const plan = await dryRun(call, client, id, order);
   const earlier = await earlierDeletions(call, client, id, plan);
-  if (order.isDryRun || written(plan) === 0) return report(call, { run: plan, earlier });
+  if (order.isDryRun || writtenCount(plan) === 0) return report(call, { run: plan, earlier });
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
   const question = { ...recoveryQuestion(order), preview: outcomeText(call.program, plan, earlier) };
-  if (!call.flags.yes && (isWhole || plan.path.endsWith('/') || written(plan) > 1))
+  if (!call.flags.yes && (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1))
     await requireAnswer(call, client, question);
   else if (!order.isItemConfirmed) await confirm(call, client, question);
   const run = await finished(call, client, `Error recovering ${order.path}`, {

@@ -6,9 +6,9 @@ import {
   leftOut,
   leftOutCount,
   leftOutText,
-  skipped,
+  skippedCount,
   suggestsMissingOnly,
-  written,
+  writtenCount,
 } from '@holdfast/api/recovery-outcome';
 import { utcOf } from '@holdfast/api/time';
 import { table } from '../../output/table.ts';
@@ -69,7 +69,7 @@ function itemsText(run: Recovery): string {
   return listText(
     ['Path', 'Kind', 'Result', 'Reason'].slice(0, width),
     items.map(cells),
-    written(run) + skipped(run) - items.length,
+    writtenCount(run) + skippedCount(run) - items.length,
   );
 }
 
@@ -83,9 +83,9 @@ function listText(header: readonly string[], rows: readonly (readonly string[])[
 function summaryOf(run: Recovery, earlier: readonly Deletion[]): string {
   const { create, update } = run.counts;
   const target = run.to || run.path;
-  if (written(run) === 0 && !isIncomplete(run))
+  if (writtenCount(run) === 0 && !isIncomplete(run))
     return `Nothing to recover: the snapshot would not change ${target}`;
-  const rest = (skipped(run) > 0 ? `, ${skipped(run)} skipped.` : '.') + leftOutText(run);
+  const rest = (skippedCount(run) > 0 ? `, ${skippedCount(run)} skipped.` : '.') + leftOutText(run);
   if (run.dry_run) return `Dry run: ${create} to create, ${update} to update${rest}`;
   const counts = `${create} created, ${update} updated${rest}`;
   if (isIncomplete(run)) return `Incomplete recovery of ${target}: ${counts}`;

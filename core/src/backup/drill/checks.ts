@@ -1,6 +1,6 @@
 /** The operator's checks: requests to the copy, and what their answers must hold. No result repeats a value. */
 import { type DrillCheck, signedText } from '@holdfast/api/drill';
-import { pastedText, withoutMark } from '@holdfast/api/text';
+import { pastedText, withoutBom } from '@holdfast/api/text';
 import { isObject } from '@holdfast/api/values';
 import { EMPTY, tryText, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -149,7 +149,7 @@ function listOf<T>(
   required: readonly string[],
 ): readonly T[] | undefined {
   if (given === undefined || given === null || given === '') return undefined;
-  const list = typeof given === 'string' ? tryParseJson(withoutMark(given)) : given;
+  const list = typeof given === 'string' ? tryParseJson(withoutBom(given)) : given;
   if (!Array.isArray(list) || list.length > CHECKS_MAX || !list.every(isObject)) {
     throw badRequest(`${noun}s must be a JSON list of at most ${CHECKS_MAX} objects`);
   }

@@ -5,7 +5,7 @@
  * quoted strings with Go's escapes, `${…}` kept as it is written, heredocs, numbers, booleans, lists, objects,
  * and blocks with labels. Every loop moves forward in the source and nesting is bounded, so the time is linear.
  */
-import { withoutMark } from '@holdfast/api/text';
+import { withoutBom } from '@holdfast/api/text';
 import { HCL_CHARACTERS_MAX, HCL_DEPTH_MAX } from '../limits.ts';
 import { runSync, type Steps } from '../pace.ts';
 import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue } from './ast.ts';
@@ -29,7 +29,7 @@ export type TakeItem = (item: HclItem) => Steps<HclItem | undefined>;
  */
 export function* hclTree(text: string, take?: TakeItem): Steps<HclObject> {
   // A lone CR ends a line too. Otherwise a comment would swallow the rules after it.
-  const source = withoutMark(text).replace(/\r(?!\n)/g, '\n');
+  const source = withoutBom(text).replace(/\r(?!\n)/g, '\n');
   if (source.length > HCL_CHARACTERS_MAX) {
     throw new HclError(`source is longer than ${HCL_CHARACTERS_MAX} characters`, { line: 1, column: 1 });
   }

@@ -1,5 +1,5 @@
 /** Opens a snapshot step by step: with its auto seal or its unseal keys, then each sealed namespace with its own keys. */
-import type { WantedKeys } from '@holdfast/api/conversion-status';
+import type { RequiredKeys } from '@holdfast/api/conversion-status';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, equalConstantTime, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -42,7 +42,7 @@ export class SourceKeys {
   }
 
   /** Undefined when everything is open. */
-  wanted(): WantedKeys | undefined {
+  wanted(): RequiredKeys | undefined {
     const { snapshot, wrappers, isExcluded } = this.#deps;
     const progress = this.#collected.progress();
     const { shares, threshold } = snapshot.seal;
@@ -63,7 +63,7 @@ export class SourceKeys {
   }
 
   /** One call at a time. After `wrong`, the same keys are wanted from the start. */
-  async submit(share: Bytes, { kind, threshold }: WantedKeys): Promise<'counted' | 'wrong' | 'opened'> {
+  async submit(share: Bytes, { kind, threshold }: RequiredKeys): Promise<'counted' | 'wrong' | 'opened'> {
     const offer = this.#collected.offer(share, threshold);
     if (offer.kind !== 'complete') return 'counted';
     const key = unsealKeyOf(offer.shares);
@@ -101,7 +101,7 @@ export class SourceKeys {
     this.#source?.close();
   }
 
-  async #opens(kind: WantedKeys['kind'], key: Bytes): Promise<boolean> {
+  async #opens(kind: RequiredKeys['kind'], key: Bytes): Promise<boolean> {
     const { env, snapshot, signal } = this.#deps;
     if (kind === 'namespace') return this.source().openNamespace(key);
     if (kind === 'recovery') return equalConstantTime(key, this.source().recoveryKey ?? EMPTY);

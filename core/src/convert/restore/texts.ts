@@ -1,6 +1,6 @@
 /** What a restore and a dry run tell the operator. */
 import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
-import { STOP_THE_SOURCE, type WantedKeys } from '@holdfast/api/conversion-status';
+import { type RequiredKeys, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 
 /** Of the blockers in an error, and of the paths of each. The report has more. */
 const LISTED_MAX = 20;
@@ -9,7 +9,7 @@ const RESTORE = 'the restore of a Vault or OpenBao snapshot';
 const COMMAND = 'operator raft snapshot restore';
 
 export const TEXT = {
-  awaiting: (keys: WantedKeys) =>
+  awaiting: (keys: RequiredKeys) =>
     `${RESTORE} needs ${keys.threshold} of ${keysName(keys)}. ${STOP_THE_SOURCE}`,
   converting: (percent: number) => `converting the snapshot: ${percent}%`,
   installing: 'installing the converted data',
@@ -28,7 +28,7 @@ export const TEXT = {
   abandoned: 'the active node stopped or changed',
   expired: 'its key shares did not arrive in time',
   tooLate: 'the converted data is being installed, so the restore can no longer be cancelled',
-  wrongKeys: (keys: WantedKeys) =>
+  wrongKeys: (keys: RequiredKeys) =>
     `invalid key: at least one of the submitted keys is not among ${keysName({ kind: keys.kind })}. Submit ${keys.threshold} of them again`,
   noRecoveryKeys:
     'the source has no recovery keys, so nobody could generate a root token or promote a DR secondary: create them there, and take a new snapshot',
@@ -50,7 +50,7 @@ export function pathsOf({ paths, count }: ConversionFinding): string {
   return listed.join(', ') + (count > listed.length ? ` and ${count - listed.length} more` : '');
 }
 
-function keysName({ kind, namespace }: Pick<WantedKeys, 'kind' | 'namespace'>): string {
+function keysName({ kind, namespace }: Pick<RequiredKeys, 'kind' | 'namespace'>): string {
   if (kind !== 'namespace') return `the source's ${kind} keys`;
   return `the unseal keys of ${namespace === undefined ? 'a sealed namespace' : `the sealed namespace ${namespace}`}`;
 }

@@ -1,5 +1,5 @@
 /** The SDK's standard retry strategy and its classes of errors, for its clients and for the calls that we sign ourselves. */
-import { backoffMs, isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
+import { backoffMs, isTransientStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { AwsFailureKind, AwsRetries } from '@holdfast/core/base/aws';
 import { orAborted } from '@holdfast/core/base/scope';
 import {
@@ -31,7 +31,7 @@ export function kindOf(status: number, code: string): AwsFailureKind {
   const error = { name: code, message: '', $metadata: { httpStatusCode: status } };
   if (UNKNOWN_KEYS.test(code)) return 'denied';
   if (isThrottlingError(error) || IAM_IS_BUSY.test(code)) return 'throttled';
-  return isTransientError(error) || isPassingStatus(status) || status < 300 ? 'lost' : 'refused';
+  return isTransientError(error) || isTransientStatus(status) || status < 300 ? 'lost' : 'refused';
 }
 
 /** Whether a client of the SDK has failed for a reason that may pass. */

@@ -1,6 +1,6 @@
 /** Vault's `raft/peers.json`: the nodes that the cluster consists of after a recovery, and what that means for the registry. */
 import { firstInvisible } from '@holdfast/api/invisible';
-import { withoutMark } from '@holdfast/api/text';
+import { withoutBom } from '@holdfast/api/text';
 import { isObject, parseBool } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { keepsVote, type NodeRecord, quorumOf, type Registry, votes, withoutNodes } from './registry.ts';
@@ -24,7 +24,7 @@ export function parsePeers(text: string, ownId: string): readonly Listed[] {
   try {
     return readPeers(text, ownId);
   } catch (error) {
-    const lines = withoutMark(text).split('\n').map(firstInvisible);
+    const lines = withoutBom(text).split('\n').map(firstInvisible);
     const at = lines.findIndex(Boolean);
     if (at < 0 || !(error instanceof Fault)) throw error;
     throw new Fault(`${error.message}; line ${at + 1} has the invisible character ${lines[at]}`);

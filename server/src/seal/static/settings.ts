@@ -1,6 +1,6 @@
 /** `seal "static"`, as OpenBao has it. */
 import { createHash } from 'node:crypto';
-import { pastedText, withoutMark } from '@holdfast/api/text';
+import { pastedText, withoutBom } from '@holdfast/api/text';
 import type { SealValues } from '../../config/seal-values.ts';
 import type { SealType } from '../seal-types.ts';
 
@@ -44,7 +44,7 @@ function readKey(values: SealValues<Name>, name: 'current_key' | 'previous_key')
 function decodeKey(written: Buffer): Buffer | undefined {
   if (/^(?:\r?\n)?$/.test(written.toString('latin1', KEY_BYTES)))
     return written.length < KEY_BYTES ? undefined : written.subarray(0, KEY_BYTES);
-  const text = pastedText(withoutMark(written.toString()));
+  const text = pastedText(withoutBom(written.toString()));
   if (/^[0-9a-f]{64}$/i.test(text)) return Buffer.from(text, 'hex');
   return /^[\w+/-]{43}=?$/.test(text) ? Buffer.from(text, 'base64') : undefined;
 }

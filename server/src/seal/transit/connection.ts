@@ -1,6 +1,6 @@
 /** Requests to the server that has the transit engine. */
 import { readFile } from 'node:fs/promises';
-import { pastedText, withoutMark } from '@holdfast/api/text';
+import { pastedText, withoutBom } from '@holdfast/api/text';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { quoted } from '../../outside/configured.ts';
 import { type JsonReply, postJson } from '../http.ts';
@@ -20,7 +20,7 @@ export class TransitConnection {
   async token(): Promise<string> {
     const { token, tokenFile } = this.#config;
     if (tokenFile === undefined) return token;
-    return pastedText(withoutMark(await readFile(tokenFile, 'utf8').catch(() => ''))) || token;
+    return pastedText(withoutBom(await readFile(tokenFile, 'utf8').catch(() => ''))) || token;
   }
 
   async post(

@@ -1,11 +1,11 @@
 import type { Endpoint } from '@holdfast/api';
 import {
-  type BackupProof,
   type BackupRow,
   type BackupTask,
   type DestinationState,
   NODE_ACCESS_TEXT,
   type RecoveryWindow,
+  type RestoreTestResult,
 } from '@holdfast/api/backup';
 import { sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
 import { useSearchParams } from 'wouter';
@@ -204,6 +204,6 @@ function windowRows({ from, from_any_node, from_current_keys, nodes }: RecoveryW
   return [...(nodes.length > 0 ? ofNodes : []), ...(from_current_keys === from ? [] : [ofKeys])];
 }
 
-function proofText({ entries, duration_ms, root }: BackupProof): string {
+function proofText({ entries, duration_ms, root }: RestoreTestResult): string {
   return `A scratch server restored ${countedText(entries, 'entry', 'entries')} in ${msText(duration_ms)}. Merkle root ${root.slice(0, 12)} matches.`;
 }

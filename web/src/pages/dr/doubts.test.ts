@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Sighting } from '@holdfast/api/failover';
+import type { ObservedCluster } from '@holdfast/api/failover';
 import { agreementTo, doubtsAbout, unaskedIn } from './doubts.ts';
 
 const NOW = '2026-03-01T03:15:00Z';
-const DUBLIN: Sighting = {
+const DUBLIN: ObservedCluster = {
   cluster_name: 'dublin',
   cluster_id: 'd',
   api_address: 'https://dublin:8200',
@@ -17,7 +17,7 @@ const DUBLIN: Sighting = {
   last_index: 100,
 };
 
-function boxBeside(lisbon: Partial<Sighting>): string | undefined {
+function boxBeside(lisbon: Partial<ObservedCluster>): string | undefined {
   const clusters = [DUBLIN, { ...DUBLIN, cluster_name: 'lisbon', this_cluster: false, ...lisbon }];
   return agreementTo(
     { possible: 'yes' },
@@ -45,7 +45,7 @@ test('the right cluster needs no tick, unless the server asks for force', () => 
 });
 
 test('a sealed primary and a silent standby are doubts, and a silent primary is none', () => {
-  const known = (state: Sighting['state'], primaryId: string) =>
+  const known = (state: ObservedCluster['state'], primaryId: string) =>
     unaskedIn({ serving: null, summary: '', clusters: [{ ...DUBLIN, state }] }, primaryId)[0]?.known;
   assert.equal(known('sealed', 'd'), 'dublin is running but sealed');
   assert.equal(known('unreachable', 'f'), 'dublin could not be queried');

@@ -1,5 +1,5 @@
 /** The warnings against a failover to this cluster. Pure. */
-import type { Plan, Sighting, WhoServes } from '@holdfast/api/failover';
+import type { ObservedCluster, Plan, WhoServes } from '@holdfast/api/failover';
 import { bestFailoverTarget } from '@holdfast/api/who-serves';
 import { clusterLabel } from '../../cluster/names.ts';
 import { NO_FENCING } from '../../cluster/words.ts';
@@ -10,7 +10,7 @@ export type Doubt = {
   readonly text: string;
   /** Ends "I know that". It contains no number, which could change after the box is ticked. */
   readonly known: string;
-  readonly cluster?: Sighting;
+  readonly cluster?: ObservedCluster;
 };
 
 export const NOBODY_ASKED: Doubt = {
@@ -44,7 +44,11 @@ export function doubtsAbout(who: WhoServes, now: number, isWarmStandby = false):
     .flatMap((cluster) => ofSecondary(cluster, self, now));
 }
 
-function ofSecondary(cluster: Sighting, self: Sighting | undefined, now: number): readonly Doubt[] {
+function ofSecondary(
+  cluster: ObservedCluster,
+  self: ObservedCluster | undefined,
+  now: number,
+): readonly Doubt[] {
   const name = clusterLabel(cluster);
   const doubt = (known: string, text: string, title = `${known}.`) => [{ cluster, title, text, known }];
   const heard = Date.parse(cluster.last_contact ?? '');

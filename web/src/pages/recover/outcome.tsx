@@ -2,7 +2,7 @@
 import '../../components/daily.css';
 import { sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
 import type { Recovery, RecoveryItem } from '@holdfast/api/recovery';
-import { leftOutText, skipped } from '@holdfast/api/recovery-outcome';
+import { leftOutText, skippedCount } from '@holdfast/api/recovery-outcome';
 import { call } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
@@ -23,7 +23,8 @@ const WORDS: Readonly<Record<RecoveryItem['result'], Words>> = {
 
 export function countsText(run: Recovery): string {
   const [create, update] = [run.counts.create, run.counts.update].map(numberText);
-  const rest = (skipped(run) > 0 ? `, ${numberText(skipped(run))} skipped.` : '.') + leftOutText(run);
+  const rest =
+    (skippedCount(run) > 0 ? `, ${numberText(skippedCount(run))} skipped.` : '.') + leftOutText(run);
   return run.dry_run
     ? `${create} to create, ${update} to update${rest}`
     : `${create} created, ${update} updated${rest}`;

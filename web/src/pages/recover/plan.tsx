@@ -7,7 +7,7 @@ import {
   deletedEarlier,
   isIncomplete,
   suggestsMissingOnly,
-  written,
+  writtenCount,
 } from '@holdfast/api/recovery-outcome';
 import { useEffect, useEffectEvent, useRef, useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
@@ -166,7 +166,7 @@ function obstacleOf(plan: Recovery, isMissingOnly: boolean): string | undefined 
   // During an upgrade the active node may be older than this page, and would overwrite what the user wants to keep.
   if (isMissingOnly && plan.missing_only !== true)
     return 'The active node cannot recover only what is missing. Upgrade it first.';
-  if (written(plan) > 0) return undefined;
+  if (writtenCount(plan) > 0) return undefined;
   return isIncomplete(plan) ? 'None of the differences can be recovered.' : 'There is nothing to recover.';
 }
 

@@ -1,7 +1,7 @@
 /** An operator confirms a role change with the name of the cluster. */
 import type { Plan } from '@holdfast/api/failover';
 import { pastedText } from '@holdfast/api/text';
-import { placeOf } from '@holdfast/api/who-serves';
+import { clusterWithAddress } from '@holdfast/api/who-serves';
 import type { BaseCall } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { askKeyShare, askShown } from '../../../input/hidden.ts';
@@ -29,6 +29,6 @@ export function checkName(plan: Plan, meant: string): void {
   if (!isNameOf(plan, meant))
     throw new Failure(
       1,
-      `This cluster is ${placeOf(plan.cluster)}, which is not the name you gave. Nothing has changed.`,
+      `This cluster is ${clusterWithAddress(plan.cluster)}, which is not the name you gave. Nothing has changed.`,
     );
 }

@@ -1,7 +1,7 @@
 /** `operator dr demote`: stops a former primary that has not learned of its successor. It needs no link between the sites. */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
-import type { Plan, Sighting, WhoServes } from '@holdfast/api/failover';
-import { placeOf, writersIn } from '@holdfast/api/who-serves';
+import type { ObservedCluster, Plan, WhoServes } from '@holdfast/api/failover';
+import { clusterWithAddress, writersIn } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { command } from '../../../command.ts';
@@ -62,11 +62,11 @@ Usage: {program} operator dr demote [options]
     const successor = rivals.find(({ epoch }) => (epoch ?? 0) >= (status.epoch?.counter ?? 0));
     if (successor === undefined && !status.fenced && !flags.force) {
       const cause = rivals[0]
-        ? `${name} is the newer primary. Run this command on ${placeOf(rivals[0])} instead.`
+        ? `${name} is the newer primary. Run this command on ${clusterWithAddress(rivals[0])} instead.`
         : `no other primary is found, so no cluster may serve without ${name}. If you know that another was promoted, add -force.`;
       throw new Failure(2, wrap(`Error demoting: ${cause} Nothing has changed.`));
     }
-    const remains = successor ? ` ${placeOf(successor)} remains the primary.` : '';
+    const remains = successor ? ` ${clusterWithAddress(successor)} remains the primary.` : '';
     terminal.warn(`${wrap(`Plan: ${name} stops serving clients, and keeps its writes.${remains}`)}\n`);
     if (!flags.yes && flags.cluster === '') {
       const answer = await askName(call, plan);
@@ -85,7 +85,7 @@ Usage: {program} operator dr demote [options]
 });
 
 /** The other primaries of its replication set that this machine or the server finds serving. */
-async function rivalsOf(client: Client, status: ReportedStatus): Promise<readonly Sighting[]> {
+async function rivalsOf(client: Client, status: ReportedStatus): Promise<readonly ObservedCluster[]> {
   const found = await Promise.all([
     writersSeenFromHere(client, status),
     askDr<WhoServes>(client, 'serving').then(

@@ -5,13 +5,13 @@
 
 import { readFileSync } from 'node:fs';
 import type { Reported, ReportedStatus } from '@holdfast/api/dr-status';
-import type { Cluster, Sighting, WhoServes } from '@holdfast/api/failover';
+import type { Cluster, ObservedCluster, WhoServes } from '@holdfast/api/failover';
 import type { KnownSite } from '@holdfast/api/summary/collect';
 import type { Site } from '@holdfast/api/summary/facts';
 import { utcOf } from '@holdfast/api/time';
 import {
-  type StatusAnswer,
-  sightingOf,
+  observedClusterOf,
+  type StatusResponse,
   statusOfHealth,
   whoServes,
   writersIn,
@@ -73,7 +73,7 @@ export async function findWhoServes(call: BaseCall, client: Client): Promise<Who
 export async function writersSeenFromHere(
   client: Client,
   status: ReportedStatus,
-): Promise<readonly Sighting[]> {
+): Promise<readonly ObservedCluster[]> {
   const { peers, serving, cluster_id } = status;
   // Version 0.1.0 names only its primary.
   const others = peers ?? (serving && !serving.this_cluster ? [serving] : []);
@@ -134,7 +134,7 @@ async function askKnown(call: BaseCall, client: Client): Promise<WhoServes | und
 }
 
 /** The saved address is that of the node that was active then. Another node may have taken over since. */
-async function sightAnyNode(client: Client, site: KnownSite): Promise<Sighting> {
+async function sightAnyNode(client: Client, site: KnownSite): Promise<ObservedCluster> {
   const others = (site.nodes ?? []).filter((address) => address !== site.api_address);
   const all = await Promise.all([
     sight(client, site),
@@ -143,18 +143,18 @@ async function sightAnyNode(client: Client, site: KnownSite): Promise<Sighting> 
   return all.find(({ state }) => state !== 'unreachable' && state !== 'sealed') ?? all[0];
 }
 
-async function sight(client: Client, cluster: Cluster, setId = ''): Promise<Sighting> {
+async function sight(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
   // The answer only chooses among addresses that a trusted server named.
-  if (!/^https?:\/\//i.test(cluster.api_address)) return sightingOf(cluster, undefined);
+  if (!/^https?:\/\//i.test(cluster.api_address)) return observedClusterOf(cluster, undefined);
   try {
     const other = anonymousAt(client, cluster.api_address, ANSWER_MS_MAX);
-    return sightingOf(cluster, await publicStatus(other, cluster), setId);
+    return observedClusterOf(cluster, await publicStatus(other, cluster), setId);
   } catch (error) {
-    return sightingOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
+    return observedClusterOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
   }
 }
 
-async function publicStatus(client: Client, cluster: Cluster): Promise<StatusAnswer | 'sealed'> {
+async function publicStatus(client: Client, cluster: Cluster): Promise<StatusResponse | 'sealed'> {
   try {
     return { data: await askDr<ReportedStatus>(client, 'status') };
   } catch (error) {

@@ -4,9 +4,9 @@
  */
 import { isObstacle } from '@holdfast/api/conditions/released';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
-import type { Plan, Report, Sighting, WhoServes, Workflow } from '@holdfast/api/failover';
+import type { ObservedCluster, Plan, Report, WhoServes, Workflow } from '@holdfast/api/failover';
 import { OVERRIDES } from '@holdfast/api/overrides';
-import { bestFailoverTarget, placeOf, splitBrainText } from '@holdfast/api/who-serves';
+import { bestFailoverTarget, clusterWithAddress, splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
@@ -121,7 +121,7 @@ async function planAndRun(
 }
 
 /** If the server returns no status, the plan reports why. */
-function otherPrimaries(client: Client): Promise<readonly Sighting[]> {
+function otherPrimaries(client: Client): Promise<readonly ObservedCluster[]> {
   return askDr<ReportedStatus>(client, 'status').then(
     (status) => writersSeenFromHere(client, status),
     () => [],
@@ -129,7 +129,7 @@ function otherPrimaries(client: Client): Promise<readonly Sighting[]> {
 }
 
 /** Adds the active primaries that only this machine can reach. */
-function withWriters(plan: Plan, writers: readonly Sighting[]): Plan {
+function withWriters(plan: Plan, writers: readonly ObservedCluster[]): Plan {
   if (plan.possible === 'no' || plan.possible === 'done') return plan;
   const more = writers.filter((writer) => !isObstacle(plan, writer)).map(splitBrainText);
   return more.length === 0 ? plan : { ...plan, possible: 'force', obstacles: [...more, ...plan.obstacles] };
@@ -200,12 +200,12 @@ function warningsText({ clusters }: WhoServes, plan: Plan): string {
     .flatMap((other) => {
       if (isObstacle(plan, other)) return [];
       if (other.serves || other.state === 'serving')
-        return `${placeOf(other)} is running and serving clients.`;
+        return `${clusterWithAddress(other)} is running and serving clients.`;
       if (other.state === 'standby' && other.last_index === null)
-        return `It is unknown whether ${placeOf(other)} has newer data than this cluster. Read its status.`;
+        return `It is unknown whether ${clusterWithAddress(other)} has newer data than this cluster. Read its status.`;
       const isAhead = other.state === 'standby' && bestFailoverTarget([...own, other]) === other;
       return isAhead
-        ? `${placeOf(other)} has newer data than this cluster. Fail over there to lose less data.`
+        ? `${clusterWithAddress(other)} has newer data than this cluster. Fail over there to lose less data.`
         : [];
     })
     .map((text) => hanging('Warning: ', text))

@@ -3,7 +3,7 @@
  * find one inside text that the caller had STS repeat (CVE-2020-16250).
  */
 
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import { AwsFailure } from '../../../base/aws.ts';
 import { Unreachable } from '../../../base/outage.ts';
 import type { HttpReply, OutboundRequest } from '../../../base/outside.ts';
@@ -61,7 +61,7 @@ async function askSts(world: Asking, question: OutboundRequest): Promise<HttpRep
   if (status === 200) return reply;
   const error = errorIn(reply);
   const isThrottled = status === 429 || /^: (?:Throttling|RequestLimitExceeded)/.test(error);
-  const kind = isThrottled ? 'throttled' : isPassingStatus(status) ? 'lost' : 'refused';
+  const kind = isThrottled ? 'throttled' : isTransientStatus(status) ? 'lost' : 'refused';
   throw new AwsFailure(kind, `received error code ${status} from STS${error}`, '', headers['retry-after']);
 }
 

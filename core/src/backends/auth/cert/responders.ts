@@ -6,7 +6,7 @@
  * `ocsp_fail_open` covers only the lack of an answer: no "revoked" is passed over, whether it is doubtful or was said earlier.
  */
 import { certificatesPem } from '@holdfast/api/pem';
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import { type Bytes, concat, toBase64, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { Outage, retryDelayMs } from '../../../base/outage.ts';
@@ -186,7 +186,7 @@ async function askOnce(
       last = await readOcspStatus(world.env, body, subject, now);
       const mayBeRevoked = isFinal(last) && last.status !== 'good';
       if (status !== 200 && !mayBeRevoked) last = `status ${status} from ${redactedUrl(url)}`;
-      if (typeof last === 'string' && (isPassingStatus(status) || asksForRetry(body)))
+      if (typeof last === 'string' && (isTransientStatus(status) || asksForRetry(body)))
         last = new Outage(last);
       if (isFinal(last) && last.status === 'good' && ageMsMax > 0 && now - last.thisUpdate > ageMsMax) {
         last = 'the OCSP response is older than ocsp_this_update_max_age';

@@ -1,6 +1,6 @@
 /** Waits for servers outside of this cluster, each for its own time at most. */
 
-import { isPassingStatus, retryAfterMs } from '@holdfast/api/retry';
+import { isTransientStatus, retryAfterMs } from '@holdfast/api/retry';
 import { isObject } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
 import { JSON_BODY_LIMITS, type JsonLimits, parseJsonBody } from '../../../base/json.ts';
@@ -27,7 +27,7 @@ export function answerOf(
   world: Asking,
   question: OutboundRequest,
   ms = ANSWER_MS_MAX,
-  mayPass = ({ status }: HttpReply): boolean => isPassingStatus(status),
+  mayPass = ({ status }: HttpReply): boolean => isTransientStatus(status),
 ): Promise<HttpReply> {
   const attempt: Attempt = (signal) => asked(world, { ...question, isRepeatable: true }, signal);
   return despiteStatus(world, ms, mayPass, (signal) =>

@@ -1,6 +1,6 @@
 /** The subject and the alternative names of a certificate: those that request and CSR ask for, if the role allows each. */
 
-import type { WISH_FIELDS } from '@holdfast/api/endpoints/pki-fields';
+import type { CERTIFICATE_REQUEST_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import { matchesAny } from '@holdfast/api/glob';
 import type { Bytes } from '../../../base/bytes.ts';
 import { addressBytes } from '../../../base/cidr.ts';
@@ -22,7 +22,7 @@ import {
 import type { Role } from './role.ts';
 import { checkCount, type Settings, warningsOf } from './settings.ts';
 
-type WishValues = Settings<typeof WISH_FIELDS> & { readonly user_ids: readonly string[] };
+type WishValues = Settings<typeof CERTIFICATE_REQUEST_FIELDS> & { readonly user_ids: readonly string[] };
 export type Wish = { readonly [name in keyof WishValues]?: WishValues[name] | undefined };
 
 export type Naming = Pick<CertificateSubject, 'subject' | 'names'> & { readonly warnings: readonly string[] };

@@ -1,7 +1,7 @@
 /** <mount>/config/ca and <mount>/issuers/import: making or submitting a key that signs. */
 import type { Fields } from '@holdfast/api';
 import { sshConfigCa, sshIssuersImport, sshIssuersImportNamed } from '@holdfast/api/endpoints/ssh';
-import { withoutMark } from '@holdfast/api/text';
+import { withoutBom } from '@holdfast/api/text';
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -103,7 +103,7 @@ export function submittedLine(text: string): string {
     givenKey('Unable to parse public_key as an SSH public key', text, readPublicKey),
   );
   // Terraform compares the text with what it gave, and hosts trust every line of it.
-  const given = withoutMark(text);
+  const given = withoutBom(text);
   return given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd()) ? given : line;
 }
 

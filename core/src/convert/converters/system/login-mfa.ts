@@ -1,5 +1,5 @@
 /** The methods and enforcements of login MFA. Vault stores them below `sys/`, and serves them below `identity/`. */
-import { ABSENT_PATHS, absentAt } from '@holdfast/api/absent';
+import { ABSENT_PATHS, findAbsent } from '@holdfast/api/absent';
 import { currentType } from '@holdfast/api/mount-aliases';
 import type { Decoded } from '@holdfast/api/protobuf';
 import { namespaceId, namespaceSuffixOf } from '../../../base/namespace.ts';
@@ -26,7 +26,7 @@ async function convertMethod(item: Item): Promise<void> {
   const home = identityIn(item, namespace);
   await home?.part(`mfa/method/${type}/${id}`, async () => {
     if (type !== 'totp' || totp === undefined) {
-      const absent = absentAt(ABSENT_PATHS, `identity/mfa/method/${type}`, '/');
+      const absent = findAbsent(ABSENT_PATHS, `identity/mfa/method/${type}`, '/');
       throw new Unconvertible(
         `Holdfast does not support this type of MFA method${absent ? `: ${absent.instead}` : ''}`,
       );

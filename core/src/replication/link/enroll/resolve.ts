@@ -1,6 +1,6 @@
 /** Resolves an activation token to a link, by unwrapping it at the primary's API or opening it with this cluster's own key. */
 
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import { OUTAGE_STATUS, statusForFailedCheck } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -56,7 +56,7 @@ async function unwrap(deps: Deps, options: Options): Promise<Json> {
     if (error instanceof Refusal) throw error;
     if (error instanceof UnwrapRefused)
       throw new Refusal(
-        isPassingStatus(error.status) ? OUTAGE_STATUS : 400,
+        isTransientStatus(error.status) ? OUTAGE_STATUS : 400,
         ENROLL_TEXT.unwrapRefused(error.status, error.reason),
       );
     throw new Refusal(

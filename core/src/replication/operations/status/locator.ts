@@ -1,8 +1,8 @@
 /** Finds the active primary by reading the public status of every known cluster. It also works on a sealed node. */
 
-import type { Sighting, WhoServes } from '@holdfast/api/failover';
+import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
-import { sightingOf, statusOfHealth, whoServes } from '@holdfast/api/who-serves';
+import { observedClusterOf, statusOfHealth, whoServes } from '@holdfast/api/who-serves';
 import { text } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { sealedRefusal } from '../../../base/refusal.ts';
@@ -25,7 +25,7 @@ type Source = SnapshotSource & Pick<Dr, 'source'>;
 /** One query of all peers. `expiresMonotonic` is infinite while it is in flight. */
 type Round = {
   readonly clusterIds: string;
-  readonly result: Promise<readonly Sighting[]>;
+  readonly result: Promise<readonly ObservedCluster[]>;
   expiresMonotonic: number;
 };
 
@@ -72,15 +72,15 @@ export class PrimaryLocator {
   }
 
   /** Undefined on a sealed node that belongs to no replication set. */
-  async ownSighting(): Promise<Sighting | undefined> {
+  async ownSighting(): Promise<ObservedCluster | undefined> {
     const dr = this.#dr;
     if (isSealed(dr)) {
       const stored = await storedPeerList(dr.deps.barrier.ledger);
-      return stored && { ...sightingOf(clusterView(stored.self), 'sealed'), this_cluster: true };
+      return stored && { ...observedClusterOf(clusterView(stored.self), 'sealed'), this_cluster: true };
     }
     const standalone = dr.state.role() === 'disabled' && { state: 'serving' as const };
     return {
-      ...sightingOf(clusterView(selfOf(dr)), { data: await this.#status.read() }),
+      ...observedClusterOf(clusterView(selfOf(dr)), { data: await this.#status.read() }),
       ...standalone,
       this_cluster: true,
     };
@@ -93,7 +93,7 @@ export class PrimaryLocator {
     return [...new Set([...stored, ...known].map(({ apiAddress }) => apiAddress))];
   }
 
-  #queryAll(peers: readonly Peer[], setId: string): Promise<readonly Sighting[]> {
+  #queryAll(peers: readonly Peer[], setId: string): Promise<readonly ObservedCluster[]> {
     const { clock, timers } = this.#dr.deps.env;
     const clusterIds = peers.map(({ clusterId }) => clusterId).join();
     const last = this.#round;
@@ -112,16 +112,19 @@ export class PrimaryLocator {
   }
 }
 
-async function sightSource(dr: Source, source: Peer): Promise<Sighting> {
+async function sightSource(dr: Source, source: Peer): Promise<ObservedCluster> {
   const seen = await dr.source.sharedSight(dr.state.signal());
-  const sighting = sightingOf(clusterView(source), seen.kind === 'sealed' ? 'sealed' : undefined);
+  const sighting = observedClusterOf(clusterView(source), seen.kind === 'sealed' ? 'sealed' : undefined);
   return isUnsealed(seen)
     ? { ...sighting, api_address: seen.address, state: 'serving', serves: true }
     : sighting;
 }
 
 /** Many sites open only the cluster port to each other. A primary that responds there is running, even if it rejects this cluster. */
-function withLinkedPrimary(sightings: readonly Sighting[], snapshot: Snapshot): readonly Sighting[] {
+function withLinkedPrimary(
+  sightings: readonly ObservedCluster[],
+  snapshot: Snapshot,
+): readonly ObservedCluster[] {
   const { row, role, view } = snapshot;
   const responds =
     row.mode === 'secondary' &&
@@ -144,19 +147,23 @@ async function query(
   peer: Peer,
   setId: string,
   signal: Signal,
-): Promise<Sighting> {
+): Promise<ObservedCluster> {
   const cluster = clusterView(peer);
-  if (outside === undefined) return sightingOf(cluster, undefined);
+  if (outside === undefined) return observedClusterOf(cluster, undefined);
   const get = (path: string) => {
     const url = `${peer.apiAddress.replace(/\/+$/, '')}/v1/sys/${path}`;
     return orAborted(outside.http({ method: 'GET', url, unverified: true }, signal), signal);
   };
   try {
     const status = await get('replication/dr/status');
-    if (status.status === 200) return sightingOf(cluster, JSON.parse(text(status.body)), setId);
+    if (status.status === 200) return observedClusterOf(cluster, JSON.parse(text(status.body)), setId);
     const health = await get('health');
-    return sightingOf(cluster, statusOfHealth(cluster, health.status, JSON.parse(text(health.body))), setId);
+    return observedClusterOf(
+      cluster,
+      statusOfHealth(cluster, health.status, JSON.parse(text(health.body))),
+      setId,
+    );
   } catch {
-    return sightingOf(cluster, undefined);
+    return observedClusterOf(cluster, undefined);
   }
 }

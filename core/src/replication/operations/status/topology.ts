@@ -1,6 +1,6 @@
 /** The replication set as this cluster sees it: what each cluster reports, and the links that end here. Pure. */
 
-import type { Sighting } from '@holdfast/api/failover';
+import type { ObservedCluster } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
 import { servingClusterOf } from '../../dr/facts/serving.ts';
 import type { Peer } from '../../dr/rows.ts';
@@ -32,14 +32,14 @@ export function drSecondariesOf(snapshot: Snapshot): readonly LinkedCluster[] {
 export function topologyOf(
   snapshot: Snapshot,
   known: readonly Peer[],
-  sightings: readonly Sighting[],
+  sightings: readonly ObservedCluster[],
 ): readonly TopologyCluster[] {
   const peers = [snapshot.self, ...known];
   const primaryId =
     servingClusterOf(snapshot)?.clusterId ?? sightings.find(({ state }) => state === 'serving')?.cluster_id;
   const { lags } = observationOf(snapshot);
 
-  const linkOf = ({ this_cluster, cluster_id }: Sighting): LinkFacts | undefined => {
+  const linkOf = ({ this_cluster, cluster_id }: ObservedCluster): LinkFacts | undefined => {
     if (this_cluster) return { lag: lags[0], rootsMatched: snapshot.view.contact?.equal?.time };
     if (snapshot.role !== 'primary') return undefined;
     const sessions = snapshot.sessions.filter(({ clusterId }) => clusterId === cluster_id);

@@ -1,7 +1,7 @@
 /** What a workflow would do on this cluster now, or why it would refuse. The dry run and the real run call the same function. */
 
-import type { CheckName, Plan, Readiness, Sighting, Workflow } from '@holdfast/api/failover';
-import { placeOf, splitBrainText, writersIn } from '@holdfast/api/who-serves';
+import type { CheckName, ObservedCluster, Plan, Readiness, Workflow } from '@holdfast/api/failover';
+import { clusterWithAddress, splitBrainText, writersIn } from '@holdfast/api/who-serves';
 import { sealedRefusal } from '../../../base/refusal.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { lossText, promotionOutlook } from '../../dr/facts/outlook.ts';
@@ -34,7 +34,7 @@ type Situation = Snapshot & {
   /** This cluster follows the primary, or the primary has begun a switchover to it. */
   readonly linked: boolean;
   /** The other clusters that report that they accept writes. Only a failover, a warm standby and a primary that is to follow ask. */
-  readonly writers: readonly Sighting[];
+  readonly writers: readonly ObservedCluster[];
 };
 
 /** The checks that pass once this cluster has caught up. */
@@ -130,7 +130,7 @@ function alreadyPrimary({ workflow, here, peers, writers, ledger }: Situation): 
   const stop = `stop ${here} with "operator dr demote", which keeps its writes, and run follow again.`;
   const newer = writers.find(({ epoch }) => (epoch ?? 0) > ledger.head().epoch.counter);
   if (newer)
-    return `Split brain: ${placeOf(newer)} was promoted after ${here}, and both accept writes. First ${stop}`;
+    return `Split brain: ${clusterWithAddress(newer)} was promoted after ${here}, and both accept writes. First ${stop}`;
   return `${already} Run follow on the cluster that should follow it. If another cluster was promoted in its place (split brain), ${stop}`;
 }
 

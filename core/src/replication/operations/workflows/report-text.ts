@@ -1,6 +1,6 @@
 /** Renders a run as a report: when it happened, which clusters took part, what is missing, and what to do next. Pure. */
 
-import type { Missing, Report, ReportStep, Step } from '@holdfast/api/failover';
+import type { MissingWrites, Report, ReportStep, Step } from '@holdfast/api/failover';
 import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
@@ -51,7 +51,7 @@ type UiStep = ReportStep & { readonly line: string };
 const LOST_WRITES_PAGE = 'replication/dr/recovery';
 const AUTO_FAILOVER_PAGE = 'dr/auto-failover';
 
-const NOTHING: Missing = {
+const NOTHING: MissingWrites = {
   exact: true,
   records: 0,
   from_index: null,
@@ -138,7 +138,7 @@ function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState
   return `${self} became a secondary of ${other} ${at}.${since || unreachable}`;
 }
 
-function missingOf(run: Run, { interruption, outdated }: CurrentState): Missing {
+function missingOf(run: Run, { interruption, outdated }: CurrentState): MissingWrites {
   const { promotion, stranded = [] } = run;
   if (promotion?.source !== undefined) {
     const { requested, writtenAfter, summary } = promotion.source;
@@ -170,7 +170,7 @@ function missingOf(run: Run, { interruption, outdated }: CurrentState): Missing 
   };
 }
 
-function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Missing {
+function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): MissingWrites {
   const other = nameOf(run.other);
   const exact = run.formerEnd !== undefined;
   const end = run.formerEnd ?? announcedIndex;
@@ -203,7 +203,11 @@ function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Mis
   };
 }
 
-function nextOf(run: Run, present: CurrentState, missing: Missing | null): readonly (string | UiStep)[] {
+function nextOf(
+  run: Run,
+  present: CurrentState,
+  missing: MissingWrites | null,
+): readonly (string | UiStep)[] {
   const { state, outdated, absent, shortfall, shares } = present;
   const command = (words: string) => `"holdfast operator dr ${words}"`;
   const on = (

@@ -1,7 +1,7 @@
 /** Finds the mount, the endpoint and the declaration of a request. */
 
 import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
-import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { ABSENT_PATHS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
 import { NotActive, needsWriter, Refusal } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { lacksScan, NO_CONTENT, type Request } from '../../../model/logical/request.ts';
@@ -132,7 +132,7 @@ async function targetOf(
   if (mount.closed !== undefined && !isConfiguration(mount, match?.route.endpoint.operations[operation]))
     return missing(operation, mount, 400, CLOSED_MOUNT);
   // identity/mfa/method/duo would pass for the ID of a method.
-  if (match === undefined || (mount.type === 'identity' && absentAt(ABSENT_PATHS, bare, '/'))) {
+  if (match === undefined || (mount.type === 'identity' && findAbsent(ABSENT_PATHS, bare, '/'))) {
     return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
   }
   if (!answersIn(request, match.route))
@@ -215,7 +215,7 @@ function isServed(core: Core, mount: MountEntry): boolean {
 
 /** Clients that probe for features continue after a 404, whatever its text. */
 function unsupported(path: string): string {
-  const absent = absentAt(ABSENT_PATHS, path, '/');
+  const absent = findAbsent(ABSENT_PATHS, path, '/');
   return absent === undefined ? 'unsupported path' : `unsupported path; ${notInHoldfast(absent)}`;
 }
 

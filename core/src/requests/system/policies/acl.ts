@@ -1,7 +1,7 @@
 /** sys/policies/acl and sys/policies/acl/{name}. */
 
 import { sysPoliciesAcl, sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
-import { textOf, withoutMark } from '@holdfast/api/text';
+import { decodeText, withoutBom } from '@holdfast/api/text';
 import { fromBase64Lines } from '../../../base/bytes.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -62,9 +62,9 @@ export function policyText(given: string | undefined): string {
   if (given === undefined || given === '') throw badRequest("'policy' parameter not supplied or empty");
   // Tools that write base64 break its lines.
   const bytes = fromBase64Lines(given);
-  if (bytes === undefined) return withoutMark(given);
+  if (bytes === undefined) return withoutBom(given);
   try {
-    return textOf(bytes);
+    return decodeText(bytes);
   } catch {
     return given;
   }

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { textOf } from '@holdfast/api/text';
+import { decodeText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { LAYOUT, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from '@holdfast/server/deploy/layout';
 import { writeWhole } from '@holdfast/server/deploy/write-file';
@@ -13,7 +13,7 @@ import { fileCause } from '../../../../input/file-cause.ts';
 /** Undefined only if the file does not exist. */
 export function readOptional(folder: string, name: string): string | undefined {
   try {
-    return textOf(readFileSync(join(folder, name)));
+    return decodeText(readFileSync(join(folder, name)));
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
     throw new Failure(1, `Error reading ${join(folder, name)}: ${fileCause(error)}`);

@@ -1,7 +1,7 @@
 /** Requests to the nodes of a deployment, and which of their failures are temporary. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import type { Description } from '@holdfast/server/deploy/description';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { parseAddress } from '../../../../client/address.ts';
@@ -85,7 +85,7 @@ export function parseResponse<T>(address: string, body: string): T {
 
 export function isTemporary(error: unknown): error is RequestError {
   if (error instanceof TransportError) return error.retryable || error.reason.includes('deadline exceeded');
-  if (error instanceof ApiError) return error.status === 412 || isPassingStatus(error.status);
+  if (error instanceof ApiError) return error.status === 412 || isTransientStatus(error.status);
   return error instanceof Pending || error instanceof Redirected;
 }
 

@@ -1,5 +1,5 @@
 /** The settings below sys/, and what no import brings. */
-import { ABSENT_PATHS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { ABSENT_PATHS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
 import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
@@ -72,7 +72,7 @@ export function reportCredentials({ report }: Run): void {
 export async function reportTheRest(run: Run): Promise<void> {
   const { source, report } = run;
   for (const path of LACKING) {
-    const absent = absentAt(ABSENT_PATHS, path, '/');
+    const absent = findAbsent(ABSENT_PATHS, path, '/');
     if (absent === undefined || isExcluded(run, path)) continue;
     for (const name of (await report.attempt(`${path}/`, () => source.list(path))) ?? [])
       report.leave(`${path}/${name}`, notInHoldfast(absent));

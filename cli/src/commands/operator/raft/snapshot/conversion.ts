@@ -4,8 +4,8 @@ import {
   CONVERSION_PATH,
   type ConversionStatus,
   hasEnded,
+  type RequiredKeys,
   STOP_THE_SOURCE,
-  type WantedKeys,
 } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
 import type { Answer } from '../../../../client/transport.ts';
@@ -76,7 +76,7 @@ export async function followRestore({ client, host, program }: Session): Promise
 
 function askKey(
   { host, nonInteractive }: Session,
-  { kind, namespace, progress, threshold }: WantedKeys,
+  { kind, namespace, progress, threshold }: RequiredKeys,
 ): Promise<string> {
   if (nonInteractive && host.stdin.isTerminal)
     throw new Failure(

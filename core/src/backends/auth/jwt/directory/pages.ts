@@ -1,5 +1,5 @@
 /** Calls to Microsoft Graph and Google's APIs. A list is complete or a Fault, because a missing group may hold a `deny`. */
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import { isObject } from '@holdfast/api/values';
 import { JSON_FREE_FORM_LIMITS } from '../../../../base/json.ts';
 import { Outage } from '../../../../base/outage.ts';
@@ -91,7 +91,7 @@ export function addGroups(groups: Set<string>, names: readonly string[]): readon
 }
 
 function mayPass(reply: HttpReply): boolean {
-  if (reply.status !== 403) return isPassingStatus(reply.status);
+  if (reply.status !== 403) return isTransientStatus(reply.status);
   return itemsAt(documentIfAny(reply), 'error', 'errors').some((one) =>
     THROTTLED.includes(textAt(one, 'reason')),
   );

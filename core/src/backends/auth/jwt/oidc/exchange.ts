@@ -1,6 +1,6 @@
 /** Asks the issuer for what a browser brought a code for (RFC 6749, section 4.1.3), and what else it knows of the person. */
 
-import { isPassingStatus } from '@holdfast/api/retry';
+import { isTransientStatus } from '@holdfast/api/retry';
 import { toBase64, utf8 } from '../../../../base/bytes.ts';
 import { Outage, statusFault } from '../../../../base/outage.ts';
 import { type HttpReply, type OutboundRequest, redactedUrl } from '../../../../base/outside.ts';
@@ -53,7 +53,7 @@ export async function exchange(
     const reply = await answerOfSingleUse(world, questionFor(config, discovery, grant, inForm));
     const answer = tokensIn(reply);
     if ('idToken' in answer) return answer;
-    if (isPassingStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
+    if (isTransientStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
     reasons.add(answer.reason);
     if (!answer.mayBeTheProof) break;
   }
