@@ -3,7 +3,7 @@ import { withDeadline } from '../../base/scope.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import { isRead, type Request } from '../../model/logical/request.ts';
 import type { HttpResult } from '../../requests/kernel/answer.ts';
-import { errorAnswer, STATUS_PATHS } from '../../requests/kernel/response/respond.ts';
+import { errorResult, STATUS_PATHS } from '../../requests/kernel/response/respond.ts';
 import { type ClusterParts, isSealed } from './election.ts';
 import type { ClusterState } from './state.ts';
 
@@ -32,12 +32,12 @@ export async function handleRequest(
   if (isStatusRead(request)) return vault.handle(request);
   // A Raft node has its own copy of the seal, so nodes can be unsealed one after the other.
   if (consensus !== undefined && SEAL_PATHS.has(request.path)) return vault.handle(request);
-  if (await database.isStillUnreachable()) return errorAnswer(new DatabaseUnreachable(database.problem));
+  if (await database.isStillUnreachable()) return errorResult(new DatabaseUnreachable(database.problem));
   const answer = vault.handle(request);
   // A write is answered only when its outcome is known.
   if (!isRead(request)) return answer;
   return database.orUnreachable(answer).catch((error: unknown) => {
-    if (error instanceof DatabaseUnreachable) return errorAnswer(error);
+    if (error instanceof DatabaseUnreachable) return errorResult(error);
     throw error;
   });
 }

@@ -34,7 +34,7 @@ import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts
 import { promisedUntil, revokeSecret } from './bulkheads/lease-runner.ts';
 import type { MountInstances } from './mounts/instances.ts';
 import { DORMANT_MS, type JobCluster, runRound } from './mounts/jobs.ts';
-import { migrate } from './mounts/migration.ts';
+import { migrateMounts } from './mounts/migration.ts';
 import { deleteNamespaces } from './namespaces/deletion.ts';
 import type { OutsideDeps } from './namespaces/outside.ts';
 
@@ -132,7 +132,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   }
   leasedJob('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   job('migration of cluster-local data', async (signal) =>
-    (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
+    (await migrateMounts(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
   );
   const jobDeps = { ...deps, scope, arrivals, activeSince: env.clock.now() };
   for (const backend of backends) {

@@ -3,7 +3,7 @@ import type { Request } from '../../model/logical/request.ts';
 import type { HttpResult } from './answer.ts';
 import { indexHeader } from './consistency/headers.ts';
 import { createNamespaceLog } from './namespaces/ignored.ts';
-import { type PipelineDeps, runPipeline, settled, type Thread } from './pipeline.ts';
+import { awaitConfirmedRole, type PipelineDeps, runPipeline, type Thread } from './pipeline.ts';
 import type { Gate } from './routing/gate.ts';
 
 type Deps = Omit<PipelineDeps, 'thread' | 'logNamespace'> & { readonly gate: Gate };
@@ -14,7 +14,7 @@ export function createPipeline({ gate, ...parts }: Deps): (request: Request) => 
     kind: 'main',
     gate,
     indexHeader: (atPrimary) => indexHeader(core, atPrimary),
-    confirmServing: () => settled(core),
+    confirmServing: () => awaitConfirmedRole(core),
   };
   const deps = { ...parts, thread, logNamespace: createNamespaceLog(core.env) };
   return async (request) => {

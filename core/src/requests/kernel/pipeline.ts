@@ -34,7 +34,7 @@ import type { Charge } from './quotas/rate-counts.ts';
 import { type RateDecision, type RateLimits, refuseOverLimit } from './quotas/rate-limits.ts';
 import { auditEarlyRefusal } from './response/early-refusal.ts';
 import { outcomeUnknown, underLeadership } from './response/leadership-loss.ts';
-import { answerOf, errorAnswer, refusalOf } from './response/respond.ts';
+import { errorResult, httpResultOf, refusalOf } from './response/respond.ts';
 import { admit, admitUnderLease, enforceRouting, routingFacts } from './routing/admission.ts';
 import type { Gate, StepAside } from './routing/gate.ts';
 import { type Located, locate, systemDeclaration } from './routing/locate-target.ts';
@@ -47,6 +47,7 @@ import {
   type RoutingFacts,
 } from './routing/route-request.ts';
 
+/** What differs between the main thread and a request worker. */
 export type Thread = {
   /** The value of X-Vault-Index after a write. */
   indexHeader(atPrimary: number): Promise<string | undefined>;
@@ -74,13 +75,16 @@ export type PipelineDeps = HelpDeps & {
   logNamespace(request: Request): void;
 };
 
-/** Never rejects. */
+/** Serves one request. Never rejects. */
 export function runPipeline(deps: PipelineDeps, work: InFlightRequest): Promise<HttpResult> {
   return new Call(deps, work).run();
 }
 
-/** Undefined when this node is certainly the active one, and its cluster may act in its role. */
-export function settled(core: Core): Promise<void> | undefined {
+/**
+ * Waits until this node is confirmed as the active one, and its cluster may act in its role. Returns undefined if that is already
+ * certain.
+ */
+export function awaitConfirmedRole(core: Core): Promise<void> | undefined {
   const held = core.ha.confirmLease();
   return held === undefined ? core.replication.settled() : held.then(() => core.replication.settled());
 }
@@ -89,7 +93,7 @@ export function settled(core: Core): Promise<void> | undefined {
 class Call {
   readonly #deps: PipelineDeps;
   readonly #work: InFlightRequest;
-  /** What is known of it without storage. */
+  /** What is known about the request without reading storage. */
   readonly #head: RoutedRequest;
   readonly #isOnWorker: boolean;
   #store: Store;
@@ -132,7 +136,7 @@ class Call {
       // A standby read has caught up, and the node reports its own status at any time.
       const isStatus = bypassesGate(this.#head) && this.#head.operation === 'read';
       if (standby === undefined && !isStatus) {
-        const unsettled = settled(core);
+        const unsettled = awaitConfirmedRole(core);
         if (unsettled !== undefined) await unsettled;
         if (mayLackState(core)) await this.#awaitState();
       }
@@ -143,7 +147,7 @@ class Call {
       if (standby === undefined && !bypassesGate(this.#head)) {
         const confirming = this.#confirmServing(pass);
         if (confirming !== undefined) await confirming;
-        // No answer leaves after the status says "fenced", for example behind a slow audit device.
+        // No response is sent after the status says "fenced", for example behind a slow audit device.
         if (core.nodeState() === 'fenced')
           admit(core, { path: this.#head.path, declaration: undefined }, routingFacts(core));
       }
@@ -179,7 +183,7 @@ class Call {
     await standby.catchUp();
   }
 
-  /** Rejects unless the request is for this thread. */
+  /** Routes the request. Rejects unless it is for this thread. */
   async #route(): Promise<Pass> {
     const { core } = this.#deps;
     const facts = this.#facts();
@@ -199,7 +203,10 @@ class Call {
     return newPass(core, facts.node, request, target, site);
   }
 
-  /** Undefined when there is nothing to count. A limit holds from the response to its write on. */
+  /**
+   * Applies the rate limits. Returns undefined if there is nothing to count. A new limit is in force once the write that created
+   * it has returned.
+   */
   #limitRate({ rateLimits, settings }: Serving): Promise<HttpResult | undefined> | undefined {
     if (this.#rateHeaders !== undefined) return undefined;
     // Probes and operators never wait for the storage here.
@@ -207,7 +214,7 @@ class Call {
     return loading === undefined && rateLimits.isIdle() ? undefined : this.#count(rateLimits, loading);
   }
 
-  /** Resolves with the answer to a request over its limit. */
+  /** Counts the request. Resolves with the error response if it is over its limit. */
   async #count(limits: RateLimits, loading: Promise<void> | undefined): Promise<HttpResult | undefined> {
     const { core, router, thread } = this.#deps;
     const { request } = this.#work;
@@ -262,11 +269,11 @@ class Call {
     }
     sampleRoute(pass, begun);
     logNamespace(request);
-    const answer = await answerOf(pass);
+    const answer = await httpResultOf(pass);
     return hasConsistencyHeaders(core) ? withIndexHeader(pass, answer, thread.indexHeader) : answer;
   }
 
-  /** After a process pause, another node or cluster may have taken over. */
+  /** Confirms that this node may still respond. After a process pause, another node or cluster may have taken over. */
   #confirmServing(pass: Pass): Promise<void> | undefined {
     const { request, phase } = pass;
     return this.#deps.thread
@@ -276,7 +283,7 @@ class Call {
       });
   }
 
-  /** The one exit of a request that has failed, or belongs elsewhere. From a worker every way leads over the main thread. */
+  /** The single exit for a request that has failed or must be forwarded. A worker always hands it over to the main thread. */
   async #answerTo(thrown: unknown): Promise<HttpResult> {
     const { core } = this.#deps;
     const { request } = this.#work;
@@ -288,10 +295,10 @@ class Call {
       return handOver(request, pass?.auditedRequest, this.#rateHeaders);
     if (thrown instanceof NoFreeSpace) core.env.metrics.increment('vault.storage.writes_refused');
     const refusal = isDeclined && !leaves ? new NotActive() : refusalOf(core, request, thrown);
-    // A worker has written the request line, and no matrix will write the other.
+    // A worker has written the request line, and no matrix will write the response line.
     if (pass === undefined && request.handedOver?.isAudited && !core.audit.isStopped)
       await auditEarlyRefusal(core, this.#store, request, refusal);
-    return errorAnswer(refusal);
+    return errorResult(refusal);
   }
 
   #measure({ misdirected }: HttpResult, started: number): void {
@@ -316,11 +323,11 @@ class Call {
     try {
       return await (this.#gate()?.aside(work) ?? work());
     } finally {
-      await settled(this.#deps.core);
+      await awaitConfirmedRole(this.#deps.core);
     }
   };
 
-  /** Only new requests get the answer of the coming state. Those that have begun must still store their results. */
+  /** During a stop, only new requests get the error of the coming state. Those that have begun must still store their results. */
   readonly #admitDuringStop = (): void => {
     const { core, thread } = this.#deps;
     const state = thread.kind === 'main' ? thread.gate.refusesAs : undefined;
@@ -346,7 +353,10 @@ function bypassesGate({ declaration }: RoutedRequest): boolean {
   return declaration?.outsideTransaction === true || declaration?.access === 'dr-operation';
 }
 
-/** Every cluster with performance replication has the consistency headers. */
+/**
+ * Whether this cluster may lack a state that a client requires. Every cluster with performance replication has the consistency
+ * headers.
+ */
 function mayLackState(core: Core): boolean {
   return hasConsistencyHeaders(core) || core.nodeState() === 'dr-secondary';
 }
@@ -355,12 +365,12 @@ function routedOf({ request: { path, operation }, target }: Located): RoutedRequ
   return { path, operation, declaration: target.declaration, target };
 }
 
-/** Whether `stop_reads` holds for the request. */
+/** Whether `stop_reads` applies to the request. */
 function isUnderLease({ replication }: Core, node: RoutingFacts['node'], located: Located): boolean {
   return replication.guard.guardsReads && node === 'active' && needsWriteLease(routedOf(located));
 }
 
-/** By mount and operation, under the metric names that Vault's dashboards use. */
+/** Records the request's latency by mount and operation, under the metric names that Vault's dashboards use. */
 function sampleRoute({ core, target, operation, request }: Pass, begun: number): void {
   if (target.unmounted) return;
   const { clock, metrics } = core.env;

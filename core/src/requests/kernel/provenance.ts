@@ -1,9 +1,8 @@
 /**
- * The rule for data that returns from the past, by a put-back, a recovery or a read of a loaded snapshot. It returns only under the
- * namespace and path where it was written, and only with the restrictions that governed it there. Anything else needs a caller who
- * has rights over both places, and who names the destination.
- *
- * A restore replaces the data together with its mounts and policies, so only its stranded writes come here.
+ * The rule for old data that a put-back, a recovery or a read of a loaded snapshot brings back. It may return only under the
+ * namespace and path where it was written, and only with the restrictions that applied there. Anything else needs a caller who
+ * has rights over both locations, and who names the destination. A restore replaces the data together with its mounts and
+ * policies, so this rule applies only to its stranded writes.
  */
 
 import { paceOf, runPaced } from '../../base/pace.ts';
@@ -20,7 +19,7 @@ import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { Core } from './core.ts';
 
 /** Data that is about to take effect in a mount. */
-export type Return = {
+export type ReturningData = {
   /** Where it was written, and each location that it then moved to with its mount. Empty when that is unknown. */
   readonly origins: readonly MountLocation[];
   readonly destination: MountLocation & Pick<MountEntry, 'type'>;
@@ -30,10 +29,10 @@ export type Return = {
   readonly lacks?: string | undefined;
 };
 
-/** The request that asks for it. */
+/** The request that brings the data back. */
 export type Requester = {
   readonly caller: Caller | undefined;
-  /** What rights over a place are for this kind of request. */
+  /** The capabilities that count as rights over a location for this kind of request. */
   readonly capabilities: readonly Capability[];
   readonly namesDestination: boolean;
   /** What the caller can do about a refusal. */
@@ -43,12 +42,12 @@ export type Requester = {
 export const AFTER_MOVE = 'choose a time after the move of its mount, or ask an administrator';
 
 /** Whether the destination is a location that never had the data. */
-export function isDisplaced({ origins, destination }: Return): boolean {
+export function isDisplaced({ origins, destination }: ReturningData): boolean {
   return !origins.some((origin) => sameLocation(origin, destination));
 }
 
-/** Why the data does not return for everybody who may ask for it; undefined when it does. */
-export function objectionTo(data: Return): string | undefined {
+/** Returns why the data needs a caller with additional rights, or undefined if it needs none. */
+export function returnRestriction(data: ReturningData): string | undefined {
   if (!isDisplaced(data)) return data.lacks;
   const [origin] = data.origins;
   const to = mountRequestPath(data.destination);
@@ -59,9 +58,12 @@ export function objectionTo(data: Return): string | undefined {
     : `it was written at ${from}, and would return at ${to}`;
 }
 
-/** Refusal 400 when the rule needs a destination that was not named, 403 when the caller lacks rights over one of the places. */
-export async function admitReturn(core: Core, data: Return, requester: Requester): Promise<void> {
-  const objection = objectionTo(data);
+/**
+ * Enforces the rule. Throws Refusal 400 if it needs a destination that was not named, or 403 if the caller lacks rights over one
+ * of the locations.
+ */
+export async function authorizeReturn(core: Core, data: ReturningData, requester: Requester): Promise<void> {
+  const objection = returnRestriction(data);
   if (objection === undefined) return;
   if (!requester.namesDestination) throw badRequest(`${objection}: ${requester.remedy}`);
   if (!(await hasRightsOverBoth(core, data, requester)))
@@ -70,7 +72,7 @@ export async function admitReturn(core: Core, data: Return, requester: Requester
     );
 }
 
-/** The caller's rules for the paths in a folder, which counts from the root namespace and need not exist. */
+/** The caller's rules for the paths in a folder, which is relative to the root namespace and need not exist. */
 export function rulesBelow({ store, memory, env }: Core, { token }: Caller, folder: string): Promise<Acl> {
   return store.read(async (tx) => {
     const { chain, rest } = await descend(tx, undefined, folder);
@@ -80,7 +82,7 @@ export function rulesBelow({ store, memory, env }: Core, { token }: Caller, fold
 
 async function hasRightsOverBoth(
   core: Core,
-  data: Return,
+  data: ReturningData,
   { caller, capabilities }: Requester,
 ): Promise<boolean> {
   if (caller === undefined) return false;

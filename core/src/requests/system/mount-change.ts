@@ -13,7 +13,7 @@ import { storeMount } from '../../model/mounts/table.ts';
 import { type SystemContext, withSystemExternalCall } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
 import { mountDeps } from '../kernel/mounts/deps.ts';
-import { type Trial, tryPlugin } from '../kernel/plugins/trial.ts';
+import { type PluginTrial, tryPlugin } from '../kernel/plugins/trial.ts';
 
 /** A warning makes the response 200 with a body, as Vault answers an upgrade of kv. */
 export type MountChange = {
@@ -37,7 +37,7 @@ export function changingMount<Call extends Place>(
     return { ...planned, notices: [...notices, ...ofAdmission, ...ineffectiveSettings(mount, before)] };
   };
   /** Undefined when it needs another trial than the one that has `passed`. */
-  const change = async (call: Call, passed?: Trial): Promise<Response | undefined> => {
+  const change = async (call: Call, passed?: PluginTrial): Promise<Response | undefined> => {
     const { tx, core } = call;
     const writing = writingOf(mountDeps(core));
     const planned = await admitted(call);
@@ -64,7 +64,7 @@ export function changingMount<Call extends Place>(
           );
         return { passed: trial };
       },
-      async handle(call, { passed }: { readonly passed?: Trial }) {
+      async handle(call, { passed }: { readonly passed?: PluginTrial }) {
         const response = await change(call, passed);
         if (response === undefined)
           throw new Refusal(409, 'the plugin changed during the request: try again');
@@ -74,7 +74,10 @@ export function changingMount<Call extends Place>(
   );
 }
 
-async function trialFor({ tx, core }: Place, { before, mount }: MountChange): Promise<Trial | undefined> {
+async function trialFor(
+  { tx, core }: Place,
+  { before, mount }: MountChange,
+): Promise<PluginTrial | undefined> {
   const { plugin, options, namespace } = mount;
   if (!plugin || sameJson([plugin, options], [before?.plugin, before?.options])) return undefined;
   const entry = await runningPlugin(tx, mount);

@@ -10,7 +10,7 @@ import { isSetKey } from '../../storage/barrier/set-keys.ts';
 import { FencedError } from '../../storage/engine/engine.ts';
 import { indexHeader } from '../kernel/consistency/headers.ts';
 import type { Core } from '../kernel/core.ts';
-import { settled } from '../kernel/pipeline.ts';
+import { awaitConfirmedRole } from '../kernel/pipeline.ts';
 import { type NewLease, RoleNeeded } from '../kernel/quotas/lease-quotas.ts';
 import { admit, admitUnderLease, routingFacts } from '../kernel/routing/admission.ts';
 import type { WriterNode } from '../serving/request-workers.ts';
@@ -64,7 +64,7 @@ export function writerCalls(
 
     async confirmServing(path, hasCommitted) {
       const routed = { path, declaration: undefined };
-      await settled(core);
+      await awaitConfirmedRole(core);
       if (core.nodeState() === 'fenced') admit(core, routed, routingFacts(core));
       if (!hasCommitted && replication.isOutOfService())
         await admitUnderLease(core, routed, routingFacts(core));

@@ -31,7 +31,7 @@ import { FAILURE_STEPS } from './failure-steps.ts';
 import { locksOut } from './lockout.ts';
 import { type Kind, MATRIX, type Row } from './matrix.ts';
 import { delegatedTarget, enterTransaction, type Pass, restartTransaction } from './pass.ts';
-import { inItsTurn } from './serial.ts';
+import { runSerialized } from './serial.ts';
 import { handlerOf, keepIntent, STEPS, type Step } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
@@ -55,7 +55,7 @@ export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void>
   await runSteps(pass, row.after);
 }
 
-/** Runs the `failed` column, and returns the refusal to answer with. */
+/** Runs the `failed` column, and returns the refusal to send. */
 export async function runFailed(pass: Pass, first: Refusal): Promise<Refusal> {
   pass.tx = undefined;
   if (first instanceof OverShare) countOverShare(pass, first);
@@ -64,7 +64,7 @@ export async function runFailed(pass: Pass, first: Refusal): Promise<Refusal> {
   return refusal;
 }
 
-/** The columns up to `inside`, with the handler on this cluster. */
+/** Runs the columns up to `inside`, with the handler on this cluster. */
 async function runHandler(pass: Pass, stepAside: StepAside): Promise<void> {
   const row = rowOf(pass);
   if (row.before.includes('handle')) pass.phase = 'handled';
@@ -73,13 +73,13 @@ async function runHandler(pass: Pass, stepAside: StepAside): Promise<void> {
     await runInside(pass, row.inside);
   } else if (pass.target.delegate !== undefined) {
     await runDelegated(pass, pass.target.delegate, row, stepAside);
-  } else if (!(await answeredAtOnce(pass, row.inside))) {
-    await reachOutside(pass, row.ahead, stepAside);
+  } else if (!(await tryWithoutExternalCall(pass, row.inside))) {
+    await runExternalCall(pass, row.ahead, stepAside);
     await runInside(pass, row.inside);
   }
 }
 
-/** The same on a performance secondary, where the handler may be, or turn out to be, for the primary. */
+/** As `runHandler`, on a performance secondary, where the handler may have to run on the primary. */
 async function runOnSecondary(pass: Pass, stepAside: StepAside): Promise<void> {
   refuseStale(pass);
   try {
@@ -109,7 +109,10 @@ async function withIdentity(
   }
 }
 
-/** The use of the token is committed before the call, so that concurrent requests cannot exceed its uses. */
+/**
+ * Forwards the request to the performance primary. The token use is committed before the call, so that concurrent requests cannot
+ * exceed the token's uses.
+ */
 async function runForward(pass: Pass, stepAside: StepAside): Promise<void> {
   assert(!pass.isOnWorker, 'only the main thread calls the performance primary');
   pass.forwarding = { kind: 'begun' };
@@ -179,8 +182,8 @@ function transactionOf(pass: Pass, steps: readonly Step[]): (tx: Tx) => Promise<
   };
 }
 
-/** Runs the `ahead` column, then the handler's call to the outside. The node may have another role afterwards. */
-async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepAside): Promise<void> {
+/** Runs the `ahead` column, then the handler's external call. The node may have another role afterwards. */
+async function runExternalCall(pass: Pass, steps: readonly Step[], stepAside: StepAside): Promise<void> {
   const { core, request, target, standby, store } = pass;
   const { ahead } = handlerOf(pass);
   if (ahead === undefined || steps.length === 0) return;
@@ -195,7 +198,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
     if (failure !== HELD) throw failure;
     await stepAside(() => awaitTurn(pass));
     readmit(pass);
-    return reachOutside(pass, steps, stepAside);
+    return runExternalCall(pass, steps, stepAside);
   }
   pass.tx = undefined;
   pass.phase = 'reaching';
@@ -203,9 +206,9 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
   if (pass.admitted) await awaitSecondaries(pass);
   const call = stepAside(() =>
     core.mounts.of(target.mount).reach(
-      (world) => {
-        keepIntent(pass, world);
-        return ahead.call(pass.callInput, worldOf(pass, world));
+      (external) => {
+        keepIntent(pass, external);
+        return ahead.call(pass.callInput, externalContextOf(pass, external));
       },
       { onlyLooks: ahead.onlyLooks, isCovered: isCovered(pass), requestMsMax: request.listener.requestMsMax },
     ),
@@ -215,17 +218,20 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
   readmit(pass);
 }
 
-/** Nothing is authorized until the plugin has said who may call the path. */
+/** Asks the plugin for the route. Nothing is authorized until the plugin has said who may call the path. */
 async function resolveRoute(pass: Pass, delegate: Delegate, stepAside: StepAside): Promise<void> {
   const { request, target } = pass;
-  const route = await callDelegate(pass, stepAside, (world) =>
-    delegate.resolve(world, target.mount, request),
+  const route = await callDelegate(pass, stepAside, (external) =>
+    delegate.resolve(external, target.mount, request),
   );
   pass.target = delegatedTarget(request.operation, target.mount, delegate, route);
   readmit(pass);
 }
 
-/** The columns `probe`, `ahead` and `inside` at a plugin's mount. Whatever can refuse the caller comes before the plugin acts. */
+/**
+ * Runs the columns `probe`, `ahead` and `inside` at a plugin's mount. Whatever can refuse the caller comes before the plugin
+ * acts.
+ */
 async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside: StepAside): Promise<void> {
   const { request, store } = pass;
   const { ahead } = handlerOf(pass);
@@ -233,8 +239,8 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   const wantsUser = locksOut(pass);
   if (request.operation === 'update' || wantsUser) {
     await store.read((tx) => transactionOf(pass, row.probe)(withoutWrites(tx)));
-    pass.probe = await callDelegate(pass, stepAside, (world) =>
-      delegate.probe(world, pass.callInput, wantsUser),
+    pass.probe = await callDelegate(pass, stepAside, (external) =>
+      delegate.probe(external, pass.callInput, wantsUser),
     );
     readmit(pass);
   }
@@ -243,9 +249,9 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   pass.phase = 'reaching';
   if (pass.admitted) await awaitSecondaries(pass);
   if (!isRead(request)) await admitWrites(pass);
-  const call = callDelegate(pass, stepAside, async (world) => {
-    // Kept at once, so that no later failure loses track of a secret.
-    pass.callResult = await ahead.call(pass.callInput, world);
+  const call = callDelegate(pass, stepAside, async (external) => {
+    // Save the result immediately, so that no later failure loses track of a secret.
+    pass.callResult = await ahead.call(pass.callInput, external);
   });
   await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
@@ -258,7 +264,7 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
 function callDelegate<T>(
   pass: Pass,
   stepAside: StepAside,
-  work: (world: ExternalContext) => Promise<T>,
+  work: (external: ExternalContext) => Promise<T>,
 ): Promise<T> {
   const { core, target, request } = pass;
   pass.tx = undefined;
@@ -267,8 +273,8 @@ function callDelegate<T>(
   return stepAside(() => core.mounts.of(target.mount).reach(work, options));
 }
 
-function worldOf(pass: Pass, world: ExternalContext): ExternalContext {
-  const tracked = trackedExternalContext(pass, world);
+function externalContextOf(pass: Pass, external: ExternalContext): ExternalContext {
+  const tracked = trackedExternalContext(pass, external);
   return pass.standby
     ? { ...tracked, write: notActive, writeAll: notActive }
     : coveredExternalContext(pass, tracked);
@@ -277,7 +283,7 @@ function worldOf(pass: Pass, world: ExternalContext): ExternalContext {
 async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
   if (steps.length === 0) return;
   let commits = false;
-  await inItsTurn(pass, handlerOf(pass), () =>
+  await runSerialized(pass, handlerOf(pass), () =>
     pass.store.transact(transactionOf(pass, steps), (writes) => {
       commits = true;
       if (pass.phase === 'no-effect') pass.phase = 'committing';
@@ -288,8 +294,11 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
   pass.tx = undefined;
 }
 
-/** Tries a handler that seldom needs the outside in one transaction. False when it does need it. */
-async function answeredAtOnce(pass: Pass, steps: readonly Step[]): Promise<boolean> {
+/**
+ * Tries to serve the request in one transaction, for a handler that seldom needs its external call. Returns false if it does need
+ * it.
+ */
+async function tryWithoutExternalCall(pass: Pass, steps: readonly Step[]): Promise<boolean> {
   if (!handlerOf(pass).ahead?.hasLocalPath) return false;
   try {
     await runInside(pass, steps);

@@ -1,6 +1,6 @@
 /**
- * Handlers whose transactions always conflict with each other, as changes of a mount table do. Side by side, all but one
- * would do their work in vain, up to nine times each; so they wait in line. Only their speed depends on it.
+ * Serializes handlers whose transactions always conflict with each other, such as changes of a mount table. Run concurrently, all
+ * but one would waste their work, up to nine times each, so they are queued. This affects only performance.
  */
 
 import { FairQueue } from '../../../base/fair-queue.ts';
@@ -15,8 +15,12 @@ export function serial<H extends object>(handler: H): H {
   return Object.assign(handler, { serial: true });
 }
 
-/** Runs the transaction of `handler`, in line when it is marked. */
-export function inItsTurn<T>({ core, request }: Pass, handler: object, work: () => Promise<T>): Promise<T> {
+/** Runs the transaction of `handler`, through the queue if the handler is marked. */
+export function runSerialized<T>(
+  { core, request }: Pass,
+  handler: object,
+  work: () => Promise<T>,
+): Promise<T> {
   if (!('serial' in handler)) return work();
   return core.memory.of(QUEUE).run(ownerOf(request.namespace, ''), work);
 }

@@ -1,4 +1,4 @@
-/** The steps of the request matrix. Each does one thing to a pass; their order stands in `matrix.ts`. */
+/** The steps of the request matrix. Each does one thing to a pass; their order is defined in `matrix.ts`. */
 
 import type { Endpoint } from '@holdfast/api';
 import { AssertionError, assert } from '../../../base/assert.ts';
@@ -92,8 +92,8 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   return caller;
 }
 
-/** Whether a write finds an entry already, which decides between `create` and `update`. */
-async function questionOperation(pass: Pass): Promise<NonNullable<Pass['operation']>> {
+/** Returns the operation for the policy check. Whether a write finds an existing entry decides between `create` and `update`. */
+async function policyOperation(pass: Pass): Promise<NonNullable<Pass['operation']>> {
   if (pass.target.snapshot === 'recover') return 'recover';
   if (isScan(pass.request)) return 'scan';
   const { operation } = pass.request;
@@ -104,7 +104,7 @@ async function questionOperation(pass: Pass): Promise<NonNullable<Pass['operatio
   return (await exists(contextOf(pass))) ? 'update' : 'create';
 }
 
-/** The name of a snapshot is no parameter of the endpoint, for validation and for policies. */
+/** Returns the request without the name of a snapshot, which is not a parameter of the endpoint for validation or for policies. */
 function ownRequest({ target, request }: Pass): Pass['request'] {
   return target.snapshot === undefined ? request : { ...request, query: withoutSnapshot(request.query) };
 }
@@ -117,14 +117,14 @@ function fieldsOf(pass: Pass): Validated {
 
 function validate(pass: Pass): void {
   checkRequestSyntax(pass.core.config, pass.request);
-  // Refused after the credentials were checked, it would tell right ones from wrong ones.
+  // A refusal after the credential check would reveal whether the credentials were right.
   if (pass.request.wrapTtlMs && (pass.target.declaration.access === 'login' || pass.target.delegate))
     checkWrapTtl(pass.request.wrapTtlMs);
   pass.validated ??= fieldsOf(pass);
   pass.warnings.push(...pass.validated.warnings);
 }
 
-/** Finds the caller when a good token came along; endpoints of this kind do without. */
+/** Identifies the caller if the request has a valid token. Endpoints of this kind do not require one. */
 async function identify(pass: Pass): Promise<void> {
   const caller = await findCaller(pass);
   if (caller === undefined && pass.request.token && pass.target.declaration.refusesEndedToken)
@@ -139,12 +139,15 @@ async function authenticate(pass: Pass): Promise<void> {
   if (!mayEnter(pass.caller, pass)) throw deniedByPolicy();
 }
 
-/** A token counts in its own namespace and its descendants, and wherever a group of its entity does. */
+/**
+ * Whether the token may be used in the request's namespace. It is valid in its own namespace and its descendants, and wherever a
+ * group of its entity is.
+ */
 function mayEnter({ token, memberships }: Caller, { request }: Pass): boolean {
   return isWithin(request.namespace, token.namespace) || memberships !== undefined;
 }
 
-/** Why a request without a caller goes no further. */
+/** The refusal for a request without a valid token. */
 function unauthenticated({ token }: Pass['request']): Refusal {
   return token === undefined || token === '' ? permissionDenied() : invalidToken();
 }
@@ -152,7 +155,7 @@ function unauthenticated({ token }: Pass['request']): Refusal {
 async function authorize(pass: Pass): Promise<void> {
   const { caller, target } = pass;
   if (caller === undefined) throw permissionDenied();
-  const operation = await questionOperation(pass);
+  const operation = await policyOperation(pass);
   decide(pass, caller, operation);
   // Only the performance primary knows whether the entry exists, and it authorizes again.
   if (
@@ -208,9 +211,9 @@ function spendAhead(pass: Pass): Promise<void> | undefined {
 }
 
 function auditRequest(pass: Pass): Promise<void> | undefined {
-  // The line of a request that runs again after a conflict was written the first time.
+  // A request that is retried after a conflict wrote its audit line in the first attempt.
   if (pass.auditedRequest || pass.requestLine !== undefined || pass.target.declaration.unaudited) return;
-  if (goesWithoutDevices(pass)) {
+  if (mayRunUnaudited(pass)) {
     const isRecorded = pass.state === 'active' || (pass.state === 'fenced' && pass.caller !== undefined);
     return isRecorded ? recordLocally(pass) : undefined;
   }
@@ -218,16 +221,16 @@ function auditRequest(pass: Pass): Promise<void> | undefined {
   if (!isPlainRead(pass) || !pass.core.audit.takesAtOnce(record)) return writeRequestLine(pass, record);
   // The handler runs meanwhile, so that one write to a file takes both lines.
   pass.requestLine = writeRequestLine(pass, record);
-  // The pass hears of a failure where it waits for the line.
+  // A failure is handled where the pass awaits the line.
   pass.requestLine.catch(() => undefined);
   return undefined;
 }
 
 /**
- * Commands about the node pass the gate during a role change, and a node without a serving scope answers a few requests about
- * itself. Any other request fails while the audit devices are closed.
+ * Whether the request may run without audit devices. Commands about the node pass the gate during a role change, and a node
+ * without a serving scope answers a few requests about itself. Any other request fails while the audit devices are closed.
  */
-function goesWithoutDevices(pass: Pass): boolean {
+function mayRunUnaudited(pass: Pass): boolean {
   if (!pass.core.audit.isStopped || pass.standby !== undefined) return false;
   return pass.state !== 'active' || pass.target.declaration.outsideTransaction === true;
 }
@@ -251,7 +254,7 @@ async function writeRequestLine(pass: Pass, record: AuditRecord): Promise<void> 
   pass.auditedRequest = true;
 }
 
-/** The handler that the pass leads to. */
+/** Returns the handler for the target and operation of a pass. */
 export function handlerOf({ target, request }: Pass): Handler<Endpoint> {
   const handler = target.route.handlers[request.operation];
   if (handler === undefined) throw new AssertionError(`no handler for ${target.route.endpoint.path}`);
@@ -280,7 +283,7 @@ async function handle(pass: Pass): Promise<void> {
     await markDeleted(context, pass.target.declaration.outsideTransaction ? undefined : pass.tx);
 }
 
-/** Makes the token of a login. */
+/** Creates the token of a login. */
 async function grantToken(pass: Pass): Promise<void> {
   const { core, response } = pass;
   pass.auth = response?.auth;
@@ -312,7 +315,7 @@ async function grantToken(pass: Pass): Promise<void> {
   pass.warnings.push(...granted.warnings);
 }
 
-/** Where and for whom a secret is made. */
+/** The mount, path and token for which a secret's lease is created. */
 function leaseOrigin({ core, request, caller, target }: Pass) {
   if (caller === undefined) throw new AssertionError('a secret with a lease needs a caller');
   const { mount } = target;
@@ -328,7 +331,7 @@ function leaseOrigin({ core, request, caller, target }: Pass) {
   };
 }
 
-/** Stores the lease of a secret before it is made: it ends by itself when nobody confirms it. */
+/** Stores the lease of a secret before the secret is created. The lease expires unless it is confirmed. */
 async function intend(pass: Pass): Promise<void> {
   const makes = handlerOf(pass).ahead?.leaseData;
   if (makes === undefined) return;
@@ -342,7 +345,10 @@ async function intend(pass: Pass): Promise<void> {
   });
 }
 
-/** Keeps that lease from expiring while the handler waits outside. If this fails, `confirmLease` refuses the request. */
+/**
+ * Extends the lease that `intend` stored while the handler's external call runs. If this fails, `confirmLease` refuses the
+ * request.
+ */
 export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }: ExternalContext): void {
   if (intent === undefined) return;
   new Jobs(env, undefined, createScope(signal)).every(EXTENSION_INTERVAL_MS, {
@@ -352,7 +358,7 @@ export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }
   });
 }
 
-/** Gives a secret that ends by itself its lease. */
+/** Stores the lease of a secret that expires by itself. */
 async function registerSecretLease(pass: Pass): Promise<void> {
   const { core, response, intent } = pass;
   if (response?.lease === undefined) {
@@ -369,7 +375,10 @@ async function registerSecretLease(pass: Pass): Promise<void> {
   pass.leaseId = relativeTo(lease.namespace, lease.id);
 }
 
-/** Nothing would revoke the lease of a token that has ended since the request was authorized. */
+/**
+ * Checks that the caller's token still exists. Nothing would revoke the lease of a token that has ended since the request was
+ * authorized.
+ */
 async function confirmHolder(pass: Pass, { token, tokenText }: Caller): Promise<void> {
   if (await lookupToken(inNamespace(txOf(pass), undefined), tokenDeps(pass.core), tokenText)) return;
   if (token.numUses !== 1) throw invalidToken();
@@ -378,7 +387,7 @@ async function confirmHolder(pass: Pass, { token, tokenText }: Caller): Promise<
   );
 }
 
-/** Puts the answer together; Vault's rules for what is 404 and what is 204 are here. */
+/** Composes the response, applying Vault's rules for 404 and 204. */
 function compose(pass: Pass): void {
   const { request, target } = pass;
   const { operation } = request;
@@ -395,7 +404,7 @@ function compose(pass: Pass): void {
     pass.response = { ...response, status: 200 };
   }
   if (response.envelope !== undefined) {
-    // What was wrapped keeps the id of the request that made it, as in Vault.
+    // An unwrapped response keeps the ID of the request that created it, as in Vault.
     pass.envelope = response.envelope;
     return;
   }
@@ -439,9 +448,9 @@ function checkWrapTtl(ttlMs: number): void {
   if (ttlMs < SECOND_MS) throw badRequest('wrap TTL must be at least one second');
 }
 
-/** What a node did to itself is wrapped too, unless it can keep no token any more: then the answer is given plainly. */
+/** Wraps the response to a command about the node itself. If the node can no longer store a token, the response is sent unwrapped. */
 async function wrapLate(pass: Pass): Promise<void> {
-  // It is done already, and a wrong TTL no reason to call it refused.
+  // The command has already run, so an invalid TTL is no reason to report a failure.
   if ((pass.request.wrapTtlMs ?? 0) < SECOND_MS || pass.core.nodeState() !== 'active') return;
   await wrap(pass);
 }
@@ -469,22 +478,22 @@ async function wrap(pass: Pass): Promise<void> {
 }
 
 async function auditResponse(pass: Pass): Promise<void> {
-  if (pass.target.declaration.unaudited || goesWithoutDevices(pass)) return;
+  if (pass.target.declaration.unaudited || mayRunUnaudited(pass)) return;
   const { core } = pass;
   const record = auditRecord(pass, pass);
   try {
     if (!pass.auditFailed) await core.audit.response(record);
     await pass.requestLine;
   } catch (failure) {
-    // A fenced cluster has no audit devices in use. A command that ends the fence brings them back, and is done by then:
-    // the record of this node keeps it, and the answer says what happened.
+    // A fenced cluster has no audit devices in use. A command that ends the fence brings them back, but has completed by then. So
+    // it goes to this node's local record, and the response reports its result.
     if (pass.state === 'fenced') return core.audit.localRecord(record);
     pass.auditFailed = true;
     throw failure;
   }
 }
 
-/** On a DR secondary nothing is audited; what is done to the cluster itself is kept on this node. */
+/** Records a command in this node's local record, because a DR secondary has no audit devices in use. */
 async function recordLocally(pass: Pass): Promise<void> {
   const { core, caller, target } = pass;
   const isOrdinary = pass.state === 'standby' && clusterState(core) === 'active';

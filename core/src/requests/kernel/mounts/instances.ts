@@ -56,10 +56,10 @@ type Running = {
   readonly deps: MountInstancesDeps;
   /** The pools of all mounts. */
   readonly pools: Memory;
-  /** Undefined until the mount keeps something; most never do. */
+  /** The mount's caches and pools. Undefined until it needs any; most mounts never do. */
   kept: { readonly memory: Memory; readonly pools: Set<PoolSlot<unknown>> } | undefined;
   jobs: readonly Scope[];
-  /** Calls of `reach` in progress. */
+  /** The number of external calls in progress. */
   calls: number;
 };
 type State = Running | { readonly kind: 'ended' };
@@ -147,7 +147,7 @@ export class Instance implements MountInstance {
   }
 
   /**
-   * Aborts the jobs and ends the instance. False while calls of `reach` are in progress: they hold locks in its memory,
+   * Aborts the jobs and ends the instance. Returns false while external calls are in progress: they hold locks in its memory,
    * which the revocation of the mount's remaining leases has to see.
    */
   retire(): boolean {
@@ -173,7 +173,7 @@ export class MountInstances implements Mounts {
   /** Instances whose mount may be missing from the table, oldest first. */
   readonly #unconfirmed = new Map<Instance, MountId>();
   readonly #pools = new Memory();
-  /** The pauses of the jobs, by mount type. */
+  /** The wakeups that end the pauses of the jobs, by mount type. */
   readonly #wakeups = new Map<string, readonly Wakeup[]>();
 
   constructor(deps: MountInstancesDeps) {
@@ -217,7 +217,7 @@ export class MountInstances implements Mounts {
     else this.#unconfirmed.set(instance, mount);
   }
 
-  /** Another node has changed the mount tables, so the next sweeps check every instance. */
+  /** Makes the next sweeps check every instance, after another node has changed the mount tables. */
   recheck(): void {
     for (const instance of this.#byUuid.values()) {
       if (instance.uuid !== SYSTEM_MOUNT.uuid)
@@ -267,7 +267,10 @@ export class MountInstances implements Mounts {
   }
 }
 
-/** The mounts of a node that is not active. Its sys/ endpoints get an instance that retains nothing and cannot reach out. */
+/**
+ * The mounts of a node that is not active. Its sys/ endpoints get an instance that retains nothing and cannot call external
+ * services.
+ */
 export function inactiveMounts(deps: Pick<MountInstancesDeps, 'store' | 'backends'>): Mounts {
   return {
     of: (mount) => new Instance(mount, deps, ENDED),

@@ -30,7 +30,7 @@ export type MountJobDeps = OutsideDeps & {
   readonly env: Env;
   readonly store: Store;
   readonly mounts: MountInstances;
-  /** Of the active role. Its end waits for spawned tasks. */
+  /** The scope of the active role. Its end waits for spawned tasks. */
   readonly scope: Pick<Scope, 'run' | 'signal'>;
   readonly activeSince: number;
   readonly arrivals: Arrivals;
@@ -41,9 +41,9 @@ export type MountJobDeps = OutsideDeps & {
 /** The pause of a job that has nothing to do before the next role change, ms. */
 export const DORMANT_MS: number = 24 * 3_600_000;
 
-/** A round waits so long for the step of one mount. Then the step goes on beside it, within its tenant's share. */
+/** A round waits this long for the step of one mount. The step then continues in the background, within its tenant's share. */
 const STEP_WAIT_MS = 2000;
-/** Until a round that could not visit every mount is tried again. */
+/** Pause before retrying a round that could not visit every mount. */
 const PAUSED_MS = 1000;
 const LONG_STEPS_MAX = 1024;
 const SPAWNED_MAX = 1024;
@@ -83,7 +83,7 @@ export async function runRound(
   return pauseMs;
 }
 
-/** Gives the pause that the mount asks for. A mount never runs two steps of a job at once. */
+/** Runs one step, and returns the pause that the mount asks for. A mount never runs two steps of a job at once. */
 async function runStep(
   deps: MountJobDeps,
   job: BackendJob,
@@ -121,7 +121,7 @@ async function accessTo(
   mount: MountEntry,
 ): Promise<'none' | 'read' | 'write'> {
   const { namespace } = mount;
-  // A retained mount rests: nobody could read a password that it rotates.
+  // A retained mount runs no jobs: nobody could read a password that it rotates.
   if (mount.local)
     return !namespace || (await store.read((tx) => holdsNamespace(tx, namespace))) ? 'write' : 'none';
   if (cluster.isPartial()) return 'none';
@@ -131,7 +131,7 @@ async function accessTo(
   });
 }
 
-/** Undefined when the task was aborted, or this cluster ceased to write the shared data meanwhile. */
+/** Runs a task of a job. Returns undefined if the task was aborted, or this cluster ceased to write the shared data meanwhile. */
 function runTask<T>(
   deps: MountJobDeps,
   job: BackendJob,

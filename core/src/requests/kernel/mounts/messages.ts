@@ -1,4 +1,4 @@
-/** Messages from the job of a mount to the cluster that writes the mount's shared data: `tellWriter` and `receive`. */
+/** Messages from a mount's job to the cluster that writes the mount's shared data. */
 import { isObject } from '@holdfast/api/values';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -38,7 +38,7 @@ export function jobCluster(core: Core): JobCluster {
   };
 }
 
-/** On the primary. */
+/** On the primary: serves a message from a mount's job on a secondary. */
 export async function serveMountMessage(core: Core, { body, mounts }: PeerCall): Promise<Json> {
   const { table, uuid, message } = body;
   if ((table !== 'mounts' && table !== 'auth') || typeof uuid !== 'string' || !isObject(message))
@@ -48,7 +48,7 @@ export async function serveMountMessage(core: Core, { body, mounts }: PeerCall):
   return {};
 }
 
-/** The sender forgets the message afterwards, so it is as durable as a client's write to the mount. */
+/** Delivers a message to its mount. The sender discards it afterwards, so it must be as durable as a client's write to the mount. */
 async function deliver(core: Core, id: MountId, message: Json): Promise<void> {
   const { env, store, backends } = core;
   const { guard } = core.replication;

@@ -1,5 +1,5 @@
 /**
- * Moves the local paths of shared mounts from `shared/` to `local/`, then runs each backend's own `migrate`. A step is one
+ * Moves the local paths of shared mounts from `shared/` to `local/`, then runs each backend's own `migrateMounts`. A step is one
  * transaction with the progress in it, so a crash or a DR failover only continues the work.
  */
 
@@ -25,11 +25,11 @@ export type MigrationDeps = {
 
 /** As in `mountPrefix`, sorted. */
 const MOUNT_ROOTS: readonly string[] = ['shared/auth/', 'shared/logical/'];
-/** Mounts that one step looks at. */
+/** Maximum number of mounts that one step examines. */
 const MOUNTS_PER_STEP_MAX = 16;
 
-/** False when it had to stop before the end. */
-export async function migrate(deps: MigrationDeps, signal: Signal): Promise<boolean> {
+/** Runs the migration. Returns false if it had to stop before the end. */
+export async function migrateMounts(deps: MigrationDeps, signal: Signal): Promise<boolean> {
   const { env, store, backends } = deps;
   if ((await store.read(loadMigration)) === undefined) return true;
   const pace = paceOf(env);
@@ -44,7 +44,7 @@ export async function migrate(deps: MigrationDeps, signal: Signal): Promise<bool
   return false;
 }
 
-/** One step. After the last, it returns the number of entries that all steps moved. */
+/** Runs one step. After the last, it returns the number of entries that all steps moved. */
 export async function advanceMigration(tx: Tx, backends: readonly Backend[]): Promise<number | undefined> {
   const migration = await loadMigration(tx);
   if (migration === undefined) return 0;
@@ -59,7 +59,7 @@ export async function advanceMigration(tx: Tx, backends: readonly Backend[]): Pr
   return step.cursor === undefined && next === undefined ? moved : undefined;
 }
 
-/** It follows the storage, whose order no remount changes. The cursor is the prefix of the last mount that is done. */
+/** Moves the next mounts in storage order, which no remount changes. The cursor is the prefix of the last mount that is done. */
 async function moveMounts(tx: Tx, backends: readonly Backend[], from: Migration): Promise<MigrationStep> {
   let { cursor } = from;
   for (const root of MOUNT_ROOTS.filter((one) => cursor < one || cursor.startsWith(one))) {

@@ -1,6 +1,6 @@
 /**
- * Deleting a namespace that is marked. Each step is one commit and removes one mount, which revokes its tokens and leases and
- * orders its data deleted. So a crash or a promotion only continues the work.
+ * Deletes namespaces that are marked for deletion. Each step is one commit and removes one mount, which revokes its tokens and
+ * leases and schedules the deletion of its data. So a crash or a promotion only continues the work.
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -25,9 +25,9 @@ import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
 
 /** More than the built-in mounts of one table. */
-const LOOKED_AT_MAX = 8;
+const MOUNTS_EXAMINED_MAX = 8;
 
-/** `waits`: a child namespace goes first. */
+/** Runs one step of a namespace's deletion. Returns `waits` if a child namespace must be deleted first. */
 export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise<'again' | 'waits' | 'done'> {
   const entry = await namespaceById(tx, id);
   if (!entry?.isDeleting) return 'done';
@@ -56,12 +56,15 @@ export async function deleteNamespaces(store: Store, deps: MountDeps, signal: Si
   }
 }
 
-/** Hidden mounts too. The built-in ones go last: revoking a secret may need a password policy. */
+/**
+ * Returns the next mount to remove, including hidden ones. Built-in mounts come last, because revoking a secret may need a
+ * password policy.
+ */
 async function nextMount(tx: ReadTx, namespace: Namespace): Promise<MountEntry | undefined> {
   const found: MountEntry[] = [];
   for (const table of MOUNT_TABLES) {
     for (const local of [true, false]) {
-      for (let after = slotIn(namespace, ''), seen = 0; seen < LOOKED_AT_MAX; seen++) {
+      for (let after = slotIn(namespace, ''), seen = 0; seen < MOUNTS_EXAMINED_MAX; seen++) {
         const [mount] = await ofPartBehind(tx, { table, local }, EVERY_MOUNT, after, 1);
         if (mount === undefined || !sameNamespace(mount.namespace, namespace)) break;
         if (!SINGLETON_TYPES.has(mount.type)) return mount;
@@ -88,7 +91,10 @@ async function reviewLocalMounts(store: Store, deps: MountDeps, signal: Signal):
   }
 }
 
-/** It is the only copy, so a namespace that is merely absent, filtered or hidden does not take it along. */
+/**
+ * Decides whether to remove a local mount. It is the only copy, so it remains if its namespace is merely absent, filtered or
+ * hidden.
+ */
 async function reviewLocalMount(
   tx: Tx,
   deps: MountDeps,

@@ -1,6 +1,7 @@
 /**
- * Which namespace a request is for: the listener's, X-Vault-Namespace, then the first segments of its path. A request about a token
- * or a lease goes to the namespace of that, as in Vault, where the caller's policies decide as for any other request.
+ * Resolves the namespace of a request from the listener, X-Vault-Namespace, and then the first segments of its path. As in Vault,
+ * a request about a token or a lease is redirected to the namespace of that token or lease, where the caller's policies apply as
+ * usual.
  */
 
 import { type Namespace, namespacePath, namespaceSuffixOf } from '../../../base/namespace.ts';
@@ -19,7 +20,7 @@ import { featureKey } from '../../../storage/ledger/features.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 
 /** A request in its namespace, and the mount there. `unknown` is a namespace in the header that does not exist here. */
-export type Entered = {
+export type NamespacedRequest = {
   readonly request: Request;
   readonly found: FoundMount | undefined;
   readonly unknown?: string;
@@ -34,23 +35,29 @@ const ABOUT_LEASE = /^sys\/(?:leases\/)?(?:lookup|renew|revoke)(?:\/(.+))?$/s;
 const ABOUT_MOUNT = 'sys/internal/ui/mounts/';
 const UNLOCK = /^sys\/namespaces\/api-lock\/unlock\/?$/;
 
-/** Undefined when finding out needs storage. With `isAboutNode` a path below `sys/` is in the root whatever the header says. */
-export function enterWithoutStorage(request: Request, isAboutNode = false): Entered | undefined {
+/**
+ * Resolves the namespace without storage, or returns undefined if that is impossible. With `isAboutNode` a path below `sys/` is
+ * in the root whatever the header says.
+ */
+export function enterWithoutStorage(request: Request, isAboutNode = false): NamespacedRequest | undefined {
   if (!request.path.startsWith('sys/') || (!isAboutNode && mayLeaveRoot(request))) return undefined;
   return { request, found: systemMountOf(request.path) };
 }
 
-/** `tx` is in the root namespace. A request for one of its mounts costs what it does on a cluster without namespaces. */
-export function enterNamespace(tx: ReadTx, given: Request): Promise<Entered> {
+/**
+ * Resolves the namespace and mount of a request. `tx` is in the root namespace. A request for one of its mounts costs what it
+ * does on a cluster without namespaces.
+ */
+export function enterNamespace(tx: ReadTx, given: Request): Promise<NamespacedRequest> {
   return enterBy(tx, given, redirected);
 }
 
-/** The same for the namespace that header and path name, whatever the request is about. */
-export function enterNamed(tx: ReadTx, given: Request): Promise<Entered> {
+/** As `enterNamespace`, but uses only the header and the path, and ignores the token or lease that the request is about. */
+export function enterNamed(tx: ReadTx, given: Request): Promise<NamespacedRequest> {
   return enterBy(tx, given, async (_tx, request) => request);
 }
 
-async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected): Promise<Entered> {
+async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected): Promise<NamespacedRequest> {
   // A performance secondary has done this already.
   if (given.forwarded)
     return { request: given, found: await mountOf(inNamespace(tx, given.namespace), given) };
@@ -70,7 +77,7 @@ async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected):
   return { request, found: await mountOf(inNamespace(tx, request.namespace), request) };
 }
 
-/** In each transaction of a request: Refusal 404 when its namespace has gone meanwhile, 503 when it is locked. */
+/** Runs in each transaction of a request. Throws Refusal 404 if its namespace has been deleted meanwhile, or 503 if it is locked. */
 export async function confirmNamespace(tx: ReadTx, request: Request): Promise<void> {
   const { namespace, path, isRedirected } = request;
   const chain = await liveChain(tx, namespace);
@@ -78,7 +85,7 @@ export async function confirmNamespace(tx: ReadTx, request: Request): Promise<vo
     throw new Refusal(404, 'namespace not found');
   const locked = chain.find(({ lock }) => lock !== undefined);
   if (locked === undefined || (locked.id === namespace?.id && UNLOCK.test(path))) return;
-  // Anybody can make up a token with the ID of a namespace, and must not learn its name.
+  // Anybody can forge a token with the ID of a namespace, and must not learn its name.
   const name = isRedirected ? 'it' : JSON.stringify(locked.path);
   throw new Refusal(
     503,
@@ -100,7 +107,7 @@ function headerPath(request: Request): string {
   return chroot + names.map((name) => `${name}/`).join('');
 }
 
-/** An OIDC provider that posts its response sends no header. The namespace is in the redirect URI, or in the state. */
+/** Returns the namespace in the redirect URI or the state of an OIDC callback. A provider that posts its response sends no header. */
 function namedByProvider({ operation, path, query, body }: Request): string | undefined {
   if (operation !== 'update' || !path.endsWith('/oidc/callback') || !path.startsWith('auth/'))
     return undefined;
@@ -115,7 +122,10 @@ function mayLeaveRoot(request: Request): boolean {
   return path.startsWith('auth/token/') && subjectOf(request)?.id !== undefined;
 }
 
-/** The namespace ID in what the request is about; one without an ID is in the root namespace. Undefined leaves it in place. */
+/**
+ * Returns the namespace ID of the token or lease that the request is about; one without an ID is in the root namespace. Undefined
+ * means that the request is not redirected.
+ */
 function subjectOf({ path, body, token = '' }: Request): { readonly id: string | undefined } | undefined {
   const field = (name: string) => {
     const value = body[name];
@@ -154,7 +164,10 @@ async function redirected(tx: ReadTx, request: Request): Promise<Request> {
   return other && (await isServed(tx, other)) ? to(other) : request;
 }
 
-/** The token of an ancestor works on such a listener, so it can also look up, renew and revoke itself there. */
+/**
+ * Whether a redirect would leave the listener's chroot. The token of an ancestor namespace works on such a listener, so it can
+ * also look up, renew and revoke itself there.
+ */
 function leavesChroot({ listener: { chroot = '' }, path }: Request, to: Namespace | undefined): boolean {
   const target = namespacePath(to);
   return !target.startsWith(chroot) && !(ABOUT_CALLER.test(path) && chroot.startsWith(target));

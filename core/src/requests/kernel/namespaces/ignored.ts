@@ -5,7 +5,7 @@
 import type { Env } from '../../../base/env.ts';
 import type { Json, Request } from '../../../model/logical/request.ts';
 
-/** The log names a namespace once in this time, and at most so many of them. */
+/** Each namespace is logged once in this interval, up to NAMESPACES_LOGGED_MAX namespaces. */
 const REMINDER_MS = 3_600_000;
 const NAMESPACES_LOGGED_MAX = 32;
 const NAME_CHARACTERS_MAX = 128;
@@ -14,7 +14,7 @@ function namespaceOf({ ignoredNamespace }: Request): string | undefined {
   return ignoredNamespace?.slice(0, NAME_CHARACTERS_MAX);
 }
 
-/** `envelope` as the client of `request` gets it. */
+/** Adds a warning to `envelope` if the request's namespace header was ignored. */
 export function withNamespaceWarning(envelope: Json, request: Request): Json {
   const name = namespaceOf(request);
   if (name === undefined) return envelope;
@@ -23,7 +23,7 @@ export function withNamespaceWarning(envelope: Json, request: Request): Json {
   return { ...envelope, warnings: [...(Array.isArray(warnings) ? warnings : []), warning] };
 }
 
-/** The function that logs the namespace of a request. */
+/** Returns a function that logs the ignored namespace of a request. */
 export function createNamespaceLog({ clock, log }: Pick<Env, 'clock' | 'log'>): (request: Request) => void {
   const logged = new Set<string>();
   let until = Number.NEGATIVE_INFINITY;

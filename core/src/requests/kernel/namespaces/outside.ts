@@ -1,6 +1,6 @@
 /**
- * What a mount in a namespace may use of the outside world. Its administrator chooses the hosts that it calls, so it must not
- * send them the server's own credentials.
+ * Restricts how a mount in a namespace may call external services. Its administrator chooses the hosts that it calls, so it must
+ * not send them the server's own credentials.
  */
 
 import type { Outside } from '../../../base/outside.ts';
@@ -27,6 +27,7 @@ export async function mayBeOfTenant(tx: ReadTx, storage: string): Promise<boolea
   return (mount ? mount.namespace : await lastTenant(tx, id.uuid)) !== undefined;
 }
 
+/** Returns the `Outside` for a mount, without the server's own credentials unless `asServer` or the configuration allows them. */
 export function outsideOf({ outside, sharesCredentials }: OutsideDeps, asServer: boolean): Outside {
   if (asServer || sharesCredentials) return outside;
   const { aws, databases } = outside;

@@ -30,7 +30,7 @@ export class GlobalReloads {
     this.#supervision = supervision;
   }
 
-  /** Begins those that are new, and returns the results of all by ID. */
+  /** Starts the reloads that are new, and returns the results of all by ID. */
   async follow(): Promise<ReadonlyMap<string, Promise<ReloadResult>>> {
     const stored = await this.#deps.store.read(globalReloads);
     this.#results = new Map(stored.map((one) => [one.id, this.#results.get(one.id) ?? this.#run(one)]));

@@ -9,7 +9,7 @@ import type { Core } from '../core.ts';
 import { demandOfMount } from '../durability/mount-demands.ts';
 import { effectiveTtls } from '../matrix/pass.ts';
 import { tokenDeps } from '../matrix/steps.ts';
-import { askPrimary } from './lease-calls.ts';
+import { forwardLeaseCall } from './lease-calls.ts';
 
 const PERFORMANCE_STATES = {
   disabled: REPLICATION_STATE.performanceDisabled,
@@ -46,7 +46,7 @@ export function hostingOf(core: Core, calls: ExternalCallTracker): Hosting {
     replicationState: () =>
       PERFORMANCE_STATES[performance.mode()] |
       (core.replication.drMode() === 'primary' ? REPLICATION_STATE.drPrimary : REPLICATION_STATE.drDisabled),
-    askPrimary: (instance, request) => askPrimary(core, instance, request),
+    askPrimary: (instance, request) => forwardLeaseCall(core, instance, request),
     watch(until, changed) {
       if (!until.aborted)
         until.addEventListener('abort', core.barrier.ledger.onChange(changed), { once: true });

@@ -19,7 +19,8 @@ import { FORWARDING_TEXT } from '../forwarding/texts.ts';
 
 export const PLUGIN_LEASE_CALL = 'plugin-lease';
 
-export async function askPrimary(
+/** On a secondary: has the primary's plugin renew or revoke a lease. */
+export async function forwardLeaseCall(
   core: Core,
   { prefix }: MountInstance,
   request: PluginRequest,
@@ -29,7 +30,10 @@ export async function askPrimary(
   return (await performance.call(PLUGIN_LEASE_CALL, { table, uuid, request }, walWaitMs(core))).body;
 }
 
-/** On the primary. The secondary forgets a revoked lease, so the writes are as durable as a client's. */
+/**
+ * On the primary: serves a secondary's lease call. The secondary forgets a revoked lease, so the writes are as durable as a
+ * client's.
+ */
 export async function servePluginLease(core: Core, { body, mounts, secondaryId }: PeerCall): Promise<Json> {
   const { table, uuid, request } = body;
   const { operation, path, ...rest } = isObject(request) ? request : ({} as Json);
@@ -57,7 +61,7 @@ export async function servePluginLease(core: Core, { body, mounts, secondaryId }
     .reach(({ instance, signal }) => delegate.send(instance, signal, { ...rest, operation, path }));
   await guard.confirm(demands);
   if (!isFiltered) return reply;
-  // The plugin's answer may have data of the mount.
+  // The plugin's response may contain data of the mount.
   const refusal = refusalIn(reply);
   if (refusal === undefined) return {};
   const fields = { mount: mountRequestPath(mount), secondary: secondaryId, reason: loggedCause(refusal) };

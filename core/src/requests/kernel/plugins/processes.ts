@@ -12,14 +12,15 @@ import { type CatalogEntry, startPlugin } from '../../../model/mounts/external-p
 export type ProcessDeps = {
   readonly env: Env;
   readonly plugins: Plugins;
-  /** Its end kills every process, and waits until they are gone. */
+  /** Ending this scope kills every process, and waits until they have exited. */
   readonly scope: Scope;
-  /** Of all processes. */
+  /** The per-tenant limits on all plugin processes. */
   readonly shares: Shares;
   readonly count: (entry: CatalogEntry, change: 1 | -1) => void;
 };
 
-export type Run = {
+/** One plugin process and its sessions. */
+export type PluginRun = {
   readonly life: Scope;
   readonly process: Promise<BackendProcess | DatabaseProcess>;
   /** The scopes of its sessions. They end with the process, and it ends with the last of them. */
@@ -31,11 +32,11 @@ const PAUSE_MS_FIRST = 250;
 const PAUSE_MS_MAX = 15_000;
 /** A call waits out a pause up to this long, so that a single crash fails only the calls in progress. */
 const WAIT_MS_MAX = 1000;
-/** So long after the end of a pause, a failure counts as the first again. */
+/** This long after the end of a pause, the backoff starts over. */
 const STABLE_MS = 60_000;
 const PING_INTERVAL_MS = 3000;
 const PING_MS_MAX = 5000;
-/** A stall of this server can cost one. */
+/** A stall of this server can cause one missed ping. */
 const MISSED_PINGS_MAX = 2;
 
 /** The backoff between attempts, with the reason for it. */
@@ -54,7 +55,7 @@ export class Restarts {
     this.#last = { reason, dueAt: now + this.#backoff.next() };
   }
 
-  /** Throws Fault during a long pause. */
+  /** Waits until the next attempt is due. Throws Fault during a long pause. */
   async due(signal: Signal): Promise<void> {
     if (this.#last === undefined) return;
     const leftMs = this.#last.dueAt - this.#env.clock.monotonic();
@@ -74,8 +75,8 @@ export class Processes {
   readonly #log: Log;
   readonly #failures: FailureLog;
   #restarts: Restarts;
-  /** It multiplexes, or is starting and may. */
-  #shared: Run | undefined;
+  /** The process that multiplexes, or that is starting and may do so. */
+  #shared: PluginRun | undefined;
   #multiplexes = true;
 
   constructor(deps: ProcessDeps, entry: CatalogEntry) {
@@ -86,11 +87,11 @@ export class Processes {
     this.#restarts = new Restarts(deps.env);
   }
 
-  /** A started process for `session`. */
-  async join(session: Scope, owner: Owner): Promise<Run> {
+  /** Returns a started process for `session`. */
+  async join(session: Scope, owner: Owner): Promise<PluginRun> {
     const { signal } = session;
     if (this.#shared === undefined) {
-      // It starts nothing, so it needs no backoff: the plugin works as soon as the file is installed.
+      // The check starts no process, so it needs no backoff: the plugin works as soon as the file is installed.
       const problem = await orAborted(this.#deps.plugins.check(this.entry), signal);
       if (problem !== undefined) {
         this.#failures.failed('error', `plugin ${this.entry.name} cannot run on this node`, problem.message);
@@ -118,12 +119,12 @@ export class Processes {
     if (replaces) this.#shared = undefined;
   }
 
-  #start(owner: Owner): Run {
+  #start(owner: Owner): PluginRun {
     const { plugins, scope, shares } = this.#deps;
     if (shares.available(owner) === 0) throw new Fault('too many plugin processes are running');
     const life = createScope(scope.signal);
     const process = startPlugin(plugins, this.entry, life.signal);
-    const run: Run = { life, process, sessions: new Set() };
+    const run: PluginRun = { life, process, sessions: new Set() };
     if (this.#multiplexes) this.#shared = run;
     life.signal.addEventListener('abort', () => {
       if (this.#shared === run) this.#shared = undefined;
@@ -136,7 +137,7 @@ export class Processes {
     return run;
   }
 
-  async #supervise(run: Run): Promise<void> {
+  async #supervise(run: PluginRun): Promise<void> {
     const { env, count } = this.#deps;
     const labels = labelsOf(this.entry);
     let child: PluginProcess;
@@ -179,7 +180,7 @@ export class Processes {
     }
   }
 
-  #fail(run: Run, cause: 'start' | 'exit' | 'hang', reason: string): void {
+  #fail(run: PluginRun, cause: 'start' | 'exit' | 'hang', reason: string): void {
     if (run.life.signal.aborted) return;
     run.failure = reason;
     this.#restarts.failed(reason);

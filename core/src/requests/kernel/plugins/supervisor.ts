@@ -42,7 +42,7 @@ import type { Store } from '../../../storage/barrier/store.ts';
 import { roleChangeRefusal } from '../bulkheads/external-runner.ts';
 import type { ExternalCallTracker } from '../bulkheads/outside-calls.ts';
 import { GlobalReloads } from './global-reloads.ts';
-import { labelsOf, Processes, Restarts, type Run } from './processes.ts';
+import { labelsOf, type PluginRun, Processes, Restarts } from './processes.ts';
 
 export type SupervisorDeps = {
   readonly env: Env;
@@ -58,16 +58,16 @@ type Mount = Pick<MountInstance, 'uuid' | 'prefix' | 'namespace'>;
 type Session = {
   readonly life: Scope;
   readonly idle: Wakeup;
-  /** Those who use it or wait for it to open. It is closed after the last of them. */
+  /** The number of callers that use the session or wait for it to open. It is closed after the last of them. */
   callers: number;
   /** A plugin has the mount's storage and has not cleaned up, so it may be changing an external system. */
   mayAct?: boolean | undefined;
-  run?: Run;
+  run?: PluginRun;
   opened?: { readonly value: unknown };
 };
 
-/** A user with one catalog entry and revision. */
-type Seat = {
+/** The binding of one plugin user (a mount or database connection) to a catalog entry and revision. */
+type Binding = {
   readonly mount: Mount;
   readonly user: PluginUser<unknown>;
   readonly processes: Processes;
@@ -78,16 +78,19 @@ type Seat = {
 
 const PROCESSES_MAX = 1024;
 const TICK_MS = 250;
-/** Between two rounds that restart plugins, and compare the idle ones with the catalog. */
+/** Interval between the rounds that restart plugins and compare the idle ones with the catalog. */
 const ROUND_MS = 2000;
 const OPEN_MS_MAX = 60_000;
 const CLOSE_MS_MAX = 2000;
-/** For the calls of a session that is closed. The next session of a mount waits for them, and that of a connection does not. */
+/**
+ * How long the calls of a closed session may take to finish. The next session of a mount waits for them; that of a connection
+ * does not.
+ */
 const DRAIN_MS_MAX = { auth: CALLS_DRAIN_MS_MAX, secret: CALLS_DRAIN_MS_MAX, database: 90_000 } as const;
 
 const NO_LEASE = 'the write lease of this primary has lapsed: it runs no plugin';
 
-/** Of a node, thread or instance that runs none. */
+/** The stand-in for a node, thread or instance that runs no plugins. */
 export const NO_PLUGINS: MountPlugins & Supervision = {
   use: () => Promise.reject(roleChangeRefusal()),
   keys: () => [],
@@ -103,9 +106,9 @@ export class Supervisor implements Supervision {
   readonly #scope = createScope();
   readonly #shares = new Shares(PROCESSES_MAX);
   /** By mount UUID and key. */
-  readonly #seats = new Map<string, Map<string, Seat>>();
-  /** Also the transient ones, and those that are being closed. */
-  readonly #sessions = new Map<Session, Seat>();
+  readonly #bindings = new Map<string, Map<string, Binding>>();
+  /** All sessions, including transient ones and those that are being closed. */
+  readonly #sessions = new Map<Session, Binding>();
   readonly #entries = new Set<Processes>();
   /** Running processes, by their labels. */
   readonly #counts = new Map<string, number>();
@@ -117,39 +120,42 @@ export class Supervisor implements Supervision {
     this.#reloads = new GlobalReloads(deps, this);
   }
 
-  /** `hasEnded`: the mount's instance has, so nothing would release a new session. */
+  /**
+   * Returns the plugin access of one mount. `hasEnded` reports that the mount's instance has ended, so nothing would release a
+   * new session.
+   */
   of(mount: Mount, hasEnded: () => boolean): MountPlugins {
     return {
       use: async (user, signal, work) => {
         // Earlier reloads pass while they have nothing to restart.
-        if (this.#seats.size === 0) await this.#reloads.follow();
+        if (this.#bindings.size === 0) await this.#reloads.follow();
         const entry = await this.#resolve(user);
         if (hasEnded()) throw roleChangeRefusal();
         return this.#use(this.#seat(mount, user, entry), signal, work);
       },
-      keys: () => [...(this.#seats.get(mount.uuid)?.keys() ?? [])],
+      keys: () => [...(this.#bindings.get(mount.uuid)?.keys() ?? [])],
       release: async (key = '') => {
-        const seat = this.#seats.get(mount.uuid)?.get(key);
-        if (seat !== undefined) await this.#release(seat);
+        const binding = this.#bindings.get(mount.uuid)?.get(key);
+        if (binding !== undefined) await this.#release(binding);
       },
     };
   }
 
   status(uuid?: string): readonly PluginStatus[] {
-    return (uuid === undefined ? this.#all() : [...(this.#seats.get(uuid)?.values() ?? [])]).map(statusOf);
+    return (uuid === undefined ? this.#all() : [...(this.#bindings.get(uuid)?.values() ?? [])]).map(statusOf);
   }
 
   async reload(selects: (user: PluginStatus) => boolean): Promise<void> {
-    const seats = this.#all().filter((seat) => selects(statusOf(seat)));
+    const bindings = this.#all().filter((binding) => selects(statusOf(binding)));
     const entries: (CatalogEntry | undefined)[] = [];
-    for (const { user } of seats) entries.push(await this.#resolve(user));
-    const chosen = new Set(seats.filter((seat) => this.#holds(seat)));
-    for (const seat of chosen) void this.#release(seat);
+    for (const { user } of bindings) entries.push(await this.#resolve(user));
+    const chosen = new Set(bindings.filter((binding) => this.#holds(binding)));
+    for (const binding of chosen) void this.#release(binding);
     const inUse = new Set(this.#all().map(({ processes }) => processes));
     for (const { processes } of chosen) processes.reset(!inUse.has(processes));
     await allEnded(
-      seats.map(async (seat, at) => {
-        if (chosen.has(seat)) await this.#open(this.#seat(seat.mount, seat.user, entries[at])).ready;
+      bindings.map(async (binding, at) => {
+        if (chosen.has(binding)) await this.#open(this.#seat(binding.mount, binding.user, entries[at])).ready;
       }),
     );
   }
@@ -160,8 +166,8 @@ export class Supervisor implements Supervision {
 
   async closeSessions(end: number): Promise<void> {
     const { clock, timers } = this.#deps.env;
-    for (const seat of this.#all()) void this.#release(seat, end);
-    // Also those that were being closed already.
+    for (const binding of this.#all()) void this.#release(binding, end);
+    // This includes the sessions that were already being closed.
     const lives = [...this.#sessions.keys()].map(({ life }) => life);
     const ms = Math.max(0, end - clock.monotonic()) + CLOSE_MS_MAX;
     await withDeadline(timers, ms, 'timed out', () => Promise.all(lives.map(endOf))).catch(() =>
@@ -170,20 +176,20 @@ export class Supervisor implements Supervision {
   }
 
   async end(): Promise<void> {
-    this.#seats.clear();
+    this.#bindings.clear();
     await this.#scope.end();
     this.#entries.clear();
     if (this.#counts.size > 0) this.#deps.env.metrics.withdraw(/^vault\.plugin\.processes$/);
   }
 
-  async #use<S, T>(seat: Seat, signal: Signal, work: (session: S) => Promise<T>): Promise<T> {
-    const { session, ready } = this.#open(seat);
+  async #use<S, T>(binding: Binding, signal: Signal, work: (session: S) => Promise<T>): Promise<T> {
+    const { session, ready } = this.#open(binding);
     let endCall: (() => void) | undefined;
     const leave = enter(session);
     try {
       const value = session.opened ? session.opened.value : await orAborted(ready, signal);
       this.#mustBeActive();
-      endCall = this.#deps.calls.begin(seat.mount);
+      endCall = this.#deps.calls.begin(binding.mount);
       // The user with this key has opened it.
       return await work(value as S);
     } catch (failure) {
@@ -197,7 +203,7 @@ export class Supervisor implements Supervision {
     } finally {
       endCall?.();
       leave();
-      if (seat.user.isTransient) void this.#release(seat);
+      if (binding.user.isTransient) void this.#release(binding);
     }
   }
 
@@ -210,11 +216,11 @@ export class Supervisor implements Supervision {
     if (!this.#deps.mayWrite()) throw new UnconfirmedWrite(503, NO_LEASE);
   }
 
-  #seat(mount: Mount, user: PluginUser<unknown>, entry: CatalogEntry | undefined): Seat {
+  #seat(mount: Mount, user: PluginUser<unknown>, entry: CatalogEntry | undefined): Binding {
     const { env, plugins } = this.#deps;
     const { plugin, key = '', isTransient } = user;
     this.#mustBeActive();
-    const old = isTransient ? undefined : this.#seats.get(mount.uuid)?.get(key);
+    const old = isTransient ? undefined : this.#bindings.get(mount.uuid)?.get(key);
     if (old !== undefined) {
       const isSame = old.user.revision === user.revision && old.user.plugin.version === plugin.version;
       if (isSame && isOf(old.processes, entry)) return old;
@@ -228,41 +234,42 @@ export class Supervisor implements Supervision {
       [...this.#entries].find((known) => isOf(known, entry)) ??
       new Processes({ env, plugins, scope: this.#scope, shares: this.#shares, count: this.#count }, entry);
     this.#entries.add(processes);
-    const seat: Seat = { mount, user, processes, restarts: new Restarts(env) };
-    if (!isTransient) this.#seats.set(mount.uuid, (this.#seats.get(mount.uuid) ?? new Map()).set(key, seat));
-    return seat;
+    const binding: Binding = { mount, user, processes, restarts: new Restarts(env) };
+    if (!isTransient)
+      this.#bindings.set(mount.uuid, (this.#bindings.get(mount.uuid) ?? new Map()).set(key, binding));
+    return binding;
   }
 
-  #open(seat: Seat): NonNullable<Seat['current']> {
-    if (seat.current?.session.life.signal.aborted === false) return seat.current;
+  #open(binding: Binding): NonNullable<Binding['current']> {
+    if (binding.current?.session.life.signal.aborted === false) return binding.current;
     const life = createScope(this.#scope.signal);
     const session: Session = { life, idle: new Wakeup(this.#deps.env.timers), callers: 0 };
     const former = [...this.#sessions].filter(
-      ([, { mount, user }]) => mount.uuid === seat.mount.uuid && 'openBackend' in user,
+      ([, { mount, user }]) => mount.uuid === binding.mount.uuid && 'openBackend' in user,
     );
-    this.#sessions.set(session, seat);
+    this.#sessions.set(session, binding);
     life.signal.addEventListener('abort', () => {
       this.#sessions.delete(session);
-      seat.error = session.run?.failure;
-      if (session.mayAct) this.#deps.calls.interrupted(seat.mount);
+      binding.error = session.run?.failure;
+      if (session.mayAct) this.#deps.calls.interrupted(binding.mount);
     });
     const ready = Promise.all(former.map(([one]) => endOf(one.life)))
-      .then(() => this.#setUp(seat, session))
+      .then(() => this.#setUp(binding, session))
       .catch((failure: unknown) => {
         void life.end();
         this.#mustBeActive();
-        seat.error =
+        binding.error =
           session.run?.failure ?? (failure instanceof ScopeEnded ? 'it was stopped' : messageOf(failure));
-        throw new PluginUnavailable(seat.processes.entry, seat.error);
+        throw new PluginUnavailable(binding.processes.entry, binding.error);
       });
     // A restart has no caller.
     ready.catch(() => undefined);
-    seat.current = { session, ready };
+    binding.current = { session, ready };
     if (!this.#isWatching) this.#spawn((signal) => this.#watch(signal));
-    return seat.current;
+    return binding.current;
   }
 
-  async #setUp({ mount, user, processes, restarts }: Seat, session: Session): Promise<unknown> {
+  async #setUp({ mount, user, processes, restarts }: Binding, session: Session): Promise<unknown> {
     const {
       env: { timers, log },
       calls,
@@ -306,20 +313,20 @@ export class Supervisor implements Supervision {
   }
 
   /** Never rejects. */
-  #release(seat: Seat, end?: number): Promise<void> {
-    const { mount, user } = seat;
-    const ofMount = this.#seats.get(mount.uuid);
-    if (this.#holds(seat)) ofMount?.delete(user.key ?? '');
-    if (ofMount?.size === 0) this.#seats.delete(mount.uuid);
-    return this.#close(seat, end);
+  #release(binding: Binding, end?: number): Promise<void> {
+    const { mount, user } = binding;
+    const ofMount = this.#bindings.get(mount.uuid);
+    if (this.#holds(binding)) ofMount?.delete(user.key ?? '');
+    if (ofMount?.size === 0) this.#bindings.delete(mount.uuid);
+    return this.#close(binding, end);
   }
 
-  /** The calls of the session and then its cleanup have until the monotonic time `end`. Never rejects. */
-  async #close(seat: Seat, end?: number): Promise<void> {
+  /** Closes the session. Its calls and then its cleanup have until the monotonic time `end`. Never rejects. */
+  async #close(binding: Binding, end?: number): Promise<void> {
     const { clock, timers, log } = this.#deps.env;
-    const { mount, user, current } = seat;
+    const { mount, user, current } = binding;
     if (current === undefined) return;
-    seat.current = undefined;
+    binding.current = undefined;
     const { session } = current;
     const leftMs = (least: number) => Math.max(least, (end ?? 0) - clock.monotonic());
     try {
@@ -332,7 +339,7 @@ export class Supervisor implements Supervision {
         await withDeadline(timers, closeMs, 'timed out', (signal) => user.close(opened.value, signal));
       session.mayAct &&= callers > 0;
     } catch {
-      // The plugin's own words may hold a secret of its configuration.
+      // The plugin's error text may contain a secret from its configuration.
       if (!session.life.signal.aborted)
         log
           .named('plugins')
@@ -346,12 +353,12 @@ export class Supervisor implements Supervision {
     const { env, mayWrite } = this.#deps;
     this.#isWatching = true;
     let roundAt = env.clock.monotonic() + ROUND_MS;
-    while (this.#seats.size + this.#sessions.size > 0) {
+    while (this.#bindings.size + this.#sessions.size > 0) {
       await env.timers.sleep(TICK_MS, signal);
       if (!mayWrite()) this.#endWithoutLease();
       else if (env.clock.monotonic() >= roundAt) {
         roundAt = Number.POSITIVE_INFINITY;
-        // Slow storage must not delay the next look at the write lease.
+        // Slow storage must not delay the next check of the write lease.
         this.#spawn(() =>
           this.#round().finally(() => {
             roundAt = env.clock.monotonic() + ROUND_MS;
@@ -363,25 +370,28 @@ export class Supervisor implements Supervision {
     this.#isWatching = false;
   }
 
-  /** A mount's call may have changed an external system already. A database plugin's change is stored before its call. */
+  /**
+   * Ends the sessions after the write lease has lapsed. A mount's call may have changed an external system already. A database
+   * plugin's change is stored before its call.
+   */
   #endWithoutLease(): void {
     const { clock, log } = this.#deps.env;
     const open = [...this.#sessions].filter(
-      ([session, seat]) => !session.mayAct || seat.current?.session === session,
+      ([session, binding]) => !session.mayAct || binding.current?.session === session,
     );
     if (open.length > 0) log.named('plugins').write('warn', NO_LEASE);
-    for (const [{ mayAct, life }, seat] of open)
-      void (mayAct ? this.#close(seat, clock.monotonic() + CALLS_DRAIN_MS_MAX) : life.end());
+    for (const [{ mayAct, life }, binding] of open)
+      void (mayAct ? this.#close(binding, clock.monotonic() + CALLS_DRAIN_MS_MAX) : life.end());
   }
 
   /** An engine or auth method may have timers of its own, so it is restarted without waiting for a request. */
   async #round(): Promise<void> {
     await this.#reloads.follow();
-    for (const seat of this.#all()) {
-      const entry = await this.#resolve(seat.user);
-      if (!this.#holds(seat) || !this.#deps.mayWrite() || this.#deps.calls.isStopping) continue;
-      if (entry && 'openBackend' in seat.user) this.#open(this.#seat(seat.mount, seat.user, entry));
-      else if (!isOf(seat.processes, entry)) void this.#release(seat);
+    for (const binding of this.#all()) {
+      const entry = await this.#resolve(binding.user);
+      if (!this.#holds(binding) || !this.#deps.mayWrite() || this.#deps.calls.isStopping) continue;
+      if (entry && 'openBackend' in binding.user) this.#open(this.#seat(binding.mount, binding.user, entry));
+      else if (!isOf(binding.processes, entry)) void this.#release(binding);
     }
     const inUse = new Set([...this.#all(), ...this.#sessions.values()].map(({ processes }) => processes));
     for (const processes of this.#entries) if (!inUse.has(processes)) this.#entries.delete(processes);
@@ -395,12 +405,12 @@ export class Supervisor implements Supervision {
     );
   }
 
-  #holds(seat: Seat): boolean {
-    return this.#seats.get(seat.mount.uuid)?.get(seat.user.key ?? '') === seat;
+  #holds(binding: Binding): boolean {
+    return this.#bindings.get(binding.mount.uuid)?.get(binding.user.key ?? '') === binding;
   }
 
-  #all(): readonly Seat[] {
-    return [...this.#seats.values()].flatMap((ofMount) => [...ofMount.values()]);
+  #all(): readonly Binding[] {
+    return [...this.#bindings.values()].flatMap((ofMount) => [...ofMount.values()]);
   }
 
   readonly #count = (entry: CatalogEntry, change: number): void => {
@@ -428,7 +438,7 @@ function endOf({ signal }: Scope): Promise<void> {
   return new Promise((resolve) => signal.addEventListener('abort', resolve));
 }
 
-function statusOf({ mount, user, processes, current, error }: Seat): PluginStatus {
+function statusOf({ mount, user, processes, current, error }: Binding): PluginStatus {
   const isRunning = current?.session.opened !== undefined && !current.session.life.signal.aborted;
   return {
     uuid: mount.uuid,

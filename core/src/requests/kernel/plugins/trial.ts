@@ -21,7 +21,7 @@ import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type CatalogEntry, type CatalogKind, startPlugin } from '../../../model/mounts/external-plugins.ts';
 import type { Core } from '../core.ts';
 
-export type Trial = {
+export type PluginTrial = {
   readonly core: Core;
   readonly entry: CatalogEntry;
   readonly namespace?: Namespace | undefined;
@@ -41,18 +41,22 @@ export function pluginsOf({ outside }: ExternalContext): Plugins {
   throw badRequest('plugin directory is not configured: set plugin_directory on every node');
 }
 
-export function tryPlugin(trial: Trial, world: ExternalContext): Promise<TrialResult> {
-  const plugins = pluginsOf(world);
+export function tryPlugin(trial: PluginTrial, external: ExternalContext): Promise<TrialResult> {
+  const plugins = pluginsOf(external);
   return trial.core.memory
     .of(QUEUE)
-    .run(ownerOf(trial.namespace, ''), () => run(trial, plugins, world.signal))
+    .run(ownerOf(trial.namespace, ''), () => run(trial, plugins, external.signal))
     .catch((failure: unknown) => {
       if (failure instanceof PluginFailure) return failure;
       throw failure;
     });
 }
 
-async function run({ core, entry, options }: Trial, plugins: Plugins, signal: Signal): Promise<TrialResult> {
+async function run(
+  { core, entry, options }: PluginTrial,
+  plugins: Plugins,
+  signal: Signal,
+): Promise<TrialResult> {
   if (signal.aborted) throw signal.reason;
   const { kind, name, version } = entry;
   const started = await startPlugin(plugins, entry, signal);

@@ -1,10 +1,10 @@
-/** A cluster that has never had a lease count quota, or a rate limit in a namespace, does not look for one. */
+/** A cluster that has never had a lease count quota, or a rate limit in a namespace, skips the lookup of such quotas. */
 
 import type { QuotaType } from '../../../model/mounts/quotas.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
 
-/** The first such quota starts one of these. */
+/** The storage features that the first quota of each type enables. */
 export const QUOTA_FEATURES: Readonly<Record<QuotaType, readonly Feature[]>> = {
   'lease-count': ['lease-count-quotas', 'local-quotas'],
   'rate-limit': ['rate-limit-scopes', 'local-quotas'],

@@ -20,13 +20,13 @@ import { OwnedQuotas, type OwnerDeps } from './owned-quotas.ts';
 
 export type NewLease = {
   readonly id: string;
-  /** Of its login, or ''. Undefined when the caller cannot tell. */
+  /** The role of its login, or ''. Undefined if the caller does not know it. */
   readonly role: string | undefined;
-  /** It needs room and takes none, as a batch token. */
+  /** The lease needs free capacity but uses none, like a batch token. */
   readonly isUncounted?: boolean;
 };
 
-/** The quota of a lease depends on its role, which the caller has not given. */
+/** Thrown when the quota of a lease depends on its role, and the caller has not given the role. */
 export class RoleNeeded extends Error {
   override readonly name = 'RoleNeeded';
 }
@@ -34,7 +34,7 @@ export class RoleNeeded extends Error {
 /** A lease under the quota of one owner. */
 type Claim = { readonly lease: NewLease; readonly owned: OwnedQuotas; readonly quota: LeaseQuota };
 
-/** A request waits inside the gate, so this is also how long it may hold up a seal or a role change. */
+/** Maximum wait for the count. A request waits inside the gate, so this is also how long it may delay a seal or a role change. */
 const COUNT_WAIT_MS_MAX = 5000;
 
 const COUNTING = 'the leases of a lease count quota are still being counted; try again';
@@ -51,7 +51,7 @@ export class LeaseQuotas {
     this.#deps = deps;
   }
 
-  /** At the start of the active role. It does not wait for the count. */
+  /** Starts counting at the start of the active role. It does not wait for the count. */
   start(): void {
     const unwatch = this.#deps.barrier.ledger.onChange((keys, _head, records) =>
       this.#changed(keys, records),
@@ -76,7 +76,10 @@ export class LeaseQuotas {
     return QUOTA_FEATURES['lease-count'].some((feature) => used.includes(feature));
   }
 
-  /** Reserves all of `leases` in place of `before`. Refusal 429 when a quota has no room, 503 while its leases are being counted. */
+  /**
+   * Reserves all of `leases` in place of `before`. Throws Refusal 429 if a quota is full, or 503 while its leases are being
+   * counted.
+   */
   async reserve(leases: readonly NewLease[], before: readonly NewLease[], path: string): Promise<void> {
     const owners = await this.#ownersOf(leases);
     // A lost namespace has returned.
@@ -93,7 +96,7 @@ export class LeaseQuotas {
     if (!isReserved) throw new Refusal(503, COUNTING);
   }
 
-  /** For a request that has ended. Its committed leases are counted by then. */
+  /** Releases the reservations of a request that has ended. Its committed leases are counted by then. */
   release(leases: readonly NewLease[]): void {
     for (const { id } of leases) this.#reserved.delete(id);
   }
@@ -109,7 +112,7 @@ export class LeaseQuotas {
     return this.#whenCounted([owner], named, ([one]) => one?.owned.tally.count(one.quota));
   }
 
-  /** Calls `decide` in the same turn in which the rules are current and the counts exact. Undefined when that takes too long. */
+  /** Calls `decide` synchronously once the rules are current and the counts exact. Undefined when that takes too long. */
   async #whenCounted<C extends Pick<Claim, 'owned' | 'quota'>, T>(
     owners: readonly (Namespace | undefined)[],
     find: () => readonly C[],
@@ -155,7 +158,7 @@ export class LeaseQuotas {
     return owned;
   }
 
-  /** Its next lease loads and counts anew. */
+  /** Drops the quotas of a namespace. Its next lease loads and counts them again. */
   #forget(id: string): void {
     const owned = this.#byId.get(id);
     if (owned?.owner === undefined) return;
@@ -218,7 +221,10 @@ export class LeaseQuotas {
   }
 }
 
-/** RoleNeeded for a lease without a known role where that decides, unless it `isReserved` already. */
+/**
+ * Returns the claims of `leases` on one owner's quotas. Throws RoleNeeded if the quota depends on an unknown role, unless
+ * `isReserved` is set.
+ */
 function claimsOn(owned: OwnedQuotas, leases: readonly NewLease[], isReserved = false): readonly Claim[] {
   return leases.flatMap((lease) => {
     const covering = owned.tally.rules.covering(subjectOfLease(lease.id));

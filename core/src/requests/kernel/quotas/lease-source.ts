@@ -28,7 +28,7 @@ export function leaseSource(core: SourceDeps): LeaseSource {
   const { ledger } = core.barrier;
   return {
     async page(prefix, after, limit) {
-      // It is not validated: under load it would conflict for ever, and the tally accounts for concurrent changes.
+      // The read is not validated: under load it would conflict for ever, and the tally accounts for concurrent changes.
       const reading = ledger.begin();
       const behind = after === undefined ? undefined : leaseKey(after);
       const keys = await scanKeys((range) => reading.range(range), leaseKey(prefix), limit, behind);

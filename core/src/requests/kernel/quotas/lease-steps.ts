@@ -1,4 +1,7 @@
-/** Where the request matrix reserves room for the leases of a request. A refusal ends the transaction, so nothing is stored. */
+/**
+ * The steps of the request matrix that reserve quota for a request's leases. A refusal ends the transaction, so nothing is
+ * stored.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { base62 } from '../../../base/ids.ts';
@@ -12,7 +15,7 @@ import { mayHaveQuotas } from './in-use.ts';
 import type { NewLease } from './lease-quotas.ts';
 import { roleOfToken } from './lease-source.ts';
 
-/** Before a call that creates a secret outside, or that the performance primary commits: room for all that will follow it. */
+/** Reserves quota for all leases that will follow a call that creates an external secret, or that the performance primary commits. */
 export function reserveAhead(pass: Pass): Promise<void> | undefined {
   const { intent, forwarding, request, target } = pass;
   const isLogin = forwarding !== undefined && target.declaration.access === 'login';
@@ -20,7 +23,7 @@ export function reserveAhead(pass: Pass): Promise<void> | undefined {
   if (intent === undefined && !isLogin && !wraps) return undefined;
   return reserve(pass, request.path, async () => {
     const later = () => placeholder(pass, namespacePath(request.namespace) + request.path);
-    // Nobody is authenticated yet, so a login holds no room against others.
+    // Nobody is authenticated yet, so a login must not reserve quota that others need.
     const role = isLogin ? ((await target.route.roleOf?.(contextOf(pass))) ?? '') : undefined;
     return [
       ...(intent ? [{ id: intent.id, role: '' }] : []),
@@ -30,7 +33,7 @@ export function reserveAhead(pass: Pass): Promise<void> | undefined {
   });
 }
 
-/** At the end of the transaction: room for the tokens and the secret that it has created. */
+/** Reserves quota, at the end of the transaction, for the tokens and the secret that it has created. */
 export function reserveLeases(pass: Pass): Promise<void> | undefined {
   const { core, request, intent, leaseId, newTokens } = pass;
   const secret = intent === undefined && leaseId !== '';
@@ -47,7 +50,7 @@ export function reserveLeases(pass: Pass): Promise<void> | undefined {
   });
 }
 
-/** The request has ended. */
+/** Releases the reservations when the request has ended. */
 export function releaseLeases({ core, reserved }: Pass): void {
   if (reserved !== undefined) core.leaseQuotas.release(reserved);
 }
@@ -72,7 +75,7 @@ function leaseOfToken(pass: Pass, token: TokenEntry, role: string): NewLease {
     : { id: authLeaseId(token), role };
 }
 
-/** An ID that no stored lease has. `path` counts from the root namespace. */
+/** An ID that no stored lease has. `path` is relative to the root namespace. */
 function placeholder({ core, request }: Pass, path: string): string {
   return withNamespaceSuffix(
     `${path.replace(/\/+$/, '')}/${base62(core.env.entropy, RANDOM_LETTERS)}`,

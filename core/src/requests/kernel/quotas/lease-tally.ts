@@ -29,7 +29,7 @@ export type LeaseSource = {
 
 type Rules = QuotaIndex<LeaseQuota>;
 
-/** `ranges` are the disjoint ID prefixes where `from` is still in force, the first one only behind `after`. */
+/** `ranges` are the disjoint ID prefixes where `from` is still in force, the first one only after `after`. */
 type Transition = { readonly from: Rules; ranges: readonly string[]; after: string | undefined };
 
 /** A page is merged in one step, of a millisecond or two. */
@@ -43,7 +43,7 @@ export function subjectOfLease(id: string): QuotaSubject {
 }
 
 export class LeaseTally {
-  /** By `scopeOf`, so that a new name or limit keeps the count. */
+  /** Counts by `scopeOf`, so that a quota keeps its count when its name or limit changes. */
   readonly #counts = new Map<string, number>();
   /** The leases whose role has a quota. A deletion in the WAL has only the key. */
   readonly #roles = new Map<string, string>();
@@ -56,7 +56,7 @@ export class LeaseTally {
   #transition: Transition | undefined;
   /** While a page is read: whether each lease that has changed meanwhile exists. */
   #meanwhile: Map<string, boolean> | undefined;
-  /** Sorted leases share their path. */
+  /** Caches the last lookup, because consecutive leases share their path. */
   #last: {
     readonly rules: Rules;
     readonly subject: QuotaSubject;
@@ -85,7 +85,7 @@ export class LeaseTally {
     this.#queued = differences(this.#rules, this.#wanted);
   }
 
-  /** Meaningful while `isExact`. */
+  /** The number of leases under a quota. Valid only while `isExact`. */
   count(quota: LeaseQuota): number {
     return this.#counts.get(scopeOf(quota)) ?? 0;
   }
@@ -202,7 +202,7 @@ function isBehind(id: string, after: string | undefined): boolean {
   return after === undefined || compareKeys(id, after) > 0;
 }
 
-/** Two quotas with the same text cover the same leases. */
+/** Returns a key for what a quota covers. Two quotas with the same key cover the same leases. */
 function scopeOf(quota: LeaseQuota): string {
   return `${quota.namespace?.id}\n${isInheritable(quota)}\n${quota.path}\n${quota.role?.toLowerCase() ?? ''}`;
 }

@@ -28,7 +28,7 @@ export class OwnedQuotas {
   readonly #issuers = new Map<string | undefined, boolean>();
   #isCounting = false;
 
-  /** Starts to load them. */
+  /** Starts loading the quotas. */
   constructor(deps: OwnerDeps, owner: Namespace | undefined) {
     this.#deps = deps;
     this.owner = owner;
@@ -123,7 +123,7 @@ export class OwnedQuotas {
     for (const resume of this.#waiting.splice(0)) resume();
   }
 
-  /** The metrics outlive the quota and the role. */
+  /** Resets the gauges, which would otherwise outlive the quota and the role. */
   #resetGauges(quotas: readonly LeaseQuota[]): void {
     if (this.owner === undefined) for (const { name } of quotas) this.#setGauges(name, 0, 0);
   }

@@ -1,6 +1,6 @@
 /**
- * Which rate limits hold for a request: one of each namespace from the root down to its own. It reads storage only for what a
- * limit depends on, so a cluster without limits reads nothing.
+ * Determines which rate limits apply to a request: one of each namespace from the root down to its own. It reads storage only for
+ * what a limit depends on, so a cluster without limits reads nothing.
  */
 
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
@@ -35,7 +35,7 @@ export type ChargeDeps = {
 };
 
 /** A request in one namespace. `owners` are that namespace and its ancestors below the root. */
-type Place = {
+type RequestLocation = {
   readonly request: Request;
   readonly found: FoundMount | undefined;
   readonly owners: readonly Namespace[];
@@ -43,11 +43,14 @@ type Place = {
 
 type LimitsOf = (owner: Namespace) => Promise<QuotaIndex<RateLimit>>;
 
-/** Clients that one limit counts, of the root namespace and of another. */
+/** Maximum number of clients that one limit tracks, in the root namespace and in any other. */
 const GROUPS_MAX = 100_000;
 const NAMESPACE_GROUPS_MAX = 10_000;
 
-/** Outermost owner first, so that a tenant's refusal spares the client nothing under the limits above. */
+/**
+ * Returns the charges of a request, outermost owner first, so that a request that a tenant's limit refuses still counts against
+ * the limits above.
+ */
 export async function chargesOf(
   deps: ChargeDeps,
   { config, root }: RateRules,
@@ -57,11 +60,11 @@ export async function chargesOf(
   // No namespace is called "sys". The probes are answered without storage.
   if (request.path.startsWith('sys/') && startsWithAny(request.path, config.exemptPaths)) return [];
   const charges = new Map<string, Charge>();
-  for (const place of await deps.read((tx) => placesOf(tx, request))) {
-    if (isExempt(config, place.request)) continue;
-    for (const owner of [undefined, ...place.owners]) {
+  for (const location of await deps.read((tx) => locationsOf(tx, request))) {
+    if (isExempt(config, location.request)) continue;
+    for (const owner of [undefined, ...location.owners]) {
       const index = owner === undefined ? root : await limitsOf(owner);
-      for (const limit of index.quotas.length === 0 ? [] : await limitsAt(deps, index, place)) {
+      for (const limit of index.quotas.length === 0 ? [] : await limitsAt(deps, index, location)) {
         const key = storedKey(owner, quotaKey('rate-limit', limit));
         if (!charges.has(key))
           charges.set(key, chargeOf(owner, limit, request, await entityOf(deps, limit, request)));
@@ -92,25 +95,28 @@ function isExempt({ exemptPaths, absoluteExemptPaths }: QuotaConfig, { namespace
   );
 }
 
-/** A request that goes to the namespace of a token or a lease is limited there, and also where it was sent. */
-async function placesOf(tx: ReadTx, given: Request): Promise<readonly Place[]> {
+/**
+ * Returns the namespaces in which a request is limited. One that is redirected to the namespace of a token or a lease is limited
+ * there, and also where it was sent.
+ */
+async function locationsOf(tx: ReadTx, given: Request): Promise<readonly RequestLocation[]> {
   const entered = await enterNamespace(tx, given);
   const all = entered.request.isRedirected ? [await enterNamed(tx, given), entered] : [entered];
-  const places: Place[] = [];
+  const locations: RequestLocation[] = [];
   for (const { request, found } of all) {
     const mayOwn = request.namespace && (await mayHaveQuotas(tx, 'rate-limit'));
-    places.push({ request, found, owners: (mayOwn && (await liveChain(tx, request.namespace))) || [] });
+    locations.push({ request, found, owners: (mayOwn && (await liveChain(tx, request.namespace))) || [] });
   }
-  return places;
+  return locations;
 }
 
-/** The path counts as policies see it. A limit on another name of the same operation holds too. */
+/** Returns the limits for the path as policies see it. A limit on an alias of the same operation applies too. */
 async function limitsAt(
   deps: ChargeDeps,
   index: QuotaIndex<RateLimit>,
-  place: Place,
+  location: RequestLocation,
 ): Promise<readonly RateLimit[]> {
-  const { request, found } = place;
+  const { request, found } = location;
   const match = found && deps.router.find(backendOf(found.mount), found.rest);
   const meant =
     match && (await unlessRefused(() => accessPath(match.route.endpoint, match.parameters, request)));
@@ -122,7 +128,7 @@ async function limitsAt(
     });
   const own = covering(meant ?? request);
   const role = dependsOnRole(own)
-    ? await (match ? roleOf(deps, place, match) : delegatedRole(deps, place))
+    ? await (match ? roleOf(deps, location, match) : delegatedRole(deps, location))
     : '';
   // Without knowing the role, no limit of a role can be ruled out.
   const applied = role === undefined ? own.filter((limit) => limit.role !== undefined) : [];
@@ -136,7 +142,11 @@ function mountPathOf({ namespace }: Request, { mount }: FoundMount): string {
 }
 
 /** A login that its method will refuse has no role. */
-async function roleOf({ core, read }: ChargeDeps, { request, found }: Place, { route, parameters }: Match) {
+async function roleOf(
+  { core, read }: ChargeDeps,
+  { request, found }: RequestLocation,
+  { route, parameters }: Match,
+) {
   const { roleOf: ask, endpoint } = route;
   if (ask === undefined || found === undefined || endpoint.operations[request.operation] === undefined)
     return '';
@@ -152,7 +162,10 @@ async function roleOf({ core, read }: ChargeDeps, { request, found }: Place, { r
   return asked === undefined ? '' : asked.role;
 }
 
-async function delegatedRole({ core }: ChargeDeps, { request, found }: Place): Promise<string | undefined> {
+async function delegatedRole(
+  { core }: ChargeDeps,
+  { request, found }: RequestLocation,
+): Promise<string | undefined> {
   const delegate = found && backendAt(core.backends, found.mount)?.delegate;
   if (!delegate || isWithheldFromPlugin(core.config, found.mount, request)) return '';
   return delegate.roleOf(core.mounts.of(found.mount), found.mount, request);
@@ -167,7 +180,10 @@ async function unlessRefused<T>(work: () => Promise<T> | T): Promise<T | undefin
   }
 }
 
-/** '' when the request has none, or the limit does not ask. An entity ID is unique only in its namespace. */
+/**
+ * Returns the caller's entity, or '' if it has none or the limit does not group by entity. An entity ID is unique only in its
+ * namespace.
+ */
 async function entityOf(
   { core, read }: ChargeDeps,
   { groupBy }: RateLimit,

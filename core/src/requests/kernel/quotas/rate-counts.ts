@@ -5,18 +5,18 @@ import type { Clock, Labels } from '../../../base/env.ts';
 export type Charge = {
   /** The storage key of the quota. */
   readonly key: string;
-  /** Of its metric. */
+  /** The labels of its metric. */
   readonly labels: Labels;
   /** Requests with the same group share a count. */
   readonly group: string;
-  /** Beyond so many groups, the one whose interval began first is forgotten. */
+  /** Beyond this many groups, the one whose interval began first is evicted. */
   readonly groupsMax: number;
   readonly rate: number;
   readonly intervalMs: number;
   readonly blockMs: number;
 };
 
-export type Counted = {
+export type RateCountResult = {
   /** The first charge that was over its limit. */
   readonly refused: Charge | undefined;
   readonly headers: Readonly<Record<string, string>>;
@@ -39,9 +39,12 @@ export class RateCounts {
     this.#clock = clock;
   }
 
-  /** Counts a request under each charge until one refuses it. The headers are those of the limit with the least room. */
-  take(charges: readonly Charge[]): Counted {
-    let tightest: Counted = { refused: undefined, headers: {} };
+  /**
+   * Counts a request under each charge until one refuses it. The headers are those of the limit with the fewest remaining
+   * requests.
+   */
+  take(charges: readonly Charge[]): RateCountResult {
+    let tightest: RateCountResult = { refused: undefined, headers: {} };
     for (const charge of charges) {
       const counted = this.#count(charge);
       if (counted.refused !== undefined) {
@@ -53,7 +56,7 @@ export class RateCounts {
     return tightest;
   }
 
-  /** The quota at this storage key was written or deleted. */
+  /** Drops the counts of the quota at this storage key, after it was written or deleted. */
   forget(key: string): void {
     this.#byQuota.delete(key);
   }
@@ -62,14 +65,14 @@ export class RateCounts {
     this.#byQuota.clear();
   }
 
-  /** Until this limit admits the client again. */
+  /** The time until this limit admits the client again. */
   #waitMs(charge: Charge): number {
     const known = this.#byQuota.get(charge.key)?.get(charge.group);
     if (known === undefined || known.used < maxOf(charge)) return 0;
     return (known.blockedUntil || known.begun + charge.intervalMs) - this.#clock.monotonic();
   }
 
-  #count(charge: Charge): Counted {
+  #count(charge: Charge): RateCountResult {
     const { key, group, intervalMs, blockMs } = charge;
     const counts = this.#byQuota.get(key) ?? new Map<string, Count>();
     this.#byQuota.set(key, counts);
@@ -81,7 +84,7 @@ export class RateCounts {
     const { begun, used } = goesOn ? known : { begun: now, used: 0 };
     const allowed = used < max;
     const blockedUntil = allowed || blockMs === 0 ? 0 : now + blockMs;
-    // Those whose interval began last stand last.
+    // Keep the map ordered by the start of each interval.
     if (!goesOn) counts.delete(group);
     counts.set(group, { begun, used: allowed ? used + 1 : used, blockedUntil });
     const [oldest] = counts.keys();

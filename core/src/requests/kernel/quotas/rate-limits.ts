@@ -1,4 +1,4 @@
-/** Keeps clients to the rate limits of sys/quotas, before anything else is done for a request. */
+/** Enforces the rate limits of sys/quotas, before anything else is done for a request. */
 
 import type { Clock, Labels } from '../../../base/env.ts';
 import type { Namespace } from '../../../base/namespace.ts';
@@ -23,7 +23,7 @@ import { mayHaveQuotas, QUOTA_FEATURES } from './in-use.ts';
 import { type ChargeDeps, chargesOf, plainCharges, type RateRules } from './rate-charges.ts';
 import { type Charge, RateCounts } from './rate-counts.ts';
 
-/** What the limits say to one request. */
+/** The result of the rate limits for one request. */
 export type RateDecision = {
   /** The labels of the limit that refuses it. */
   readonly refusedBy: Labels | undefined;
@@ -50,7 +50,7 @@ export function changesRateRules(key: string): boolean {
 
 export class RateLimits {
   readonly #counts: RateCounts;
-  /** By the ID of their owner, from its first request on. */
+  /** The limits of each namespace by its ID, loaded at its first request. */
   readonly #owned = new Map<string, Promise<QuotaIndex<RateLimit>>>();
   #rules: LoadedRules | undefined;
 
@@ -58,7 +58,7 @@ export class RateLimits {
     this.#counts = new RateCounts(clock);
   }
 
-  /** Undefined while this node serves nobody. */
+  /** Sets the current rules. They are undefined while this node serves no clients. */
   follow(rules: LoadedRules | undefined): void {
     this.#rules = rules;
     if (rules !== undefined) return;
@@ -66,7 +66,7 @@ export class RateLimits {
     this.#owned.clear();
   }
 
-  /** A limit that is written begins its counts anew. */
+  /** Resets the counts of the limits at these storage keys, which were just written. */
   changed(keys: readonly string[]): void {
     if (this.isIdle()) return;
     for (const key of keys) {
@@ -81,7 +81,7 @@ export class RateLimits {
     return this.#rules === undefined || (this.#rules.root.quotas.length === 0 && !this.#rules.hasOwners);
   }
 
-  /** It counts nothing. */
+  /** Returns the charges of a request without counting it. */
   async chargesOf(deps: ChargeDeps, request: Request): Promise<readonly Charge[]> {
     const rules = this.#rules;
     if (rules === undefined) return [];

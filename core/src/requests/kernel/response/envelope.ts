@@ -1,4 +1,4 @@
-/** Vault's response envelope: eight members, and `mount_type` since 1.17. */
+/** Vault's response envelope: eight fields, and `mount_type` since 1.17. */
 import type { AuthBlock, Json, Response, WrapInfo } from '../../../model/logical/request.ts';
 
 export type Envelope = Json & { readonly request_id: string };
@@ -20,11 +20,11 @@ const NO_TOKEN = {
   ...{ entity_id: '', token_type: 'default', orphan: false, num_uses: 0 },
 } as const;
 
-/** The members in Vault's order. */
+/** Builds the envelope, with its fields in Vault's order. */
 export function envelope(parts: EnvelopeParts): Envelope {
   const { response } = parts;
   const { mfaRequirement } = response;
-  const members = {
+  const fields = {
     request_id: parts.requestId,
     lease_id: parts.leaseId,
     renewable: parts.renewable,
@@ -35,11 +35,11 @@ export function envelope(parts: EnvelopeParts): Envelope {
     auth: parts.auth ?? (mfaRequirement ? { ...NO_TOKEN, mfa_requirement: mfaRequirement } : null),
     mount_type: parts.mountType,
   };
-  // The data first, so that a mount called `data` cannot hide the envelope's own members.
-  return response.topLevel ? { ...response.data, ...members } : members;
+  // The data first, so that a mount called `data` cannot hide the envelope's own fields.
+  return response.topLevel ? { ...response.data, ...fields } : fields;
 }
 
-/** What is sent instead of an answer that was wrapped. */
+/** Builds the envelope that replaces a wrapped response. */
 export function wrappedEnvelope(info: WrapInfo, warnings: readonly string[]): Envelope {
   return {
     request_id: '',

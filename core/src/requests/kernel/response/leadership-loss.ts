@@ -1,4 +1,4 @@
-/** What the client is told when this node loses leadership in the middle of a request. */
+/** The errors that a client gets when this node loses leadership in the middle of a request. */
 import { Fault, NotActive, Refusal } from '../../../base/refusal.ts';
 import { isRead, type Request } from '../../../model/logical/request.ts';
 import { DamagedData, FencedError } from '../../../storage/engine/engine.ts';
@@ -9,18 +9,21 @@ const LOST_WRITING =
 /** The text of a standby node that forwarded the read: to the client the two cases are the same. */
 const LOST_READING = 'the active node went away before it responded: try again';
 
-/** From a handler outside of a transaction that leaves its request to the active node. */
+/** Thrown by a handler outside of a transaction, to have its request forwarded to the active node. */
 export class ForActiveNode extends NotActive {}
 
-/** NotActive makes the edge forward the request, which is wrong once it may have had an effect. The client decides then. */
+/**
+ * Replaces NotActive with an error for the client. NotActive makes the edge forward the request, which is wrong once it may have
+ * had an effect.
+ */
 export function outcomeUnknown(request: Request, failure: unknown): unknown {
   if (!(failure instanceof NotActive) || failure instanceof ForActiveNode) return failure;
   return isRead(request) ? new Refusal(503, LOST_READING) : new Refusal(502, LOST_WRITING);
 }
 
 /**
- * A node that lost leadership has read stale data, so its errors are as unreliable as its answers. A commit with an old
- * fencing token wrote nothing. A commit that failed in another way may be stored.
+ * Returns the failure to report after checking leadership. A node that lost it has read stale data, so its errors are as
+ * unreliable as its results. A commit with an old fencing token wrote nothing. A commit that failed in another way may be stored.
  */
 export async function underLeadership(pass: Pass, failure: unknown): Promise<unknown> {
   const { core, request } = pass;

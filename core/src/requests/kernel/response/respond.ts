@@ -1,4 +1,4 @@
-/** Turns a finished pass, or a failure, into the HTTP answer. */
+/** Turns a finished pass, or a failure, into the HTTP response. */
 
 import { assert } from '../../../base/assert.ts';
 import { EMPTY, utf8 } from '../../../base/bytes.ts';
@@ -21,10 +21,10 @@ import { withHeaderWarnings } from './header-warnings.ts';
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
 const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
 
-/** These need no token, so a listener may redact fields of them. */
+/** The status paths. They need no token, so a listener may redact some of their fields. */
 export const STATUS_PATHS: ReadonlySet<string> = new Set(['sys/health', 'sys/leader', 'sys/seal-status']);
 
-export async function answerOf(pass: Pass): Promise<HttpResult> {
+export async function httpResultOf(pass: Pass): Promise<HttpResult> {
   const { core, envelope, durability } = pass;
   const response = withHeaderWarnings(pass);
   if (pass.request.forwarded !== undefined) {
@@ -62,7 +62,7 @@ export async function answerOf(pass: Pass): Promise<HttpResult> {
 const DAMAGED =
   'internal error: the stored data is damaged. The server repairs it if an intact copy exists; run sys/replication/merkle-check for details';
 
-/** What a client may see of a failure. The details of an unexpected one go to the log. */
+/** Converts a failure to the refusal that a client may see. The details of an unexpected failure go to the log. */
 export function refusalOf(core: Pick<Core, 'env'>, request: Request, failure: unknown): Refusal {
   if (failure instanceof Refusal) return failure;
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
@@ -74,7 +74,7 @@ export function internalError(failure: unknown): Refusal {
   return new Refusal(500, failure instanceof DamagedData ? DAMAGED : 'internal error');
 }
 
-export function errorAnswer(refusal: Refusal): HttpResult {
+export function errorResult(refusal: Refusal): HttpResult {
   return {
     ...(refusal instanceof NotActive && { misdirected: true }),
     ...(refusal instanceof ForSuccessor && { successor: refusal.successor }),
@@ -98,7 +98,7 @@ async function redacted({ core, request }: Pass, bare: object): Promise<object> 
   );
 }
 
-/** With the trailing newline of Go's encoder. */
+/** Encodes a JSON body, with the trailing newline of Go's encoder. */
 export function jsonBody(document: unknown): Uint8Array {
   return utf8(`${JSON.stringify(document)}\n`);
 }

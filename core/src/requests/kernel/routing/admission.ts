@@ -24,7 +24,7 @@ export const OUT_OF_SERVICE =
 const FIRST_GRANT_MS_MAX = 3000;
 const POLL_MS = 25;
 
-/** The edge sends the request to `successor`. The client sees this text only when that fails. */
+/** Thrown to make the edge send the request to `successor`. The client sees this text only when that fails. */
 export class ForSuccessor extends NotServing {
   readonly successor: SuccessorPort;
   constructor(successor: SuccessorPort) {
@@ -47,18 +47,21 @@ export function routingFacts(core: Core, isWorker = false, servesReads = false):
   };
 }
 
-/** Returns only when this thread answers the request. */
+/** Routes a request, and throws unless this thread serves it. */
 export function admit(core: Core, request: RoutedRequest, facts: RoutingFacts): Admitted {
   return enforceRouting(core, routeRequest(request, facts));
 }
 
-/** After a wait outside the gate, in which the node may have changed its role. */
+/** Routes a request again after a wait outside the gate, during which the node may have changed its role. */
 export function readmit({ core, request: { path, operation }, target, isOnWorker, standby }: Pass): void {
   const facts = routingFacts(core, isOnWorker, standby !== undefined);
   admit(core, { path, operation, declaration: target.declaration }, facts);
 }
 
-/** The pipeline turns what this throws into an answer, which tells the edge where the request goes. */
+/**
+ * Throws for a routing result that this thread does not serve. The pipeline turns the error into a result that tells the edge
+ * where to send the request.
+ */
 export function enforceRouting(core: Core, routing: Routing): Admitted {
   switch (routing.kind) {
     case 'main-thread':
@@ -88,7 +91,7 @@ export async function admitUnderLease(
   admit(core, request, { ...facts, leaseLapsed: core.replication.isOutOfService() });
 }
 
-/** Vault's status and text, where Vault has the state. */
+/** Returns the refusal for a node state, with Vault's status and text if Vault has that state. */
 function refusalFor(core: Core, reason: RefusalReason): Refusal {
   switch (reason) {
     case 'uninitialized':

@@ -10,7 +10,7 @@ import type { StoppedState } from '../../../model/ha/drain.ts';
 export type StepAside = <T>(work: () => Promise<T>) => Promise<T>;
 
 export class Gate {
-  /** Requests that are inside, and those that have stepped aside. */
+  /** The number of requests that are inside the gate, and of those that have stepped aside. */
   #inside = 0;
   #aside = 0;
   /** Calls of `exclusively`, and of `drained` and `refuse`, that have not ended. */
@@ -28,14 +28,14 @@ export class Gate {
     return this.#closed > 0;
   }
 
-  /** The state whose answers new requests get, although the node has yet to reach it. */
+  /** During a stop: the state whose error new requests get, although the node has not reached it yet. */
   get refusesAs(): StoppedState | undefined {
     return this.#refusals.at(-1);
   }
 
   /**
-   * Waits until no change is running, then counts the caller in. The returned function counts it out. `check` runs whenever
-   * the wait is interrupted, and may end it by throwing.
+   * Waits until no change is running, then enters the gate. The returned function leaves it. `check` runs whenever the wait is
+   * interrupted, and may end it by throwing.
    */
   async enter(check?: () => void): Promise<() => void> {
     while (this.#closed + this.#draining > 0) {
@@ -51,12 +51,12 @@ export class Gate {
     };
   }
 
-  /** For a caller that stays inside until it has to leave: resolves when somebody waits for the gate. */
+  /** Resolves when a change is waiting for the gate. For a caller that stays inside until it has to leave. */
   async closing(): Promise<void> {
     if (this.#closed + this.#draining === 0) await this.#closing.wait();
   }
 
-  /** For a caller that is inside: no change waits for `work`. The caller is inside again when no change is running. */
+  /** Leaves the gate while `work` runs, so that no change waits for it. The caller re-enters when no change is running. */
   async aside<T>(work: () => Promise<T>): Promise<T> {
     this.#aside += 1;
     this.#countOut();
@@ -82,7 +82,7 @@ export class Gate {
     }
   }
 
-  /** Lets nobody in, and sets `refusesAs`, until the returned function is called. Requests that are inside or aside go on. */
+  /** Refuses new requests, and sets `refusesAs`, until the returned function is called. Requests that are inside or aside go on. */
   refuse(as: StoppedState): () => void {
     this.#refusals.push(as);
     this.#draining += 1;

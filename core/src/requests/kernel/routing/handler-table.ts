@@ -8,7 +8,7 @@ export type Handlers = { readonly backends: readonly Backend[]; readonly routes:
 export type HandlerSource = Handlers | (() => Promise<Handlers>);
 
 export interface HandlerTable extends Router {
-  /** Only the probes, until the others are loaded. */
+  /** Returns the loaded handlers: only the probes, until the others are loaded. */
   current(): Handlers;
   /** Loads all handlers. Undefined when they are there, or when `path` is that of a probe. */
   load(path?: string): Promise<void> | undefined;

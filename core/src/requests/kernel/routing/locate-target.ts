@@ -16,7 +16,12 @@ import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
 import { delegatedTarget, type Pass, type Target, undeclaredTarget } from '../matrix/pass.ts';
-import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
+import {
+  confirmNamespace,
+  enterNamespace,
+  enterWithoutStorage,
+  type NamespacedRequest,
+} from '../namespaces/enter.ts';
 import { snapshotTarget } from '../snapshots/target.ts';
 import { isWithheldFromPlugin, NOT_CANONICAL } from '../validation/strict-parsing.ts';
 import { admit } from './admission.ts';
@@ -26,7 +31,10 @@ import { SYSTEM_MOUNT } from './system-mount.ts';
 
 const ROOT_ONLY = 'unsupported path; it is only available in root namespace';
 
-/** Needs no storage, so it works in every node state. Undefined for paths outside `sys/`. */
+/**
+ * Returns the declaration of a `sys/` operation. It needs no storage, so it works in every node state. Undefined for paths
+ * outside `sys/`.
+ */
 export function systemDeclaration(
   router: Router,
   path: string,
@@ -36,9 +44,10 @@ export function systemDeclaration(
   return router.find('sys', path.slice(4).replace(/\/+$/, ''))?.route.endpoint.operations[operation];
 }
 
-/** The request as its namespace sees it, and what answers it. */
+/** A request in its namespace, and the target that serves it. */
 export type Located = { readonly request: Request; readonly target: Target };
 
+/** Resolves the namespace and the target of a request. */
 export async function locate(
   deps: HelpDeps,
   store: Store,
@@ -89,21 +98,24 @@ function confineToStatus({ core, router }: HelpDeps, request: Request, facts: Ro
   admit(core, { path, declaration: undefined }, facts);
 }
 
-/** The status of the node is the same in every namespace, and needs no storage. */
+/** Whether the request asks for the node's status, which is the same in every namespace and needs no storage. */
 function isStatus(router: Router, { path, operation }: Request): boolean {
   const endpoint = path.startsWith('sys/') ? router.find('sys', path.slice(4))?.route.endpoint : undefined;
   return endpoint?.inNamespaces === true && endpoint.operations[operation]?.outsideTransaction === true;
 }
 
-/** Endpoints below `sys/` manage the whole cluster unless they say otherwise. */
-function answersIn({ namespace }: Request, { endpoint }: Route): boolean {
+/**
+ * Whether a route is available in the request's namespace. Endpoints below `sys/` manage the whole cluster unless they declare
+ * otherwise.
+ */
+function isAvailableIn({ namespace }: Request, { endpoint }: Route): boolean {
   return namespace === undefined || endpoint.backend !== 'sys' || endpoint.inNamespaces === true;
 }
 
 async function targetOf(
   { core, router }: HelpDeps,
   store: Store,
-  { request, found }: Entered,
+  { request, found }: NamespacedRequest,
   facts: RoutingFacts,
 ): Promise<Target> {
   const { operation, path } = request;
@@ -135,7 +147,7 @@ async function targetOf(
   if (match === undefined || (mount.type === 'identity' && findAbsent(ABSENT_PATHS, bare, '/'))) {
     return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
   }
-  if (!answersIn(request, match.route))
+  if (!isAvailableIn(request, match.route))
     return missing(operation, mount, 404, [ROOT_ONLY, ...chrootHint(request)]);
   const declaration = match.route.endpoint.operations[operation];
   if (declaration === undefined || lacksScan(match.route.endpoint, request)) {
@@ -155,7 +167,10 @@ export async function confirmMount({ target, request, standby }: Pass, tx: ReadT
     throw standby ? new NotActive() : new Refusal(404, noHandler(request.path));
 }
 
-/** Tuning needs no sudo, so it must not reveal the key shares and tokens of the other paths. Probes then never wait for the storage. */
+/**
+ * Matches the `sys/` paths whose audit values may be tuned to clear text. Tuning needs no sudo, so it must not reveal the key
+ * shares and tokens of the other paths. Probes then never wait for the storage.
+ */
 const AUDITED_IN_CLEAR = /^sys\/(?:polic(?:y|ies)|mounts|auth|remount|leases|namespaces|quotas)(?:\/|$)/;
 
 /**
@@ -178,7 +193,7 @@ export function loadSystemConfig(pass: Pass): Promise<void> | undefined {
     });
 }
 
-/** The step `writeIdentity` does the work of this call. */
+/** The target of a secondary's identity call. The step `writeIdentity` does the work. */
 function identityCall(mount: MountEntry): Target {
   return { ...undeclaredTarget('update', mount, async () => NO_CONTENT), kind: 'open' };
 }
@@ -193,7 +208,10 @@ function isOpen(route: Route, state: NodeState): boolean {
   });
 }
 
-/** A closed auth method can be repaired before it is opened. Every step of a login is unauthenticated. */
+/**
+ * Whether the request configures an auth method, so that a closed one can be repaired before it is opened. Every step of a login
+ * is unauthenticated.
+ */
 function isConfiguration({ table }: MountEntry, declaration: Target['declaration'] | undefined): boolean {
   return table === 'auth' && (declaration?.access === 'token' || declaration?.access === 'sudo');
 }

@@ -1,7 +1,6 @@
 /**
- * From a path below a mount to its route. Built once from the declarations.
- * Literal segments win over `{name}`, which wins over `{name...}`; a greedy parameter may be followed by
- * literal segments (`mounts/{path...}/tune`).
+ * Maps a path below a mount to its route. The router is built once from the declarations. Literal segments win over `{name}`,
+ * which wins over `{name...}`; a greedy parameter may be followed by literal segments (`mounts/{path...}/tune`).
  */
 
 import type { BackendName } from '@holdfast/api';
@@ -39,7 +38,7 @@ function bySpecificity(a: Pattern, b: Pattern): number {
     const difference = RANK[(a.segments[i] as Segment).kind] - RANK[(b.segments[i] as Segment).kind];
     if (difference !== 0) return difference;
   }
-  // Of two that begin alike the longer one says more, unless all it adds is a rest that may be empty.
+  // Of two patterns with the same start, the longer is more specific, unless it only adds a greedy parameter that may be empty.
   const longer = a.segments.length > b.segments.length ? a : b;
   const added = longer.segments[Math.min(a.segments.length, b.segments.length)];
   const longerFirst = added?.kind !== 'rest';

@@ -17,11 +17,11 @@ import { hasEffect, type Pass } from '../matrix/pass.ts';
 import { handlerOf } from '../matrix/steps.ts';
 import { ACTIVE_NODE, MAIN_THREAD, type Routing, SERVE, toPerformancePrimary } from './route-request.ts';
 
-/** "serve" when `failure` is the answer. */
+/** Returns where a failed request must go, or "serve" if `failure` is its response. */
 export function reroute(pass: Pass, failure: unknown): Routing {
   if (pass.isOnWorker && needsMainThread(pass, failure)) return MAIN_THREAD;
   if (pass.standby !== undefined) {
-    // Every failure but the client's mistake may be this node's own.
+    // Any failure except a client error may be specific to this node.
     return pass.isReadConfirmed || (failure instanceof Refusal && failure.status < 500) ? SERVE : ACTIVE_NODE;
   }
   return failure instanceof SharedWrite && mayForward(pass)
@@ -29,7 +29,10 @@ export function reroute(pass: Pass, failure: unknown): Routing {
     : SERVE;
 }
 
-/** A worker's answer for the main thread, which repeats neither the request line nor the count under a rate limit. */
+/**
+ * Builds the result with which a worker hands a request to the main thread, which repeats neither the request line nor the rate
+ * limit count.
+ */
 export function handOver(
   { id }: Request,
   isAudited = false,
@@ -43,7 +46,7 @@ function needsMainThread({ phase, caller }: Pass, failure: unknown): boolean {
   if (failure instanceof NeedsWriter) return true;
   // The main thread has the link to the performance primary.
   if (failure instanceof SharedWrite || failure instanceof IdentityWrite) return true;
-  // It records the damage, and may know a node that has the entry intact.
+  // The main thread records the damage, and may know a node that has the entry intact.
   if (failure instanceof DamagedData && phase === 'no-effect') return true;
   // Connections are not spread evenly, so no worker refuses a tenant.
   if (failure instanceof OverShare) return true;
@@ -56,7 +59,7 @@ function needsMainThread({ phase, caller }: Pass, failure: unknown): boolean {
 function mayForward(pass: Pass): boolean {
   const { placement, forwarding, intent, intended } = pass;
   if (forwarding !== undefined || (placement !== 'forward' && placement !== 'serve')) return false;
-  // A plugin asks for it by its answer. The use of the token is spent by then, and is not spent again.
+  // A plugin requests forwarding in its response. The token use is spent by then, and is not spent again.
   if (pass.target.delegate && pass.phase === 'reaching') return true;
   return !hasEffect(pass) || (handlerOf(pass).ahead?.onlyLooks === true && intent === undefined && !intended);
 }

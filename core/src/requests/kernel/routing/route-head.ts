@@ -1,4 +1,4 @@
-/** What a standby node does with a request, as far as method and path tell. The edge asks before it has read the body. */
+/** Decides from method and path alone what a standby node does with a request. The edge calls it before it has read the body. */
 import type { OperationName } from '@holdfast/api';
 import type { RequestHead } from '../answer.ts';
 import { systemDeclaration } from './locate-target.ts';

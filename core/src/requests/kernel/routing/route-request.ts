@@ -13,7 +13,7 @@ export type RoutedRequest = {
   readonly path: string;
   /** Undefined when unknown. Such a request is not about the node that gets it. */
   readonly declaration: OperationDeclaration | undefined;
-  /** Without it a request is no read for a standby node. */
+  /** If absent, a standby node does not treat the request as a read. */
   readonly operation?: OperationName;
   /** Absent until the mount table has been read. */
   readonly target?: RoutedTarget;
@@ -33,6 +33,7 @@ export type RoutedTarget = {
 
 export type ClusterState = Exclude<NodeState, 'standby'>;
 
+/** The state of the thread, node and cluster on which routing depends. */
 export type RoutingFacts = {
   readonly node: NodeState;
   /** The state of the active node. Differs from `node` only on a standby node. */
@@ -53,12 +54,12 @@ export type RoutingFacts = {
 
 export type RefusalReason = ClusterState | 'exported' | 'lease-lapsed' | 'successor-unreachable';
 
-/** This thread authorizes, audits and answers the request. */
+/** The routing results for which this thread authorizes, audits and responds to the request. */
 export type Admitted =
   /** A performance secondary enforces `placement` after it has authorized the request. */
   | { readonly kind: 'serve'; readonly placement?: Placement }
   | { readonly kind: 'standby-read'; readonly placement?: undefined }
-  /** Only the handler runs there. */
+  /** Only the handler runs on the performance primary. */
   | { readonly kind: 'performance-primary'; readonly placement: 'forward' };
 
 export type Routing =
@@ -114,7 +115,10 @@ export function isClusterLocal({ path, declaration }: RoutedRequest): boolean {
   return outsideTransaction || states.some((state) => state !== 'active');
 }
 
-/** A new secondary must be able to unwrap its activation token. The write guard refuses to unwrap any other token. */
+/**
+ * Whether the request needs the write lease under `stop_reads`. A new secondary must be able to unwrap its activation token. The
+ * write guard refuses to unwrap any other token.
+ */
 export function needsWriteLease(request: RoutedRequest): boolean {
   return !isClusterLocal(request) && request.path !== 'sys/wrapping/unwrap';
 }
@@ -162,7 +166,7 @@ function isLocalRead(target: RoutedTarget, operation: OperationName, facts: Rout
   return (placement === 'serve' || placement === 'local') && onlyReads(target.route.endpoint, operation);
 }
 
-/** As far as the declaration tells. */
+/** Whether the operation only reads, according to its declaration. */
 function onlyReads({ backend, operations }: Endpoint, operation: OperationName): boolean {
   const declaration = operations[operation];
   if (declaration === undefined) return false;

@@ -1,4 +1,4 @@
-/** What in a loaded snapshot corresponds to what in the live data. IDs decide that, never names. */
+/** Matches the namespaces and mounts of a loaded snapshot with those of the live data, by ID and never by name. */
 
 import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
@@ -21,7 +21,7 @@ import {
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
-/** One namespace, or one mount, in the snapshot and today. */
+/** One namespace or mount, in the snapshot (`past`) and in the live data (`now`). */
 export type Pair<T> = { readonly past: T; readonly now: T };
 
 export type Tenant = Pair<NamespaceEntry | undefined>;
@@ -29,7 +29,10 @@ export type Tenant = Pair<NamespaceEntry | undefined>;
 /** Storage folders that may share the stem of a UUID: the mount, and those that are being purged. */
 const RELATIVES_MAX = 64;
 
-/** Undefined when the snapshot lacks the namespace, or has an earlier owner of its name. */
+/**
+ * Returns a namespace in the snapshot and in the live data. Undefined if the snapshot lacks the namespace, or has an earlier
+ * owner of its name.
+ */
 export async function tenantOf(
   { past, live }: { readonly past: ReadTx; readonly live: ReadTx },
   namespace: Namespace | undefined,
@@ -61,7 +64,7 @@ export async function successorOf(
   return undefined;
 }
 
-/** It goes by storage folders, so it misses a mount without entries. */
+/** Finds a mount whose UUID has the same stem. It scans storage folders, so it misses a mount without entries. */
 async function withSameStem(tx: ReadTx, mount: MountId): Promise<MountEntry | undefined> {
   const stem = uuidStem(mount.uuid);
   const area = mountPrefix(mount).slice(0, -mount.uuid.length - 1);
@@ -75,7 +78,7 @@ async function withSameStem(tx: ReadTx, mount: MountId): Promise<MountEntry | un
   return undefined;
 }
 
-/** The same, if `namespace` has it and this cluster holds its data. */
+/** As `relativeOf`, but only if the mount is in `namespace` and this cluster holds its data. */
 export async function counterpart(
   tx: ReadTx,
   namespace: Namespace | undefined,

@@ -1,6 +1,7 @@
 /**
- * The target of a request that names a loaded snapshot. It runs through the ordinary row of the matrix, so token, policies, quotas
- * and audit devices are today's. Only the handler differs, and only an authorized caller learns anything about the snapshot.
+ * The target of a request that names a loaded snapshot. It runs through the ordinary row of the matrix, so token, policies,
+ * quotas and audit devices are the live ones. Only the handler differs, and only an authorized caller learns anything about the
+ * snapshot.
  */
 
 import type { Endpoint, OperationDeclaration } from '@holdfast/api';
@@ -18,19 +19,23 @@ import type { Core } from '../core.ts';
 import type { HelpDeps } from '../matrix/help.ts';
 import { type Target, undeclaredTarget } from '../matrix/pass.ts';
 import { inactiveMounts } from '../mounts/instances.ts';
-import type { Entered } from '../namespaces/enter.ts';
-import { AFTER_MOVE, admitReturn } from '../provenance.ts';
+import type { NamespacedRequest } from '../namespaces/enter.ts';
+import { AFTER_MOVE, authorizeReturn } from '../provenance.ts';
 import { hasValidIdentifiers, type Match } from '../routing/path-router.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
-import { notInSnapshot, type Removed, removedMount, sameMount } from './mount-then.ts';
+import { notInSnapshot, type RemovedMount, removedMount, sameMount } from './snapshot-mount.ts';
 
 const UNREADABLE = 'this path cannot be read from a loaded snapshot';
 const UNRECOVERABLE = 'this path cannot be recovered from a loaded snapshot';
 const NO_MOUNT = 'nothing is mounted at this path: recover the mount first, with "holdfast recover"';
-/** The kv commands ask it which mount serves a path. Its handler looks into the snapshot itself. */
+/** The endpoint that the kv commands call to find the mount of a path. Its handler reads the snapshot itself. */
 const PREFLIGHT = 'internal/ui/mounts/{path...}';
 
-export async function snapshotTarget(deps: HelpDeps, entered: Entered, use: SnapshotUse): Promise<Target> {
+export async function snapshotTarget(
+  deps: HelpDeps,
+  entered: NamespacedRequest,
+  use: SnapshotUse,
+): Promise<Target> {
   try {
     if (use.kind === 'malformed') throw badRequest(use.problem);
     return use.kind === 'read'
@@ -49,7 +54,11 @@ export function readSnapshot<T>(core: Core, id: string, work: (past: ReadTx) => 
   return core.backups.loaded.use(id, ({ store }) => store.read(work));
 }
 
-async function readTarget(deps: HelpDeps, { request, found }: Entered, id: string): Promise<Target> {
+async function readTarget(
+  deps: HelpDeps,
+  { request, found }: NamespacedRequest,
+  id: string,
+): Promise<Target> {
   if (found !== undefined) return readerOf(deps, request, found, id);
   // No paths filter could be checked for a mount that is gone.
   if (request.forwarded) throw notInSnapshot();
@@ -62,7 +71,7 @@ async function readTarget(deps: HelpDeps, { request, found }: Entered, id: strin
   return { ...readerOf(deps, request, removed, id), snapshot: 'read-removed', isGranted: removed.isGranted };
 }
 
-function readerOf(deps: HelpDeps, request: Request, found: FoundMount | Removed, id: string): Target {
+function readerOf(deps: HelpDeps, request: Request, found: FoundMount | RemovedMount, id: string): Target {
   const { core } = deps;
   const { mount } = found;
   const match = matchOf(deps, request, found);
@@ -77,7 +86,7 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount | Removed,
     readSnapshot(core, id, async (past) => {
       const then = 'isGranted' in found ? mount : await sameMount(context.tx, past, request.namespace, mount);
       const { caller } = context;
-      await admitReturn(
+      await authorizeReturn(
         core,
         { origins: [{ ...mount, path: then.path }], destination: mount, below: found.rest },
         {
@@ -97,7 +106,7 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount | Removed,
   return { ...standIn(request, mount, match, reading, isHere ? 'serve' : 'forward'), snapshot: 'read' };
 }
 
-/** Nothing in it can write, call an external system, or leave something in the memory of a live mount. */
+/** Builds a handler context over the snapshot. It cannot write, call an external system, or change the memory of a live mount. */
 async function contextIn(past: ReadTx, live: Context): Promise<Context> {
   const { mount, backends } = live;
   const tx = withoutWrites(inNamespace(past, mount.namespace));
@@ -109,14 +118,18 @@ async function contextIn(past: ReadTx, live: Context): Promise<Context> {
   return { ...live, tx, mounts, instance, view: await instance.view(tx) };
 }
 
-function recoverTarget(deps: HelpDeps, { request, found }: Entered, sourcePath: string | undefined): Target {
+function recoverTarget(
+  deps: HelpDeps,
+  { request, found }: NamespacedRequest,
+  sourcePath: string | undefined,
+): Target {
   if (found === undefined) throw new Refusal(404, NO_MOUNT);
   const { mount } = found;
   const match = matchOf(deps, request, found);
   const handler = deps.core.routes.find(({ recoverPath }) => recoverPath)?.recoverPath;
   if (match === undefined || handler === undefined || !isReadableInSnapshot(match))
     throw badRequest(UNRECOVERABLE);
-  // Such as a dry run, which must not be ignored.
+  // A parameter, such as a dry run flag, must not be silently ignored.
   if (Object.keys(request.body).length > 0) throw badRequest('a recovery at a path takes no parameters');
   const { endpoint } = match.route;
   const fields = Object.fromEntries(

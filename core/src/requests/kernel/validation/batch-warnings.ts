@@ -1,12 +1,13 @@
 /**
- * With a batch, each field counts either in the items or beside them. Vault ignores it in the other place, and so does this
- * server: a `context` or `associated_data` that began to count would no longer decrypt what was encrypted before.
+ * Warns of fields that a batch request ignores. Each field applies either in the items or at the top level. Vault ignores it in
+ * the other position, and so does this server: honoring a `context` or `associated_data` there would break the decryption of
+ * existing ciphertext.
  */
 import type { Endpoint } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import type { Json } from '../../../model/logical/request.ts';
 
-/** The items of a batch are written alike, and a large one must not hold up other requests. */
+/** Only this many items are examined: the items of a batch are alike, and a large batch must not delay other requests. */
 const ITEMS_EXAMINED_MAX = 1000;
 
 /** Names the fields that are ignored because of the batch in the field `name`. */

@@ -31,13 +31,13 @@ export type Validated = {
   readonly fields: Readonly<Record<string, unknown>>;
   readonly given: ReadonlySet<string>;
   readonly warnings: readonly string[];
-  /** An ignored parameter is near to one that was not given. */
+  /** Whether an ignored parameter looks like a typo of one that was not given. */
   readonly isMisspelt: boolean;
 };
 
 const WRONG = Symbol('wrong type');
 
-/** A truth value becomes "1" or "0", as Vault's clients read it back. */
+/** A boolean becomes "1" or "0", as Vault's clients read it back. */
 function convertText(value: unknown): string | typeof WRONG {
   if (typeof value === 'string') return value;
   if (typeof value === 'number') return String(value);
@@ -45,7 +45,7 @@ function convertText(value: unknown): string | typeof WRONG {
   return exactNumberText(value) ?? WRONG;
 }
 
-/** The object itself, or the members of a list of objects put together. */
+/** Returns the object itself, or the merged fields of a list of objects. */
 function convertObject(value: unknown): Record<string, unknown> | typeof WRONG {
   if (isObject(value)) return value;
   if (!Array.isArray(value)) return WRONG;
@@ -83,7 +83,7 @@ function convertPairs(value: unknown): Readonly<Record<string, string>> | typeof
   if (object !== WRONG) {
     pairs.push(...Object.entries(object));
   } else {
-    // One text is one pair: its value may hold commas, as distinguished names do.
+    // A string is one pair: its value may contain commas, as distinguished names do.
     const list = typeof value === 'string' ? (value === '' ? [] : [value]) : convertList(value);
     if (list === WRONG) return WRONG;
     for (const item of list) {
@@ -157,7 +157,7 @@ function convert(name: string, field: Field, given: unknown): unknown {
   return converted;
 }
 
-/** A path stays as it is: policies were asked about it. */
+/** Cleans up a string value. A path parameter is left unchanged, because policies were checked against it. */
 function cleanText({ pasted, name }: Field, text: string, inPath: boolean): string {
   if (pasted) return pastedText(text);
   return name && !inPath ? text.trim() : text;
@@ -175,16 +175,20 @@ export function fieldValue(name: string, field: Field, value: unknown, inPath = 
   return field.uuid ? inLowerCase(clean) : clean;
 }
 
-/** Says nothing of the key itself. */
+/** The error text for a private key in a public field. It reveals nothing of the key. */
 function privateKeyText(name: string): string {
   return `"${name}" contains a private key, but accepts only public keys and certificates. Nothing was stored; generate a new key if others may have seen this one`;
 }
 
-/** So many unknown names are compared with the known ones. */
+/** Maximum number of unknown names that are compared with the known ones. */
 const SUGGESTED_MAX = 5;
 
-/** Beside Vault's warning: which parameter an ignored one may have been meant for. */
-function meant(endpoint: Endpoint, unknown: readonly string[], given: ReadonlySet<string>): string[] {
+/** Returns suggestions for ignored parameters that look like typos. They are added to Vault's warning. */
+function typoSuggestions(
+  endpoint: Endpoint,
+  unknown: readonly string[],
+  given: ReadonlySet<string>,
+): string[] {
   const free = Object.keys(endpoint.fields).filter(
     (name) => endpoint.fields[name]?.in !== 'path' && !given.has(name),
   );
@@ -195,8 +199,8 @@ function meant(endpoint: Endpoint, unknown: readonly string[], given: ReadonlySe
 }
 
 /**
- * Go's clients send null for a list that lost its last item, and Vault empties the list. Below `sys/` they send null for all
- * that they leave alone.
+ * Whether null empties this field. Go's clients send null for a list that lost its last item, and Vault empties the list. Below
+ * `sys/` they send null for all that they leave alone.
  */
 function isEmptiedByNull({ backend }: Endpoint, operation: OperationName, field: Field): boolean {
   const hasItems = field.type === 'list' || field.type === 'kvpairs';
@@ -208,8 +212,8 @@ function empty(value: unknown): boolean {
 }
 
 /**
- * The fields of one request. Refusal 400 for a value of the wrong type or a missing required one. Warnings
- * name parameters nobody reads, with Vault's words.
+ * Validates the fields of one request. Throws Refusal 400 for a value of the wrong type or a missing required one. Warnings name
+ * the ignored parameters, in Vault's words.
  */
 export function validateFields(
   endpoint: Endpoint,
@@ -261,7 +265,7 @@ export function validateFields(
       .sort();
     if (unknown.length > 0) {
       warnings.push(`Endpoint ignored these unrecognized parameters: [${unknown.join(' ')}]`);
-      slips = meant(endpoint, unknown, given);
+      slips = typoSuggestions(endpoint, unknown, given);
       warnings.push(...slips);
     }
     for (const name of given) {

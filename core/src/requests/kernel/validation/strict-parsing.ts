@@ -1,4 +1,4 @@
-/** Input that two readers could understand differently gets a warning, or with `strict_parsing` a refusal. */
+/** Input that two parsers could read differently gets a warning, or with `strict_parsing` a refusal. */
 import { pathBelow } from '../../../backends/plugins/special-paths.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -13,7 +13,7 @@ export function refuseAmbiguous({ strictParsing }: CoreConfig, warnings: readonl
     throw badRequest(`strict_parsing refuses this input: ${warnings.join(' ')}`);
 }
 
-/** The same for the body of a request, and for its path. The listener has redirected all but escaped slashes. */
+/** Applies `refuseAmbiguous` to the body and the path of a request. The listener has redirected all but escaped slashes. */
 export function checkRequestSyntax(config: CoreConfig, { path, warnings = [] }: Request): void {
   if (!config.strictParsing) return;
   if (hasEmptySegment(path)) throw badRequest(NOT_CANONICAL);
@@ -21,8 +21,9 @@ export function checkRequestSyntax(config: CoreConfig, { path, warnings = [] }: 
 }
 
 /**
- * Vault sends a plugin no empty segment. A plugin that cleans `a//b` would serve `a/b`, past the policies and the `sudo` of that
- * path. The setting is for items that a plugin has already stored under such a name.
+ * Whether a path with an empty segment must be kept from a plugin. Vault sends a plugin no empty segment. A plugin that cleans
+ * `a//b` would serve `a/b`, past the policies and the `sudo` of that path. The setting is for items that a plugin has already
+ * stored under such a name.
  */
 export function isWithheldFromPlugin(config: CoreConfig, mount: MountEntry, request: Request): boolean {
   return !config.passesEmptySegments && hasEmptySegment(pathBelow(mount, request));

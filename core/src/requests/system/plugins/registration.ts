@@ -21,7 +21,7 @@ import {
 } from '../../../model/mounts/plugin-version.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type Core, type SystemContext, withSystemExternalCall } from '../../kernel/core.ts';
-import { pluginsOf, type Trial, tryPlugin } from '../../kernel/plugins/trial.ts';
+import { type PluginTrial, pluginsOf, tryPlugin } from '../../kernel/plugins/trial.ts';
 import { builtinNamed } from './builtins.ts';
 
 type Call = Pick<SystemContext<typeof sysPluginsCatalogOfType>, 'tx' | 'core' | 'fields' | 'useFeature'>;
@@ -77,7 +77,7 @@ function parseEntry({ kind, name }: Named, fields: Call['fields']): CatalogEntry
 }
 
 async function inspect(
-  { core, entry, detects }: Trial & { readonly detects: boolean },
+  { core, entry, detects }: PluginTrial & { readonly detects: boolean },
   world: ExternalContext,
 ): Promise<Inspected> {
   const problem = await pluginsOf(world).check(entry);

@@ -35,7 +35,7 @@ import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
-import type { Return } from '../../kernel/provenance.ts';
+import type { ReturningData } from '../../kernel/provenance.ts';
 import { ReusedPolicies } from '../replication/put-back/reused-policies.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
@@ -53,7 +53,7 @@ type Write = LaterWrite & {
 };
 
 /** A later key or credential that a recovery takes along. */
-export type CarriedWrite = Pick<Return, 'origins'> & {
+export type CarriedWrite = Pick<ReturningData, 'origins'> & {
   readonly key: string;
   readonly index: number;
   readonly isKeyMaterial: boolean;

@@ -14,7 +14,7 @@ import { roleOnlyWidens } from '../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import { AFTER_MOVE, admitReturn, type Requester, type Return } from '../../kernel/provenance.ts';
+import { AFTER_MOVE, authorizeReturn, type Requester, type ReturningData } from '../../kernel/provenance.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { policiesIn, policiesNamedIn, policiesOfGroups } from '../replication/put-back/login-policies.ts';
 import { Rules } from '../replication/put-back/rules.ts';
@@ -39,12 +39,12 @@ const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
 /** The path of a recovery is its destination, unless it is the path that the snapshot has. */
 export function admitRecovery(
   { core, caller }: Asking,
-  data: Return,
+  data: ReturningData,
   more: Partial<Requester> = {},
 ): Promise<void> {
   const capabilities =
     data.below === undefined ? (['read', 'update'] as const) : (['read', 'recover'] as const);
-  return admitReturn(core, data, {
+  return authorizeReturn(core, data, {
     caller,
     capabilities,
     namesDestination: true,

@@ -15,7 +15,7 @@ import { EVERY_MOUNT, PUBLIC_MOUNTS, type Selection } from '../../../../model/mo
 import { runningPlugin } from '../../../../model/mounts/plugin-choice.ts';
 import { findMount } from '../../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
-import { removedMount } from '../../../kernel/snapshots/mount-then.ts';
+import { removedMount } from '../../../kernel/snapshots/snapshot-mount.ts';
 import { readSnapshot } from '../../../kernel/snapshots/target.ts';
 import { mountInfo, shownOptions } from '../../mount-info.ts';
 import { mountListing } from '../../mount-listing.ts';

@@ -10,7 +10,12 @@ import type { KeptSet } from '../../../../replication/operations/stranded-survey
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
-import { admitReturn, isDisplaced, objectionTo, type Return } from '../../../kernel/provenance.ts';
+import {
+  authorizeReturn,
+  isDisplaced,
+  type ReturningData,
+  returnRestriction,
+} from '../../../kernel/provenance.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
 import { deniedTo, type Outcome, type Together } from '../stranded/mend.ts';
 import type { InterimRules } from './interim-rules.ts';
@@ -49,7 +54,7 @@ export type Lacking = {
 };
 
 /** With what an operator can do about `lacks`, unless that is to repeat a restriction. */
-type Examined = Return & { readonly remedy?: string };
+type Examined = ReturningData & { readonly remedy?: string };
 
 const OF_REUSED = 'give that policy another name, or have an administrator name this path';
 const UNKNOWN =
@@ -85,7 +90,7 @@ export class Admission {
   /** Why the write waits, and what to do; undefined when it does not. */
   async reason(tx: Tx, write: LostWrite, plan: Plan, isPlanned: IsPlanned): Promise<string | undefined> {
     const data = await this.#returnOf(tx, write, plan, isPlanned);
-    const objection = objectionTo(data);
+    const objection = returnRestriction(data);
     return objection && `${objection}: ${remedyFor(write, data)}`;
   }
 
@@ -101,7 +106,7 @@ export class Admission {
     // A path may also be that of a write which was made there, so it never names another location.
     const isInPlace = !isDisplaced(data) || movedTo(write.item) !== undefined;
     try {
-      await admitReturn(this.#core, data, {
+      await authorizeReturn(this.#core, data, {
         caller,
         capabilities: ['read', 'update'],
         namesDestination: to === destination || (isNamed && isInPlace),

@@ -19,7 +19,7 @@ import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Core } from '../../../kernel/core.ts';
-import type { Return } from '../../../kernel/provenance.ts';
+import type { ReturningData } from '../../../kernel/provenance.ts';
 import { keyOfOwner, type LostChange, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
 import { hasMark, putMark } from '../stranded/marks.ts';
 import { digestOf, type LostItem } from './items.ts';
@@ -44,9 +44,9 @@ export type LostWrite = {
   /** Of the WAL entries of its first and its last change. A change without one counts as made just before the first of the set. */
   readonly firstIndex: number | undefined;
   readonly lastIndex: number;
-  /** See `Return`. Absent for a built-in mount, which never moves, and for a write that says where its mount is. */
-  readonly origins: Return['origins'] | undefined;
-  readonly below: Return['below'];
+  /** See `ReturningData`. Absent for a built-in mount, which never moves, and for a write that says where its mount is. */
+  readonly origins: ReturningData['origins'] | undefined;
+  readonly below: ReturningData['below'];
 };
 
 export type Plan = Omit<PutBackPlan, 'state'> & {

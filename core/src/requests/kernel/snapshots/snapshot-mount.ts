@@ -1,6 +1,6 @@
 /**
- * Which mount of a loaded snapshot a path means. Policies name paths, and a path may have had another owner. So a mount counts only
- * as the counterpart of today's, or when nothing has taken its place and the caller may recover it whole.
+ * Resolves a path to a mount of a loaded snapshot. Policies name paths, and a path may have had another owner. So a mount is used
+ * only as the counterpart of the live one, or if nothing has replaced it and the caller may recover all of it.
  */
 
 import { type Namespace, relativeTo } from '../../../base/namespace.ts';
@@ -16,7 +16,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { counterpart, relativeOf, tenantOf } from './counterparts.ts';
 
-export type Removed = FoundMount & { readonly isGranted: (acl: Acl) => boolean };
+export type RemovedMount = FoundMount & { readonly isGranted: (acl: Acl) => boolean };
 
 export function notInSnapshot(): Refusal {
   return new Refusal(
@@ -25,7 +25,10 @@ export function notInSnapshot(): Refusal {
   );
 }
 
-/** Today's `mount` where the snapshot has its data, and with the path that it had. Refusal 404 when `past` lacks it, or has it in another namespace. */
+/**
+ * Returns the live `mount` with the storage and the path that it has in the snapshot. Throws Refusal 404 if `past` lacks it, or
+ * has it in another namespace.
+ */
 export async function sameMount(
   live: ReadTx,
   past: ReadTx,
@@ -38,13 +41,16 @@ export async function sameMount(
   return { ...mount, uuid: then.uuid, path: then.path, namespace: tenant?.past };
 }
 
-/** For a path that leads to no mount today. Undefined for a mount that was only moved, or is filtered out here. */
+/**
+ * Returns the snapshot's mount for a path that has no live mount. Undefined for a mount that was only moved, or is filtered out
+ * here.
+ */
 export async function removedMount(
   now: ReadTx,
   past: ReadTx,
   namespace: Namespace | undefined,
   path: string,
-): Promise<Removed | undefined> {
+): Promise<RemovedMount | undefined> {
   const tenant = await tenantOf({ past, live: now }, namespace);
   if (tenant === undefined) return undefined;
   const { chain, rest } = await descend(past, tenant.past, path);
