@@ -71,17 +71,17 @@ export function setRootKey(
  * the stored key again.
  */
 export function withRootKey(
-  world: Parameters<typeof awsClient>[0],
+  external: Parameters<typeof awsClient>[0],
   root: RootKey,
   access: Omit<AwsAccess, 'keys'>,
   latest: () => Promise<RootKey>,
 ): AwsClient {
   if (root.keys.accessKeyId === '' && root.keys.secretAccessKey === '')
-    return awsClient(world, { ...access, keys: undefined });
+    return awsClient(external, { ...access, keys: undefined });
   return async (...asked) => {
     if (!hasOwnKey(root))
       throw new AwsFailure('refused', 'the configuration needs both access_key and secret_key');
-    const call = (keys: AwsKeys) => awsClient(world, { ...access, keys })(...asked);
+    const call = (keys: AwsKeys) => awsClient(external, { ...access, keys })(...asked);
     return call(root.keys).catch(async (error: unknown) => {
       if (!awsFailedAs(error, 'denied')) throw error;
       const stored = await latest();

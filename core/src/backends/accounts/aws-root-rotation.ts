@@ -31,7 +31,7 @@ export type RotationSettings = {
   readonly rotationTime?: (root: RootKey) => Promise<number | undefined>;
 };
 
-type ReadSettings = (world: ExternalContext) => Promise<RotationSettings>;
+type ReadSettings = (external: ExternalContext) => Promise<RotationSettings>;
 
 const FAILED = AWS_EVENTS.event('rotate-root-fail');
 const PAUSE_MS_MIN = 1000;
@@ -55,32 +55,32 @@ export function stillValid({ previous }: RootKey): readonly string[] {
 
 /** Finishes what a rotation has left, and rotates when the schedule says so. Gives the time at which it is due again. */
 export function attendRootKey(
-  world: ExternalContext,
+  external: ExternalContext,
   readSettings: ReadSettings,
 ): Promise<number | undefined> {
-  const { clock } = world.env;
-  return exclusively(world, ROOT_KEY, async () => {
-    const { iamAs, rotationTime } = await readSettings(world);
+  const { clock } = external.env;
+  return exclusively(external, ROOT_KEY, async () => {
+    const { iamAs, rotationTime } = await readSettings(external);
     const dueTime = async (root: RootKey) => {
       if (root.pending !== undefined) return clock.now() + PENDING_MS;
       if (root.previous !== undefined)
         return clock.now() + Math.min(Math.max(clock.now() - root.time, PAUSE_MS_MIN), PAUSE_MS_MAX);
       return hasOwnKey(root) ? rotationTime?.(root) : undefined;
     };
-    const root = await settled(world, iamAs, await world.read(getRootKey));
+    const root = await settled(external, iamAs, await external.read(getRootKey));
     const due = await dueTime(root);
     if (due === undefined || due > clock.now()) return due;
-    return dueTime(await settled(world, iamAs, await withNewKey(world, iamAs, root)));
-  }).catch(reporting(world, FAILED));
+    return dueTime(await settled(external, iamAs, await withNewKey(external, iamAs, root)));
+  }).catch(reporting(external, FAILED));
 }
 
 /** The handler of config/rotate-root. */
 export function rotatingRootKey(readSettings: ReadSettings) {
   return withExternalCall({
     prepare: async () => undefined,
-    call: (_nothing, world) =>
-      exclusively(world, ROOT_KEY, async () => rotate(world, (await readSettings(world)).iamAs))
-        .catch(reporting(world, FAILED))
+    call: (_nothing, external) =>
+      exclusively(external, ROOT_KEY, async () => rotate(external, (await readSettings(external)).iamAs))
+        .catch(reporting(external, FAILED))
         .catch(refusedAs(failure)),
     handle: async (_call, root: RootKey) => ({
       data: { access_key: root.keys.accessKeyId },
@@ -89,28 +89,28 @@ export function rotatingRootKey(readSettings: ReadSettings) {
   });
 }
 
-async function rotate(world: ExternalContext, iamAs: IamAs): Promise<RootKey> {
-  const before = await settled(world, iamAs, await world.read(getRootKey));
+async function rotate(external: ExternalContext, iamAs: IamAs): Promise<RootKey> {
+  const before = await settled(external, iamAs, await external.read(getRootKey));
   if (!hasOwnKey(before))
     throw badRequest('Cannot call config/rotate-root when either access_key or secret_key is empty');
   if (before.previous !== undefined)
     throw failure(['The last change of the access key is not finished.', ...stillValid(before)].join(' '));
-  let root = await withNewKey(world, iamAs, before);
-  for (let pauses = 0; pauses < REQUEST_PAUSES_MAX && (await world.areKeysReplicated()); pauses++) {
+  let root = await withNewKey(external, iamAs, before);
+  for (let pauses = 0; pauses < REQUEST_PAUSES_MAX && (await external.areKeysReplicated()); pauses++) {
     try {
-      root = await settled(world, iamAs, root);
+      root = await settled(external, iamAs, root);
     } catch (error) {
       // The rotation has happened. The job retries the deletion, and reports why it fails.
       if (error instanceof AwsFailure) break;
       throw error;
     }
     if (root.previous === undefined) break;
-    await world.env.timers.sleep(PAUSE_MS_MIN, world.signal);
+    await external.env.timers.sleep(PAUSE_MS_MIN, external.signal);
   }
   return root;
 }
 
-async function withNewKey(world: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+async function withNewKey(external: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time } = root;
   const iam = iamAs(keys);
   const user = textAt(await iam('GetUser').catch(explained('error calling GetUser')), 'User', 'UserName');
@@ -125,19 +125,19 @@ async function withNewKey(world: ExternalContext, iamAs: IamAs, root: RootKey): 
       `the IAM user ${user} has a second access key, ${other.id}, and AWS allows no third: delete it, or put back the rotation that a failover has lost`,
     );
   }
-  const pending = listed && { pending: { user, time: world.env.clock.now() } };
-  const intended = await replace(world, root, { keys, time, ...pending }, PENDING_MS);
+  const pending = listed && { pending: { user, time: external.env.clock.now() } };
+  const intended = await replace(external, root, { keys, time, ...pending }, PENDING_MS);
   const created = await createKey(iam, user, listed && [keys.accessKeyId]).catch(async (error: unknown) => {
     // The key of an earlier attempt may still turn up.
-    if (error instanceof AwsFailure && error.kind !== 'lost') await replace(world, intended, root);
+    if (error instanceof AwsFailure && error.kind !== 'lost') await replace(external, intended, root);
     return explained('error calling CreateAccessKey')(error);
   });
-  const next = { keys: created, time: world.env.clock.now(), previous: { keys, user } };
-  return replace(world, intended, next, PAUSE_MS_MIN);
+  const next = { keys: created, time: external.env.clock.now(), previous: { keys, user } };
+  return replace(external, intended, next, PAUSE_MS_MIN);
 }
 
 /** Ends as much of an unfinished change as it can now. */
-async function settled(world: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+async function settled(external: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time, pending, previous } = root;
   const iam = iamAs(keys);
   if (pending !== undefined) {
@@ -147,37 +147,41 @@ async function settled(world: ExternalContext, iamAs: IamAs, root: RootKey): Pro
     );
     const isOver =
       lost === undefined
-        ? hasElapsed(pending.time, PENDING_MS, world.env.clock.now())
+        ? hasElapsed(pending.time, PENDING_MS, external.env.clock.now())
         : await deleteKey(iam, pending.user, lost.id);
-    return isOver ? replace(world, root, { keys, time }) : root;
+    return isOver ? replace(external, root, { keys, time }) : root;
   }
-  if (previous === undefined || !(await world.areKeysReplicated())) return root;
+  if (previous === undefined || !(await external.areKeysReplicated())) return root;
   try {
     if (previous.user === undefined) await checkKnown(iam);
     else if (
       !(await deleteKey(iam, previous.user, previous.keys.accessKeyId)) &&
-      mayLag(world.env, time) &&
+      mayLag(external.env, time) &&
       (await isAccepted(iamAs(previous.keys)))
     )
       return root;
   } catch (error) {
     if (!awsFailedAs(error, 'denied')) throw error;
-    return world.env.clock.now() < time + ACCEPTANCE_MS_MAX ? root : reverted(world, iamAs, root, previous);
+    return external.env.clock.now() < time + ACCEPTANCE_MS_MAX
+      ? root
+      : reverted(external, iamAs, root, previous);
   }
-  return replace(world, root, { keys, time });
+  return replace(external, root, { keys, time });
 }
 
 async function reverted(
-  world: ExternalContext,
+  external: ExternalContext,
   iamAs: IamAs,
   root: RootKey,
   { keys }: NonNullable<RootKey['previous']>,
 ) {
   await checkKnown(iamAs(keys));
-  world.env.log.named('aws').write('warn', 'AWS refuses the new access key; using the previous one again', {
-    refused: root.keys.accessKeyId,
-  });
-  return replace(world, root, { keys, time: world.env.clock.now() });
+  external.env.log
+    .named('aws')
+    .write('warn', 'AWS refuses the new access key; using the previous one again', {
+      refused: root.keys.accessKeyId,
+    });
+  return replace(external, root, { keys, time: external.env.clock.now() });
 }
 
 function isAccepted(iam: AwsClient): Promise<boolean> {
@@ -193,12 +197,17 @@ async function checkKnown(iam: AwsClient): Promise<void> {
 }
 
 /** An operator's write in between wins. The job comes by after `dueInMs`, in case this node stops. */
-function replace(world: ExternalContext, before: RootKey, root: RootKey, dueInMs?: number): Promise<RootKey> {
-  return world.write(async (view) => {
+function replace(
+  external: ExternalContext,
+  before: RootKey,
+  root: RootKey,
+  dueInMs?: number,
+): Promise<RootKey> {
+  return external.write(async (view) => {
     if (!sameJson((await getRootKey(view)).keys, before.keys))
       throw failure('another request changed the access key concurrently; try again');
     putJson(view, ROOT_KEY, root);
-    if (dueInMs !== undefined) await setPlan(view, ROOT_KEY, { time: world.env.clock.now() + dueInMs });
+    if (dueInMs !== undefined) await setPlan(view, ROOT_KEY, { time: external.env.clock.now() + dueInMs });
     return root;
   });
 }

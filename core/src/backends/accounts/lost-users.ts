@@ -89,38 +89,38 @@ export function getFindings(view: ReadTx, connection: string): Promise<Findings 
 
 /** Gives the time of the next search; undefined when none is needed. */
 export async function searchLost<Found extends Listed>(
-  world: ExternalContext,
+  external: ExternalContext,
   mount: MountEntry,
   { engine, connection, list, identifier }: Finder<Found>,
 ): Promise<number | undefined> {
-  const open = await openSeries(world, connection);
+  const open = await openSeries(external, connection);
   if (open.length === 0) return undefined;
-  const pace = paceOf(world.env);
-  const begun = world.env.clock.now();
-  const isRevoked = await watchRevocations(world, open, pace);
+  const pace = paceOf(external.env);
+  const begun = external.env.clock.now();
+  const isRevoked = await watchRevocations(external, open, pace);
   const users = await indexed(await list(), pace);
-  const promotion = world.epochs().at(-1)?.time ?? 0;
-  const listed = world.env.clock.now();
-  const isFirst = ((await world.read((view) => getFindings(view, connection)))?.time ?? 0) <= promotion;
+  const promotion = external.epochs().at(-1)?.time ?? 0;
+  const listed = external.env.clock.now();
+  const isFirst = ((await external.read((view) => getFindings(view, connection)))?.time ?? 0) <= promotion;
   const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
   const identify = await identifier(madeBy, pace);
-  const search = { engine, connection, world, mount, pace, users, identify, isRevoked, adopted: 0 };
-  const deadline = world.env.clock.monotonic() + TASK_MS_MAX;
+  const search = { engine, connection, world: external, mount, pace, users, identify, isRevoked, adopted: 0 };
+  const deadline = external.env.clock.monotonic() + TASK_MS_MAX;
   for (const id of open) {
-    if (!(await searchSeries(search, id, deadline))) return world.env.clock.now();
+    if (!(await searchSeries(search, id, deadline))) return external.env.clock.now();
   }
-  const now = world.env.clock.now();
-  await world.write((view) => addFindings(view, connection, now, 0));
+  const now = external.env.clock.now();
+  await external.write((view) => addFindings(view, connection, now, 0));
   return now + Math.min(Math.max(now - promotion, PAUSE_MS_MIN), PAUSE_MS_MAX);
 }
 
 /** The past epochs that no search has seen after their aftermath, the longest unsearched first. */
-async function openSeries(world: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
-  const epochs = world.epochs().slice(-EPOCHS_MAX - 1);
+async function openSeries(external: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
+  const epochs = external.epochs().slice(-EPOCHS_MAX - 1);
   const open: (readonly [SeriesId, number])[] = [];
   for (const [at, next] of epochs.slice(1).entries()) {
     const id = { connection, epoch: epochs[at]?.id ?? '' };
-    const { searchTime = 0 } = await world.read((view) => getSeries(view, id));
+    const { searchTime = 0 } = await external.read((view) => getSeries(view, id));
     if (searchTime < next.time + AFTERMATH_MS) open.unshift([id, searchTime]);
   }
   return open.sort((a, b) => a[1] - b[1]).map(([id]) => id);
@@ -150,14 +150,14 @@ async function searchSeries<Found extends Listed>(
   series: SeriesId,
   deadline: number,
 ): Promise<boolean> {
-  const { world, users, pace } = search;
-  const { crypto, clock } = world.env;
-  const hashOf = serialHasher(crypto, await world.read(getSeed), series.connection, series.epoch);
-  const { searchTime = 0, ...stored } = await world.read((view) => getSeries(view, series));
+  const { world: external, users, pace } = search;
+  const { crypto, clock } = external.env;
+  const hashOf = serialHasher(crypto, await external.read(getSeed), series.connection, series.epoch);
+  const { searchTime = 0, ...stored } = await external.read((view) => getSeries(view, series));
   const gap = Math.min(GAP_MAX, Math.max(PAUSE_MS_MIN, clock.now() - searchTime) / SERIAL_MS);
   let { reserved, resumeAt: serial = Math.max(0, reserved - LOOK_BACK) } = stored;
   const isDone = () => users.size === 0 || serial >= reserved + gap;
-  while (!isDone() && clock.monotonic() < deadline && !world.signal.aborted) {
+  while (!isDone() && clock.monotonic() < deadline && !external.signal.aborted) {
     const suspects: Suspect<Found>[] = [];
     for (const end = serial + SERIALS_PER_STEP; serial < end; serial++) {
       const hash = hashOf(serial);
@@ -172,7 +172,7 @@ async function searchSeries<Found extends Listed>(
     await pace();
   }
   const progress = isDone() ? { searchTime: clock.now() } : { searchTime, resumeAt: serial };
-  await world.write(async (view) => putSeries(view, series, { reserved, ...progress }));
+  await external.write(async (view) => putSeries(view, series, { reserved, ...progress }));
   return isDone();
 }
 
@@ -180,23 +180,23 @@ async function adoptUnknown<Found extends Listed>(
   search: Search<Found>,
   suspects: readonly Suspect<Found>[],
 ): Promise<void> {
-  const { engine, world, mount, connection } = search;
-  const { env } = world;
-  const storage = world.instance.prefix;
+  const { engine, world: external, mount, connection } = search;
+  const { env } = external;
+  const storage = external.instance.prefix;
   const isKnown = async (view: ReadTx, id: UserId) =>
     (await isAccountedFor(view, id)) || search.isRevoked(view, id);
-  const known = await world.read((view) => Promise.all(suspects.map(({ id }) => isKnown(view, id))));
+  const known = await external.read((view) => Promise.all(suspects.map(({ id }) => isKnown(view, id))));
   const lost: LostUser[] = [];
   for (const suspect of suspects.filter((_, at) => !known[at])) {
     const identified = await search.identify(suspect);
     if (identified !== undefined) lost.push(identified);
   }
   if (lost.length === 0) return;
-  const adopted = await world.writeAll(async (tx) => {
+  const adopted = await external.writeAll(async (tx) => {
     // A disabled mount loses the credentials that a revocation needs.
     if ((await mountByUuid(tx, mount, mount.uuid)) === undefined)
       throw new Refusal(503, 'the mount has been disabled');
-    const view = await world.instance.view(tx);
+    const view = await external.instance.view(tx);
     const origin = { mountPath: mountRequestPath(mount), mountType: mount.type, storage };
     // A lease may have been put back or revoked meanwhile.
     const leased = await Promise.all(lost.map(({ user }) => isKnown(view, user)));

@@ -54,8 +54,8 @@ export function deletePassword(view: Tx, owner: Task): void {
 }
 
 /** The other system may have another password than the stored one. */
-export function isInDoubt(world: Pick<ExternalContext, 'epochs'>, password: Password): boolean {
-  return password.pending !== undefined || password.epoch !== currentEpoch(world);
+export function isInDoubt(external: Pick<ExternalContext, 'epochs'>, password: Password): boolean {
+  return password.pending !== undefined || password.epoch !== currentEpoch(external);
 }
 
 /**
@@ -63,27 +63,27 @@ export function isInDoubt(world: Pick<ExternalContext, 'epochs'>, password: Pass
  * is bound to its own host, and count towards its lockout. The period of a password without a date begins now.
  */
 export async function trustMigrated(
-  world: ExternalContext,
+  external: ExternalContext,
   owner: Task,
   stored: Password,
 ): Promise<Password> {
-  if (stored.pending !== undefined || !isMigrated(world, stored.epoch)) return stored;
-  const time = stored.time || world.env.clock.now();
-  return replacePassword(world, owner, stored, { ...stored, time, epoch: currentEpoch(world) });
+  if (stored.pending !== undefined || !isMigrated(external, stored.epoch)) return stored;
+  const time = stored.time || external.env.clock.now();
+  return replacePassword(external, owner, stored, { ...stored, time, epoch: currentEpoch(external) });
 }
 
-export function rotated(world: ExternalContext, { salt }: Password, current: string): Password {
-  return { current, salt, time: world.env.clock.now(), isRotated: true, epoch: currentEpoch(world) };
+export function rotated(external: ExternalContext, { salt }: Password, current: string): Password {
+  return { current, salt, time: external.env.clock.now(), isRotated: true, epoch: currentEpoch(external) };
 }
 
 /** An operator's write in between wins. */
 export function replacePassword(
-  world: ExternalContext,
+  external: ExternalContext,
   owner: Task,
   before: Password,
   after: Password,
 ): Promise<Password> {
-  return world.write(async (view) => {
+  return external.write(async (view) => {
     if ((await getPassword(view, owner))?.current !== before.current) {
       throw failure('another request changed or deleted the password concurrently; try again');
     }
@@ -103,16 +103,16 @@ export function derivedPasswordEntropy(
 }
 
 /** `stored` with the salt for its next rotation, which leaves the chain that an old root key yields. */
-export async function withActiveSalt(world: ExternalContext, stored: Password): Promise<Password> {
+export async function withActiveSalt(external: ExternalContext, stored: Password): Promise<Password> {
   // An unfinished rotation repeats its password.
   if (stored.pending !== undefined) return stored;
-  const { active, newer } = await saltsAfter(world, stored);
+  const { active, newer } = await saltsAfter(external, stored);
   return active !== undefined && newer.includes(active) ? withSalt(stored, active) : stored;
 }
 
 /** Where the next rotation of `stored` may have started, on any cluster of the set. */
-export async function chainsOf(world: ExternalContext, stored: Password): Promise<readonly Password[]> {
-  return [...(await saltsAfter(world, stored)).newer.map((salt) => withSalt(stored, salt)), stored];
+export async function chainsOf(external: ExternalContext, stored: Password): Promise<readonly Password[]> {
+  return [...(await saltsAfter(external, stored)).newer.map((salt) => withSalt(stored, salt)), stored];
 }
 
 /**
@@ -120,12 +120,12 @@ export async function chainsOf(world: ExternalContext, stored: Password): Promis
  * the salt. Each guess is a failed login, so such chains are tried to a lesser depth.
  */
 export async function* successorsOf(
-  world: ExternalContext,
+  external: ExternalContext,
   stored: Password,
   count: number,
   next: (password: Password) => Promise<string>,
 ): AsyncGenerator<string> {
-  let chains = await chainsOf(world, stored);
+  let chains = await chainsOf(external, stored);
   const unmixed = chains.length;
   for (let depth = 1; depth <= count; depth++) {
     const reached: Password[] = [];
@@ -154,8 +154,8 @@ export async function passwordPolicy(tx: ReadTx, name: string): Promise<Password
   }
 }
 
-async function saltsAfter(world: ExternalContext, { salt }: Password) {
-  const { known, active } = await world.readAll(loadPasswordSalts);
+async function saltsAfter(external: ExternalContext, { salt }: Password) {
+  const { known, active } = await external.readAll(loadPasswordSalts);
   const at = known.indexOf(salt.split('/')[1] ?? '');
   return { active, newer: at < 0 ? known : known.slice(0, at) };
 }

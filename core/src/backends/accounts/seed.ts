@@ -59,6 +59,6 @@ export function isLosslessSince({ epochs }: Pick<ExternalContext, 'epochs'>, epo
 }
 
 /** Whether a credential of this epoch is as a planned migration has brought it. */
-export function isMigrated(world: Pick<ExternalContext, 'epochs'>, epoch: string): boolean {
-  return epoch === SOURCE_EPOCH && isLosslessSince(world, epoch);
+export function isMigrated(external: Pick<ExternalContext, 'epochs'>, epoch: string): boolean {
+  return epoch === SOURCE_EPOCH && isLosslessSince(external, epoch);
 }

@@ -23,7 +23,7 @@ export type Duty = {
   readonly prefix: string;
   readonly runsOnSecondary?: true;
   /** Gives the time at which it is due again. It is retried when it throws. */
-  readonly run: (world: ExternalContext, name: string, mount: MountEntry) => Promise<number | undefined>;
+  readonly run: (external: ExternalContext, name: string, mount: MountEntry) => Promise<number | undefined>;
 };
 
 export type Upkeep = {
@@ -34,7 +34,7 @@ export type Upkeep = {
   /** Between two looks at the agenda of a mount. Absent: a second. */
   readonly intervalMs?: number;
   /** Runs at the start of each step. */
-  readonly before?: (world: ExternalContext) => Promise<void>;
+  readonly before?: (external: ExternalContext) => Promise<void>;
 };
 
 type Duties = readonly (readonly [kind: string, duty: Duty])[];
@@ -63,11 +63,11 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
     runs: 'everywhere',
     async step({ instance, reach, spawn, spawnRoom, isWritable }) {
       const running = instance.memory(RUNNING);
-      const due = await reach(async (world) => {
-        await upkeep.before?.(world);
+      const due = await reach(async (external) => {
+        await upkeep.before?.(external);
         return claimDue(
           upkeep,
-          world,
+          external,
           isWritable,
           Math.min(RUNNING_OF_MOUNT_MAX - running.size, spawnRoom()),
         );
@@ -84,32 +84,35 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
 
 async function claimDue(
   upkeep: Upkeep,
-  world: ExternalContext,
+  external: ExternalContext,
   isWritable: boolean,
   limit: number,
 ): Promise<readonly Run[]> {
-  if (!isWritable && world.epochs().length <= 1) return [];
+  if (!isWritable && external.epochs().length <= 1) return [];
   const duties = Object.entries(upkeep.duties).filter(([, duty]) => isWritable || duty.runsOnSecondary);
-  const occasion = isWritable ? currentEpoch(world) : await occasionOfSecondary(world, duties);
-  const [planned, step] = [world.instance.memory(PLANNED), world.env.clock.stepBack?.()];
-  const isStale = await world.read(async (view) => {
+  const occasion = isWritable ? currentEpoch(external) : await occasionOfSecondary(external, duties);
+  const [planned, step] = [external.instance.memory(PLANNED), external.env.clock.stepBack?.()];
+  const isStale = await external.read(async (view) => {
     const agenda = agendaOf(view, isWritable);
     const { time = 0 } = (await getJson<Plan>(agenda, LAST_CLAIM)) ?? {};
-    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isFarFuture(time, world.env.clock.now());
+    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isFarFuture(time, external.env.clock.now());
   });
-  if (isStale || planned.after !== step) await planEverything(world, duties, isWritable, occasion);
+  if (isStale || planned.after !== step) await planEverything(external, duties, isWritable, occasion);
   planned.after = step;
-  const now = world.env.clock.now();
-  if (limit === 0 || (await world.read((view) => dueTasks(agendaOf(view, isWritable), now, 1))).length === 0)
+  const now = external.env.clock.now();
+  if (
+    limit === 0 ||
+    (await external.read((view) => dueTasks(agendaOf(view, isWritable), now, 1))).length === 0
+  )
     return [];
-  return world.write(async (view) => {
+  return external.write(async (view) => {
     const agenda = agendaOf(view, isWritable);
     const claimed: Run[] = [];
     for (const task of await dueTasks(agenda, now, limit)) {
       const plan = await getPlan(agenda, task);
       const claim = { ...plan, time: now + CLAIM_MS };
       await setPlan(agenda, task, claim);
-      const slow = [...world.instance.memory(RUNNING)].find(
+      const slow = [...external.instance.memory(RUNNING)].find(
         (run) => run.task === task && run.claim.time === plan?.time,
       );
       if (slow === undefined) claimed.push({ task, claim });
@@ -124,15 +127,15 @@ async function claimDue(
 }
 
 /** No handler plans a search there for a connection that arrives after the failover, so that is a reason to plan too. */
-async function occasionOfSecondary(world: ExternalContext, duties: Duties): Promise<string> {
+async function occasionOfSecondary(external: ExternalContext, duties: Duties): Promise<string> {
   const names = (
-    await world.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
+    await external.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
   ).flat();
-  return `${currentEpoch(world)}/${toHex(world.env.crypto.sha256(utf8(names.join('/'))))}`;
+  return `${currentEpoch(external)}/${toHex(external.env.crypto.sha256(utf8(names.join('/'))))}`;
 }
 
 async function planEverything(
-  world: ExternalContext,
+  external: ExternalContext,
   duties: Duties,
   isWritable: boolean,
   occasion: string,
@@ -140,7 +143,7 @@ async function planEverything(
   for (const [kind, { prefix }] of duties) {
     for (let last: string | undefined = ''; last !== undefined; ) {
       const after: string = last;
-      last = await world.write(async (view) => {
+      last = await external.write(async (view) => {
         const keys = await view.scan(prefix, PLANS_PER_RECORD_MAX, after || undefined);
         for (const key of keys)
           await setPlan(agendaOf(view, isWritable), `${kind}/${key.slice(prefix.length)}`, AT_ONCE);
@@ -148,10 +151,10 @@ async function planEverything(
       });
     }
   }
-  await world.write(async (view) => {
+  await external.write(async (view) => {
     const agenda = agendaOf(view, isWritable);
     putJson(agenda, EPOCH_KEY, occasion);
-    putJson(agenda, LAST_CLAIM, { time: world.env.clock.now() } satisfies Plan);
+    putJson(agenda, LAST_CLAIM, { time: external.env.clock.now() } satisfies Plan);
   });
 }
 
@@ -162,15 +165,15 @@ async function carryOut(
 ): Promise<void> {
   const { task } = run;
   const [kind = ''] = task.split('/');
-  const outcome = await reach(async (world) =>
-    duties[kind]?.run(world, task.slice(kind.length + 1), mount),
+  const outcome = await reach(async (external) =>
+    duties[kind]?.run(external, task.slice(kind.length + 1), mount),
   ).catch(reasonOf);
-  await reach(async (world) => {
-    if (world.signal.aborted || (isWritable && !(await writesMount(world)))) return;
+  await reach(async (external) => {
+    if (external.signal.aborted || (isWritable && !(await writesMount(external)))) return;
     const next = typeof outcome === 'number' ? { time: outcome } : undefined;
     const plan =
-      typeof outcome === 'string' ? retry(world, engine, mount.path + task, run.claim, outcome) : next;
-    await world.write(async (view) => {
+      typeof outcome === 'string' ? retry(external, engine, mount.path + task, run.claim, outcome) : next;
+    await external.write(async (view) => {
       const agenda = agendaOf(view, isWritable);
       // A request that planned it anew meanwhile knows better.
       if ((await getPlan(agenda, task))?.time === run.claim.time) await setPlan(agenda, task, plan);

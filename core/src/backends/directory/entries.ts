@@ -41,14 +41,14 @@ export async function dnOfRoot(session: DirectorySession, settings: Settings): P
 }
 
 export async function setPassword(
-  world: ExternalContext,
+  external: ExternalContext,
   session: DirectorySession,
   connection: Connection,
   dn: string,
   password: string,
 ): Promise<void> {
   // A demotion may have come while this waited, and the new primary owns the password.
-  if (!(await writesMount(world))) throw new SharedWrite();
+  if (!(await writesMount(external))) throw new SharedWrite();
   await session.change(passwordChange(connection, dn, password));
 }
 

@@ -43,15 +43,15 @@ export function newPassword(entropy: Entropy, policy: PasswordPolicy): string {
 
 /** The password after `stored`. The derivation is a stored format: both sides of a pair have to arrive at the same one. */
 export async function successor(
-  world: ExternalContext,
+  external: ExternalContext,
   { connection, seed }: Root,
   { owner, name }: { readonly owner: Task; readonly name: string },
   stored: Password,
 ): Promise<string> {
-  const policy = await world.readAll((tx) => policyOf(tx, connection));
+  const policy = await external.readAll((tx) => policyOf(tx, connection));
   const secret = fromBase64(seed);
   assert(secret !== undefined, 'a root has its seed in base64');
-  return newPassword(derivedPasswordEntropy(world.env.crypto, secret, { owner, name }, stored), policy);
+  return newPassword(derivedPasswordEntropy(external.env.crypto, secret, { owner, name }, stored), policy);
 }
 
 export function passwordChange({ settings, usesPhrases }: Connection, dn: string, password: string): Change {

@@ -30,25 +30,25 @@ type Recovery = {
 const RECOVERY: Slot<Recovery> = { create: () => ({}) };
 
 export function asRoot<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   root: Root,
   work: (session: DirectorySession) => Promise<T>,
   url?: string,
 ): Promise<T> {
   const bound = async (session: DirectorySession) => {
-    await bindAsRoot(world, session, root);
+    await bindAsRoot(external, session, root);
     return work(session);
   };
-  return inSession(world, root.connection.settings, bound, url);
+  return inSession(external, root.connection.settings, bound, url);
 }
 
 export async function bindAsRoot(
-  world: ExternalContext,
+  external: ExternalContext,
   session: DirectorySession,
   given: Root,
 ): Promise<void> {
   const { settings } = given.connection;
-  const { found } = world.instance.memory(RECOVERY);
+  const { found } = external.instance.memory(RECOVERY);
   const first = found?.stored === given.password.current ? found.password : given.password.current;
   const denial = await denialOf(session, bindName(settings), first);
   if (denial === undefined) return;
@@ -58,12 +58,12 @@ export async function bindAsRoot(
     tried.add(password) &&
     (await denialOf(session, bindName(settings), password)) === undefined;
   // A rotation may have overtaken this request. The password of other settings is not for this server.
-  const latest = await world.read(getRoot);
+  const latest = await external.read(getRoot);
   const root = latest !== undefined && sameJson(latest.connection.settings, settings) ? latest : given;
   const { current, pending, previous, time } = root.password;
-  const isRecent = world.env.clock.now() < time + REPLICATION_MS_MAX;
+  const isRecent = external.env.clock.now() < time + REPLICATION_MS_MAX;
   if ((await binds(current)) || (await binds(pending)) || (isRecent && (await binds(previous)))) return;
-  const password = await searchOnce(world, root, first, binds);
+  const password = await searchOnce(external, root, first, binds);
   // Another request may have done the search, in its own session.
   if (password === undefined || (await denialOf(session, bindName(settings), password)) !== undefined)
     throw new DirectoryFailure('denied', `failed to bind as binddn: ${denial.message}`, denial.code);
@@ -71,47 +71,47 @@ export async function bindAsRoot(
 
 /** Concurrent requests share one search, and none follows it for a while. */
 function searchOnce(
-  world: ExternalContext,
+  external: ExternalContext,
   root: Root,
   denied: string,
   binds: (password: string) => Promise<boolean>,
 ): Promise<string | undefined> {
-  const recovery = world.instance.memory(RECOVERY);
-  const now = world.env.clock.now();
+  const recovery = external.instance.memory(RECOVERY);
+  const now = external.env.clock.now();
   const stored = `${root.password.time}/${denied}`;
   if (recovery.search?.stored === stored && now < recovery.search.time + GUESS_PAUSE_MS)
     return recovery.search.result;
-  const result = search(world, root, denied, binds);
+  const result = search(external, root, denied, binds);
   recovery.search = { stored, time: now, result };
   result.catch(() => delete recovery.search);
   return result;
 }
 
 async function search(
-  world: ExternalContext,
+  external: ExternalContext,
   root: Root,
   denied: string,
   binds: (password: string) => Promise<boolean>,
 ): Promise<string | undefined> {
   const stored = root.password;
-  const isWriter = (await writesMount(world)) && (await world.read(getRoot)) !== undefined;
-  const isAftermath = world
+  const isWriter = (await writesMount(external)) && (await external.read(getRoot)) !== undefined;
+  const isAftermath = external
     .epochs()
     .slice(1)
-    .some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
+    .some(({ time }) => external.env.clock.now() < time + AFTERMATH_MS);
   async function recovered(password: string): Promise<string> {
-    world.env.log.named('ldap').write('warn', 'recovered a bind password whose rotation was not recorded');
-    world.instance.memory(RECOVERY).found = { stored: stored.current, password };
-    if (isWriter) await replacePassword(world, ROOT, stored, rotated(world, stored, password));
+    external.env.log.named('ldap').write('warn', 'recovered a bind password whose rotation was not recorded');
+    external.instance.memory(RECOVERY).found = { stored: stored.current, password };
+    if (isWriter) await replacePassword(external, ROOT, stored, rotated(external, stored, password));
     return password;
   }
   if (stored.abandoned !== undefined && (await binds(stored.abandoned))) return recovered(stored.abandoned);
   // No rotation can be missing, so the password is simply wrong.
-  if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(world)))
+  if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(external)))
     return undefined;
   const account = { owner: ROOT, name: root.connection.settings.binddn };
-  const next = (one: Password) => successor(world, root, account, one);
-  for await (const password of successorsOf(world, { ...stored, current: denied }, GUESSES_MAX, next)) {
+  const next = (one: Password) => successor(external, root, account, one);
+  for await (const password of successorsOf(external, { ...stored, current: denied }, GUESSES_MAX, next)) {
     if (await binds(password)) return recovered(password);
   }
   return undefined;

@@ -61,29 +61,29 @@ export function hasRootAccount({ connection, password }: Root): boolean {
 }
 
 /** For requests. The job finishes what this leaves pending, and plans the next rotation. */
-export async function rotate(world: ExternalContext, account: Account): Promise<true> {
+export async function rotate(external: ExternalContext, account: Account): Promise<true> {
   const { owner } = account;
-  await world.write((view) => setPlan(view, owner, { time: world.env.clock.now() + FOLLOW_UP_MS }));
-  await exclusively(world, owner, () =>
-    visiting(world, account, async (visit) => change(visit, await settled(visit))),
+  await external.write((view) => setPlan(view, owner, { time: external.env.clock.now() + FOLLOW_UP_MS }));
+  await exclusively(external, owner, () =>
+    visiting(external, account, async (visit) => change(visit, await settled(visit))),
   );
-  await world.write((view) => setPlan(view, owner, AT_ONCE));
+  await external.write((view) => setPlan(view, owner, AT_ONCE));
   return true;
 }
 
 /** Ends every doubt, and rotates when it is time. Gives the time of the next rotation. */
 export function attend(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   dueTime: DueTime,
 ): Promise<number | undefined> {
   const isDue = async (password: Password) =>
     password.pending !== undefined ||
-    ((await dueTime(password)) ?? Number.POSITIVE_INFINITY) <= world.env.clock.now();
-  return exclusively(world, account.owner, async () => {
-    const stored = await storedPassword(world, account);
-    if (!isInDoubt(world, stored) && !(await isDue(stored))) return dueTime(stored);
-    return visiting(world, account, async (visit) => {
+    ((await dueTime(password)) ?? Number.POSITIVE_INFINITY) <= external.env.clock.now();
+  return exclusively(external, account.owner, async () => {
+    const stored = await storedPassword(external, account);
+    if (!isInDoubt(external, stored) && !(await isDue(stored))) return dueTime(stored);
+    return visiting(external, account, async (visit) => {
       const password = await settled(visit);
       return dueTime((await isDue(password)) ? await change(visit, password) : password);
     });
@@ -92,51 +92,53 @@ export function attend(
 
 export const rootDuty: Duty = {
   prefix: CONNECTIONS,
-  async run(world) {
-    const root = await world.read(getRoot);
+  async run(external) {
+    const root = await external.read(getRoot);
     if (root === undefined || !hasRootAccount(root)) return undefined;
     const { settings, schedule } = root.connection;
     const dueTime: DueTime = async ({ time }) =>
-      settings.disable_automated_rotation ? undefined : nextRotation(world, schedule, time);
+      settings.disable_automated_rotation ? undefined : nextRotation(external, schedule, time);
     // A password that no rotation has touched is not probed, since each probe is a failed login. `bindAsRoot` still recovers it.
     const { isRotated, pending } = root.password;
     if (!isRotated && pending === undefined && (await dueTime(root.password)) === undefined) return undefined;
-    return attend(world, rootAccount(root), dueTime);
+    return attend(external, rootAccount(root), dueTime);
   },
 };
 
 async function visiting<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   work: (visit: Visit) => Promise<T>,
 ): Promise<T> {
-  const root = await world.read(getRoot);
+  const root = await external.read(getRoot);
   if (root === undefined) throw failure('the config is currently unset');
   const { settings, rotationUrl } = root.connection;
   const isRoot = account.owner === ROOT;
   const visit = async (session: DirectorySession) => {
     const dn = await (isRoot ? dnOfRoot(session, settings) : dnOfAccount(session, settings, account));
-    return work({ world, root, session, account, dn });
+    return work({ world: external, root, session, account, dn });
   };
   const failed = isRoot
     ? LDAP_EVENTS.event('root-rotate-fail')
     : LDAP_EVENTS.event('rotate-fail', account.owner.slice('static/'.length));
-  return asRoot(world, root, visit, (isRoot && rotationUrl) || undefined).catch(reporting(world, failed));
+  return asRoot(external, root, visit, (isRoot && rotationUrl) || undefined).catch(
+    reporting(external, failed),
+  );
 }
 
 async function change(visit: Visit, before: Password): Promise<Password> {
-  const { world, root, session, account, dn } = visit;
-  const { pending: retried, ...settledOn } = await withActiveSalt(world, before);
+  const { world: external, root, session, account, dn } = visit;
+  const { pending: retried, ...settledOn } = await withActiveSalt(external, before);
   // A refusal of this attempt says nothing about the earlier one.
   const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
-  const replace = (after: Password) => replacePassword(world, account.owner, stored, after);
-  const pending = await successor(world, root, account, stored);
+  const replace = (after: Password) => replacePassword(external, account.owner, stored, after);
+  const pending = await successor(external, root, account, stored);
   await replace({ ...stored, pending });
-  await setPassword(world, session, root.connection, dn, pending).catch(async (error: unknown) => {
+  await setPassword(external, session, root.connection, dn, pending).catch(async (error: unknown) => {
     // The directory's own rules would refuse the same successor at every attempt.
     const isRejected = hasResult(error, RESULT.constraintViolation);
     if (failedAs(error, 'refused', 'unreached'))
-      await replace(isRejected ? withNewSalt(world, stored) : stored);
+      await replace(isRejected ? withNewSalt(external, stored) : stored);
     throw error;
   });
   // With the wrong schema a directory may store the password in an attribute that binds never read.
@@ -148,37 +150,39 @@ async function change(visit: Visit, before: Password): Promise<Password> {
       'the change was accepted, but the new password does not bind; check "schema"',
     );
   }
-  return replace({ ...rotated(world, stored, pending), previous: stored.current });
+  return replace({ ...rotated(external, stored, pending), previous: stored.current });
 }
 
 /** The password that the directory has. It stays pending when its change has yet to arrive. */
 async function settled(visit: Visit): Promise<Password> {
-  const { world, root, session, account } = visit;
-  const stored = await storedPassword(world, account);
-  if (!isInDoubt(world, stored)) return stored;
+  const { world: external, root, session, account } = visit;
+  const stored = await storedPassword(external, account);
+  if (!isInDoubt(external, stored)) return stored;
   const { found, previous } = await newestSuccessor(visit, stored);
   // A good bind also clears the failed ones that the directory has counted.
   const isValid = await binds(visit, found ?? stored.current);
   const after =
     found === undefined
-      ? { ...stored, epoch: currentEpoch(world) }
-      : { ...rotated(world, stored, found), previous };
+      ? { ...stored, epoch: currentEpoch(external) }
+      : { ...rotated(external, stored, found), previous };
   const isRoot = account.owner === ROOT;
   if (found !== undefined) {
     const facts = { account: account.name };
-    world.env.log.named('ldap').write('warn', 'recovered a password whose rotation was not recorded', facts);
+    external.env.log
+      .named('ldap')
+      .write('warn', 'recovered a password whose rotation was not recorded', facts);
   }
-  await bindAsRoot(world, session, isRoot ? { ...root, password: after } : root);
+  await bindAsRoot(external, session, isRoot ? { ...root, password: after } : root);
   if (isValid || found !== undefined || isRoot || !stored.isRotated)
-    return replacePassword(world, account.owner, stored, after);
+    return replacePassword(external, account.owner, stored, after);
   // The account may be locked, or bound to its own host. A switchover must not take the password from those who hold it.
-  if (stored.pending === undefined && isLosslessSince(world, stored.epoch)) {
+  if (stored.pending === undefined && isLosslessSince(external, stored.epoch)) {
     const text = 'the password of a static role does not bind from this host; rotate the role if it is wrong';
-    world.env.log.named('ldap').write('warn', text, { account: account.name });
-    return replacePassword(world, account.owner, stored, after);
+    external.env.log.named('ldap').write('warn', text, { account: account.name });
+    return replacePassword(external, account.owner, stored, after);
   }
   // Somebody has set another password, perhaps for a reason. A new salt begins a new chain.
-  return change(visit, withNewSalt(world, after));
+  return change(visit, withNewSalt(external, after));
 }
 
 /** Active Directory accepts the previous password for an hour, so only a failed bind shows where the chain ends. */
@@ -186,21 +190,21 @@ async function newestSuccessor(
   visit: Visit,
   stored: Password,
 ): Promise<{ found?: string; previous: string }> {
-  const { world, root, account } = visit;
+  const { world: external, root, account } = visit;
   let newest: { found?: string; previous: string } = { previous: '' };
   for (let step = 0; step < GUESSES_MAX; step++) {
     const current = newest.found ?? stored.current;
-    const chains = await chainsOf(world, { ...stored, current });
+    const chains = await chainsOf(external, { ...stored, current });
     const candidates =
       step === 0 && stored.pending
         ? [stored.pending]
-        : await Promise.all(chains.map((chain) => successor(world, root, account, chain)));
+        : await Promise.all(chains.map((chain) => successor(external, root, account, chain)));
     let next: string | undefined;
     for (const candidate of candidates) next ??= (await binds(visit, candidate)) ? candidate : undefined;
     if (next === undefined) break;
     newest = { found: next, previous: current };
     // Within an epoch no rotation goes unrecorded.
-    if (stored.epoch === currentEpoch(world)) break;
+    if (stored.epoch === currentEpoch(external)) break;
   }
   return newest;
 }
@@ -214,8 +218,8 @@ function withNewSalt({ env }: ExternalContext, password: Password): Password {
   return { ...password, salt: base62(env.entropy, 20) };
 }
 
-async function storedPassword(world: ExternalContext, { owner }: Account): Promise<Password> {
-  const stored = await world.read((view) => getPassword(view, owner));
+async function storedPassword(external: ExternalContext, { owner }: Account): Promise<Password> {
+  const stored = await external.read((view) => getPassword(view, owner));
   if (stored === undefined) throw failure('the configuration or role was deleted concurrently');
-  return trustMigrated(world, owner, stored);
+  return trustMigrated(external, owner, stored);
 }

@@ -37,12 +37,12 @@ const RANGES_MAX = 100;
  * another account's bind may have arrived: the directory would count a wrong password twice, or send a second MFA push.
  */
 export async function inSession<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   settings: Settings,
   work: (session: DirectorySession) => Promise<T>,
   url?: string,
 ): Promise<T> {
-  const { env, outside, signal } = world;
+  const { env, outside, signal } = external;
   if (outside.directories === undefined)
     throw new DirectoryFailure('unreached', 'this server cannot connect to directories');
   const target = targetOf(settings, url);
@@ -53,7 +53,7 @@ export async function inSession<T>(
     try {
       return await outside.directories.session({ ...target, urls }, signal, (session) => {
         progress.isOpen = true;
-        return work(patient(world, settings, session, progress));
+        return work(patient(external, settings, session, progress));
       });
     } catch (error) {
       const isBroken = failedAs(error, 'lost', 'unreached');
@@ -67,12 +67,12 @@ export async function inSession<T>(
 
 /** Repeats what the server was too busy for, and counts the operations that must not happen twice. */
 function patient(
-  world: ExternalContext,
+  external: ExternalContext,
   settings: Settings,
   session: DirectorySession,
   progress: { effects: number },
 ): DirectorySession {
-  const sent = <T>(operation: () => Promise<T>) => withRetries(world, BUSY_RETRIES_MAX, isBusy, operation);
+  const sent = <T>(operation: () => Promise<T>) => withRetries(external, BUSY_RETRIES_MAX, isBusy, operation);
   return {
     ...session,
     async bind(name, password) {

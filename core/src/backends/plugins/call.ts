@@ -52,14 +52,14 @@ export function probe(
   });
 }
 
-export function call(question: Question, world: ExternalContext): Promise<Finding> {
-  const { instance, signal } = world;
+export function call(question: Question, external: ExternalContext): Promise<Finding> {
+  const { instance, signal } = external;
   const { access } = question;
   return inSession(instance, signal, async (session, mount) => {
     const request = admitted(session.backend, mount, question);
     const role = access === 'login' ? await resolveRole(session.backend, request, signal) : undefined;
     const writes = session.writes();
-    const reply = await handle(session, request, world);
+    const reply = await handle(session, request, external);
     const { response } = reply;
     const isFramed = access === 'token' || access === 'sudo';
     const failure = signal.aborted

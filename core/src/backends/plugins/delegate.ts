@@ -46,7 +46,7 @@ export const delegate: Delegate = {
       if (failure instanceof Refusal) return unavailable(mount, failure);
       throw failure;
     }),
-  probe: (world, question, wantsUser) => probe(world, question as Question, wantsUser),
+  probe: (external, question, wantsUser) => probe(external, question as Question, wantsUser),
   describeClient,
   send,
   mayHaveWritten: (finding) => (finding as Finding).mayHaveWritten,

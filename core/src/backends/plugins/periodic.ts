@@ -34,8 +34,8 @@ export const periodicJob: BackendJob = {
   },
 };
 
-function visit(world: ExternalContext): Promise<void> {
-  const { instance, env, signal } = world;
+function visit(external: ExternalContext): Promise<void> {
+  const { instance, env, signal } = external;
   return inSession(instance, signal, async (session, mount) => {
     const move = async (tx: Tx) =>
       !(await currentMount(tx, instance)).isDisabled && session.entries.moveLocal(tx, env);
@@ -49,7 +49,11 @@ function visit(world: ExternalContext): Promise<void> {
     due.isRunning = true;
     try {
       if (!session.isInitialized) await initialize(instance, session, mount, session.until);
-      const reply = await handle(session, { operation: 'rollback', path: '', ...mountFields(mount) }, world);
+      const reply = await handle(
+        session,
+        { operation: 'rollback', path: '', ...mountFields(mount) },
+        external,
+      );
       if (reply.error?.kind !== 'unsupported-operation' && !needsPrimary(instance, reply)) responseIn(reply);
     } finally {
       due.isRunning = false;

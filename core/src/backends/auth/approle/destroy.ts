@@ -102,7 +102,7 @@ export function destroying<E extends Endpoint>(
       return (await needsSearch(call, given, role)) ? undefined : unknown(call, given, role, false);
     },
     prepare: (context) => searchFor(...givenIn(context)),
-    call: async (search, world) => !(await isInAnyRole(world, search, find)),
+    call: async (search, external) => !(await isInAnyRole(external, search, find)),
     async handle(context, isUnused) {
       const [call, given] = givenIn(context);
       const role = await getRole(call.view, call.fields.role_name);

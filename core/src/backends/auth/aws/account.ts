@@ -72,11 +72,11 @@ export function explained<T>(what: string, work: Promise<T>): Promise<T> {
 
 /** The unique ID, and the ARN with its path. Of a session, those of its role. */
 export async function describePrincipal(
-  world: Asking,
+  external: Asking,
   account: Account,
   arn: Arn,
 ): Promise<{ readonly id: string; readonly arn: string }> {
-  const found = await lookUp(world, account, arn);
+  const found = await lookUp(external, account, arn);
   const id = textAt(found, `${LOOKUPS[arn.type]}Id`);
   if (id === '') throw new Fault('IAM returned no unique ID');
   return { id, arn: textAt(found, 'Arn') };
@@ -84,29 +84,29 @@ export async function describePrincipal(
 
 /** The ARNs of the IAM roles in an instance profile. */
 export async function rolesOfProfile(
-  world: Asking,
+  external: Asking,
   account: Account,
   profileArn: string,
 ): Promise<readonly string[]> {
   const arn = parseArn(profileArn);
   if (typeof arn === 'string') throw new Fault(arn);
-  const profile = await lookUp(world, account, arn);
+  const profile = await lookUp(external, account, arn);
   return itemsAt(profile, 'Roles', 'member').map((role) => textAt(role, 'Arn'));
 }
 
 /** Throws unless the instance is running. `startTime` is ms since 1970, where it is known. */
 export async function runningInstance(
-  world: Asking,
+  external: Asking,
   account: Account,
   region: string,
   id: string,
   startTime?: number,
 ): Promise<Instance> {
-  const ec2 = await clientIn(world, account, 'ec2', region);
+  const ec2 = await clientIn(external, account, 'ec2', region);
   const answer = await ec2('DescribeInstances', { InstanceId: [id] }).catch((failure: unknown) => {
     if (!(failure instanceof AwsFailure)) throw failure;
     const reason = `error fetching description for instance ID "${id}": ${failure.message}`;
-    const isLag = failure.code === 'InvalidInstanceID.NotFound' && mayLag(world.env, startTime);
+    const isLag = failure.code === 'InvalidInstanceID.NotFound' && mayLag(external.env, startTime);
     throw isLag || isAwsOutage(failure) ? new Outage(reason) : new Fault(reason);
   });
   const [reservation] = itemsAt(answer, 'reservationSet', 'item');
@@ -128,26 +128,26 @@ export async function runningInstance(
   };
 }
 
-async function lookUp(world: Asking, account: Account, arn: Arn): Promise<unknown> {
+async function lookUp(external: Asking, account: Account, arn: Arn): Promise<unknown> {
   const kind = LOOKUPS[arn.type];
-  const iam = await clientIn(world, account, 'iam', partitionNamed(arn.partition).iamRegion);
+  const iam = await clientIn(external, account, 'iam', partitionNamed(arn.partition).iamRegion);
   const found = fieldOf(await iam(`Get${kind}`, { [`${kind}Name`]: arn.name }), kind);
   if (textAt(found, 'Arn').startsWith(accountPrefix(arn))) return found;
   throw new Fault(`IAM returned a principal that is not in account ${arn.accountId}`);
 }
 
 async function clientIn(
-  world: Asking,
+  external: Asking,
   account: Account,
   service: AwsService,
   region: string,
 ): Promise<AwsClient> {
   const { config, root, stsRole } = account;
-  const sessions = sessionsOf(world.instance);
-  const key = toHex(world.env.crypto.sha256(utf8(JSON.stringify([config, root.keys, stsRole]))));
+  const sessions = sessionsOf(external.instance);
+  const key = toHex(external.env.crypto.sha256(utf8(JSON.stringify([config, root.keys, stsRole]))));
   let session = sessions.get(key);
-  if (session === undefined || session.until <= world.env.clock.monotonic()) {
-    session = await newSession(world, account, region);
+  if (session === undefined || session.until <= external.env.clock.monotonic()) {
+    session = await newSession(external, account, region);
     sessions.set(key, session, 1);
   }
   if (session.accountId !== account.id) {
@@ -158,18 +158,23 @@ async function clientIn(
     );
   }
   const { keys } = session;
-  if (keys === undefined) return ownClient(world, account, service, region);
-  return awsClient(world, { ...accessOf(config, service, region), keys });
+  if (keys === undefined) return ownClient(external, account, service, region);
+  return awsClient(external, { ...accessOf(config, service, region), keys });
 }
 
-function ownClient(world: Asking, { config, root }: Account, service: AwsService, region: string): AwsClient {
-  return withRootKey(world, root, accessOf(config, service, region), async () => root);
+function ownClient(
+  external: Asking,
+  { config, root }: Account,
+  service: AwsService,
+  region: string,
+): AwsClient {
+  return withRootKey(external, root, accessOf(config, service, region), async () => root);
 }
 
-async function newSession(world: Asking, account: Account, region: string): Promise<Session> {
+async function newSession(external: Asking, account: Account, region: string): Promise<Session> {
   const { stsRole } = account;
-  const sts = ownClient(world, account, 'sts', region);
-  const until = world.env.clock.monotonic() + SESSION_REUSE_MS;
+  const sts = ownClient(external, account, 'sts', region);
+  const until = external.env.clock.monotonic() + SESSION_REUSE_MS;
   if (stsRole === undefined)
     return { accountId: textAt(await sts('GetCallerIdentity'), 'Account'), keys: undefined, until };
   const answer = await sts('AssumeRole', {

@@ -33,11 +33,11 @@ const RESPONSE = new RegExp(
 
 /** Throws Fault or AwsFailure with a reason that the client may see. */
 export async function callerIdentity(
-  world: Asking,
+  external: Asking,
   question: OutboundRequest,
   retriesMax: number,
 ): Promise<Principal> {
-  const reply = await withAwsRetries(world, retriesMax, () => askSts(world, question));
+  const reply = await withAwsRetries(external, retriesMax, () => askSts(external, question));
   const isXml = /^(?:text|application)\/xml\s*(?:;|$)/i.test(reply.headers['content-type'] ?? '');
   const result = (isXml && RESPONSE.exec(latin(reply.body))?.[1]) || '';
   const [arn, userId, accountId] = ['Arn', 'UserId', 'Account'].map((name) => onlyElement(result, name));
@@ -51,8 +51,8 @@ export async function callerIdentity(
 }
 
 /** Keys that STS refuses are the caller's, so that is final. */
-async function askSts(world: Asking, question: OutboundRequest): Promise<HttpReply> {
-  const reply = await answerOnce(world, { ...question, replyBytesMax: REPLY_BYTES_MAX }).catch(
+async function askSts(external: Asking, question: OutboundRequest): Promise<HttpReply> {
+  const reply = await answerOnce(external, { ...question, replyBytesMax: REPLY_BYTES_MAX }).catch(
     (failure: unknown) => {
       throw failure instanceof Unreachable ? new AwsFailure('unreached', failure.message) : failure;
     },

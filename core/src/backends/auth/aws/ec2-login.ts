@@ -46,29 +46,29 @@ type Call = Pick<Context, 'view' | 'env' | 'maxLeaseTtlMs'>;
 
 const NONCE_LENGTH_MAX = 128;
 
-export async function verifyEc2(question: Ec2Question, world: ExternalContext): Promise<Ec2Finding> {
-  const document = await verifiedDocument(world, question.signed);
+export async function verifyEc2(question: Ec2Question, external: ExternalContext): Promise<Ec2Finding> {
+  const document = await verifiedDocument(external, question.signed);
   const roleName = question.roleName || document.imageId;
-  const { role, account } = await world.read(async (view) => ({
+  const { role, account } = await external.read(async (view) => ({
     role: await roleForLogin(view, 'ec2', roleName, question.remoteAddress),
     account: await accountIn(view, document.accountId),
   }));
-  const { tags } = await admittedInstance(world, account, { roleName, document }, role);
+  const { tags } = await admittedInstance(external, account, { roleName, document }, role);
   return { type: 'ec2', roleName, document, role, account, tagValue: tags.get(role.tagKey) };
 }
 
 /** Refusal 400 unless the instance runs and satisfies the role. */
 export async function admittedInstance(
-  world: Asking,
+  external: Asking,
   account: Account,
   { roleName, document: { region, instanceId, pendingTime } }: Pick<Ec2Login, 'roleName' | 'document'>,
   role: Role,
 ): Promise<Instance> {
   const instance = await explained(
     'failed to verify instance ID',
-    runningInstance(world, account, region, instanceId, Date.parse(pendingTime)),
+    runningInstance(external, account, region, instanceId, Date.parse(pendingTime)),
   );
-  await explained('Error validating instance', checkInstance(world, account, instance, roleName, role));
+  await explained('Error validating instance', checkInstance(external, account, instance, roleName, role));
   return instance;
 }
 

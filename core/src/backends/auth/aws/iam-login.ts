@@ -40,18 +40,18 @@ export async function askIam(
   return { type: 'iam', roleName, remoteAddress, config, request: stsQuestion(signed, config) };
 }
 
-export async function verifyIam(question: IamQuestion, world: ExternalContext): Promise<IamFinding> {
+export async function verifyIam(question: IamQuestion, external: ExternalContext): Promise<IamFinding> {
   const principal = await explained(
     'error making upstream request',
-    callerIdentity(world, question.request, question.config.retriesMax),
+    callerIdentity(external, question.request, question.config.retriesMax),
   );
   const roleName = question.roleName || principal.name;
-  const { role, account } = await world.read(async (view) => ({
+  const { role, account } = await external.read(async (view) => ({
     role: await roleForLogin(view, 'iam', roleName, question.remoteAddress),
     account: await accountIn(view, principal.accountId),
   }));
   checkUnchanged(question.config, account.config);
-  await checkPrincipal(world, account, principal, roleName, role);
+  await checkPrincipal(external, account, principal, roleName, role);
   return { type: 'iam', roleName, principal, role, account };
 }
 

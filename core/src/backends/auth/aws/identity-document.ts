@@ -36,13 +36,13 @@ const UNVERIFIED: { readonly [type in DocumentType]: string } = {
 
 /** Refusal 400 unless AWS, or the owner of a registered certificate, has signed it. */
 export async function verifiedDocument(
-  world: ExternalContext,
+  external: ExternalContext,
   given: SignedDocument,
 ): Promise<IdentityDocument> {
-  const { crypto } = world.env;
-  const { content, message, signature, kind, hash } = signedDataOf(world, given);
-  const registered = await world.read((view) => registeredKeys(view, given.type));
-  const pace = paceOf(world.env);
+  const { crypto } = external.env;
+  const { content, message, signature, kind, hash } = signedDataOf(external, given);
+  const registered = await external.read((view) => registeredKeys(view, given.type));
+  const pace = paceOf(external.env);
   for (const base64 of [...registered, ...(kind === 'dsa' ? DSA_KEYS : RSA_KEYS)]) {
     const key = fromBase64(base64) ?? EMPTY;
     const frameBytes = key.length - signature.length;

@@ -17,7 +17,7 @@ const EXACT = [
 
 /** Throws Fault with the first constraint that fails, or AwsFailure. */
 export async function checkInstance(
-  world: Asking,
+  external: Asking,
   account: Account,
   instance: Instance,
   name: string,
@@ -35,7 +35,7 @@ export async function checkInstance(
   if (profiles.length > 0 && !matchesArn(profiles, profileArn))
     throw new Fault(`IAM instance profile ARN "${profileArn}" ${unsatisfied}`);
   if (iamRoles.length === 0) return;
-  const arns = await rolesOfProfile(world, account, profileArn);
+  const arns = await rolesOfProfile(external, account, profileArn);
   if (!arns.some((arn) => matchesArn(iamRoles, arn)))
     throw new Fault(`IAM role ARN "${arns.join()}" ${unsatisfied}`);
 }

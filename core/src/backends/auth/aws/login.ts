@@ -39,8 +39,8 @@ async function ask(call: Call): Promise<Question> {
   throw badRequest("didn't supply required authentication values");
 }
 
-function reach(question: Question, world: ExternalContext): Promise<Finding> {
-  return question.type === 'iam' ? verifyIam(question, world) : verifyEc2(question, world);
+function reach(question: Question, external: ExternalContext): Promise<Finding> {
+  return question.type === 'iam' ? verifyIam(question, external) : verifyEc2(question, external);
 }
 
 async function handle(call: Call, finding: Finding): Promise<Response> {

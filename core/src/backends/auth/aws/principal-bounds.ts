@@ -18,7 +18,7 @@ export function isAdmittedAtOnce(role: Role, principal: Principal): boolean {
 
 /** Refusal 400 unless the role admits the principal. */
 export async function checkPrincipal(
-  world: Asking,
+  external: Asking,
   account: Account,
   principal: Principal,
   name: string,
@@ -26,15 +26,19 @@ export async function checkPrincipal(
 ): Promise<void> {
   // Such a role has constraints on the instance.
   const admitsAll = role.boundPrincipalArns.length === 0 && role.inferredRegion !== '';
-  if (!admitsAll && !isNamed(role, principal) && !(await matchesAfterLookup(world, account, principal, role)))
+  if (
+    !admitsAll &&
+    !isNamed(role, principal) &&
+    !(await matchesAfterLookup(external, account, principal, role))
+  )
     throw badRequest(`IAM Principal "${principal.arn}" does not belong to the role "${name}"`);
   const { inferredRegion: region } = role;
   if (region === '') return;
   const { session } = principal;
   const failed = `failed to verify ${session || principal.arn} as a valid EC2 instance in region ${region}`;
   if (!session.startsWith('i-')) throw badRequest(`${failed}: the session name is not an instance ID`);
-  const instance = await explained(failed, runningInstance(world, account, region, session));
-  await explained('error validating instance', checkInstance(world, account, instance, name, role));
+  const instance = await explained(failed, runningInstance(external, account, region, session));
+  await explained('error validating instance', checkInstance(external, account, instance, name, role));
 }
 
 /** STS gives a user's ARN with its path, and a role's without. */
@@ -63,7 +67,7 @@ function isNamed(
  * account that the mount has credentials for, so "*" does not admit all of AWS.
  */
 async function matchesAfterLookup(
-  world: Asking,
+  external: Asking,
   account: Account,
   principal: Principal,
   role: Role,
@@ -74,17 +78,20 @@ async function matchesAfterLookup(
     .filter((arn) => matchesArn([arn], known) || (!hasPath(principal) && arn.startsWith(known)));
   if (candidates.length === 0) return false;
   const isOfAccount = candidates.every((arn) => arn.startsWith(known));
-  const arns = roleArnsOf(world.instance);
+  const arns = roleArnsOf(external.instance);
   const key = `${known}${principal.uniqueId}`;
   const arn =
     (isOfAccount ? arns.get(key) : undefined) ??
-    (await explained(`error looking up full ARN of "${principal.arn}"`, fullArn(world, account, principal)));
+    (await explained(
+      `error looking up full ARN of "${principal.arn}"`,
+      fullArn(external, account, principal),
+    ));
   arns.set(key, arn, 1);
   return matchesArn(candidates, arn);
 }
 
-async function fullArn(world: Asking, account: Account, principal: Principal): Promise<string> {
-  const { id, arn } = await describePrincipal(world, account, principal);
+async function fullArn(external: Asking, account: Account, principal: Principal): Promise<string> {
+  const { id, arn } = await describePrincipal(external, account, principal);
   if (id !== principal.uniqueId) throw new Fault('the principal was deleted, and another one has its name');
   return arn;
 }

@@ -18,10 +18,11 @@ export const awsRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view
   if (login.type === 'iam' && isAdmittedAtOnce(role, login.principal)) return undefined;
   const account = await accountIn(view, (login.type === 'iam' ? login.principal : login.document).accountId);
   return async (ofTokens) => {
-    const world = { ...ofTokens, instance };
+    const external = { ...ofTokens, instance };
     try {
-      if (login.type === 'iam') await checkPrincipal(world, account, login.principal, login.roleName, role);
-      else await admittedInstance(world, account, login, role);
+      if (login.type === 'iam')
+        await checkPrincipal(external, account, login.principal, login.roleName, role);
+      else await admittedInstance(external, account, login, role);
     } catch (failure) {
       throw failure instanceof Refusal && failure.status === 400
         ? badRequest(`${FAILED}: ${failure.message}`)

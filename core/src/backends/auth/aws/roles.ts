@@ -73,15 +73,15 @@ async function planOf(call: Call): Promise<{ role: Role; unresolved: readonly st
   };
 }
 
-async function resolve(arns: readonly string[], world: ExternalContext): Promise<Resolved> {
+async function resolve(arns: readonly string[], external: ExternalContext): Promise<Resolved> {
   const ids: string[] = [];
   for (const text of arns) {
     const failed = `unable to resolve ARN "${text}" to internal ID`;
     const arn = parseArn(text);
     if (typeof arn === 'string') throw badRequest(`${failed}: ${arn}`);
     if (arn.type === 'assumed-role') throw badRequest(`${failed}: use the ARN of the role, not of a session`);
-    const account = await world.read((view) => accountIn(view, arn.accountId));
-    ids.push((await explained(failed, describePrincipal(world, account, arn))).id);
+    const account = await external.read((view) => accountIn(view, arn.accountId));
+    ids.push((await explained(failed, describePrincipal(external, account, arn))).id);
   }
   return { arns, ids };
 }

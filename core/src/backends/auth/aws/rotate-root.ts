@@ -13,12 +13,12 @@ export const rotateRootRoute = route(awsAuthRotateRoot, { update: rotatingRootKe
 
 export const rotationJob: BackendJob = upkeepJob({
   engine: 'aws',
-  duties: { root: { prefix: 'root/', run: (world) => attendRootKey(world, rotationSettings) } },
+  duties: { root: { prefix: 'root/', run: (external) => attendRootKey(external, rotationSettings) } },
 });
 
-async function rotationSettings(world: ExternalContext): Promise<RotationSettings> {
-  const config = await world.read(getClientConfig);
+async function rotationSettings(external: ExternalContext): Promise<RotationSettings> {
+  const config = await external.read(getClientConfig);
   // The region of STS tells the partition. A configured endpoint is signed for IAM's own region.
   const region = config.stsRegion && partitionOfRegion(config.stsRegion).iamRegion;
-  return { iamAs: (keys) => awsClient(world, { ...accessOf(config, 'iam', region), keys }) };
+  return { iamAs: (keys) => awsClient(external, { ...accessOf(config, 'iam', region), keys }) };
 }

@@ -102,7 +102,7 @@ function checkedBuffer(ms: number): number {
 function tidying(list: List) {
   return withExternalCall({
     prepare: async ({ fields }: TidyCall) => checkedBuffer(fields.safety_buffer),
-    call: (bufferMs, world) => sweep(world, list, bufferMs),
+    call: (bufferMs, external) => sweep(external, list, bufferMs),
     handle: async () => ({ status: 202, warnings: [TIDY_STARTED] }),
   });
 }

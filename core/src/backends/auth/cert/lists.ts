@@ -247,12 +247,12 @@ const LIST_BYTES_MAX: number = 24 * 1024 * 1024;
 const LIST_MS_MAX = 25_000;
 
 /** The list at `url`. Throws Fault with why there is none. */
-export async function fetchedList(world: Asking, url: string): Promise<RevocationList> {
+export async function fetchedList(external: Asking, url: string): Promise<RevocationList> {
   const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
-  const { status, body } = await answerOf(world, question, LIST_MS_MAX);
+  const { status, body } = await answerOf(external, question, LIST_MS_MAX);
   if (status !== 200)
     throw statusFault(status, `unexpected response code ${status} fetching CRL from ${redactedUrl(url)}`);
-  const list = await listIn(body, paceOf(world.env));
+  const list = await listIn(body, paceOf(external.env));
   if (list === undefined) throw new Fault(`the CRL at ${redactedUrl(url)} is missing or damaged`);
   return list;
 }

@@ -62,17 +62,17 @@ async function ask(call: RoleCall<typeof certLogin>): Promise<Question> {
   return { shown, roles, config: await getConfig(view) };
 }
 
-async function reach({ shown, roles, config }: Question, world: ExternalContext): Promise<Match> {
-  const memory = memoryOf(world.instance);
+async function reach({ shown, roles, config }: Question, external: ExternalContext): Promise<Match> {
+  const memory = memoryOf(external.instance);
   const judge = {
     reasonOf,
     isRevoked: async (chain: Match['chain'], { ocsp }: Match['role']) => {
       const serials = chain.map(({ serial }) => serial);
-      if (await world.readAll((tx) => isListed(tx, world.instance, serials))) return true;
-      return ocsp.enabled && isRevoked(world, chain, ocsp, memory, verdictsMax(config));
+      if (await external.readAll((tx) => isListed(tx, external.instance, serials))) return true;
+      return ocsp.enabled && isRevoked(external, chain, ocsp, memory, verdictsMax(config));
     },
   };
-  return matchingRole(world.env, shown, roles, judge, memory, config);
+  return matchingRole(external.env, shown, roles, judge, memory, config);
 }
 
 async function handle(

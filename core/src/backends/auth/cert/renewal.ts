@@ -24,11 +24,11 @@ export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
   const role = await getRole(view, name);
   const config = await getConfig(view);
   if (!role?.ocsp.enabled || config.disableBinding) return undefined;
-  return async (world) => {
+  return async (external) => {
     const memory = memoryOf(instance);
     const judge: Judge = {
       reasonOf,
-      isRevoked: (chain) => isRevoked(world, chain, role.ocsp, memory, verdictsMax(config)),
+      isRevoked: (chain) => isRevoked(external, chain, role.ocsp, memory, verdictsMax(config)),
     };
     await matchingRole(env, presented(request), [{ name, role }], judge, memory, config);
   };

@@ -64,7 +64,7 @@ function knownVerdict(
 
 /** Whether a responder says so. Throws Fault for a doubtful answer, and when there is none and the role wants one. */
 export async function isRevoked(
-  world: ExternalContext,
+  external: ExternalContext,
   [certificate, issuer]: Chain,
   rules: OcspRules,
   memory: Memory,
@@ -74,16 +74,18 @@ export async function isRevoked(
   const servers = rules.servers?.length ? rules.servers : certificate.ocspServers;
   if (issuer === undefined) {
     const reason = 'OCSP needs the issuer of the certificate: add it to ocsp_ca_certificates of the role';
-    return servers.length > 0 && withoutStatus(world.env, certificate, rules, reason);
+    return servers.length > 0 && withoutStatus(external.env, certificate, rules, reason);
   }
   const subject = { certificate, issuer };
-  const id = keyOf(world.env, subject);
+  const id = keyOf(external.env, subject);
   // One responder's "good" does not stand for those of another role.
   const key = [id, rules.askAll, ...servers].join(' ');
-  const known = knownVerdict(world.env, key, rules, memory);
+  const known = knownVerdict(external.env, key, rules, memory);
   if (known?.status === 'revoked') return true;
   if (known !== undefined && !memory.revoked.has(id)) return false;
-  const answers = await answersFrom(servers, rules, (url) => answerFrom(world, url, subject, rules, memory));
+  const answers = await answersFrom(servers, rules, (url) =>
+    answerFrom(external, url, subject, rules, memory),
+  );
   const final = answers.filter(isFinal);
   const answer = final.find(({ status }) => status !== 'good') ?? final[0];
   if (answer === undefined) {
@@ -91,13 +93,15 @@ export async function isRevoked(
       answers.find((one) => one instanceof Outage) ??
       answers.find((one) => typeof one === 'string') ??
       'no OCSP responder is known';
-    return (rules.failOpen && memory.revoked.has(id)) || withoutStatus(world.env, certificate, rules, reason);
+    return (
+      (rules.failOpen && memory.revoked.has(id)) || withoutStatus(external.env, certificate, rules, reason)
+    );
   }
   if (answer.status === 'doubtful') throw new Fault(answer.reason);
   if (answer.status === 'good') memory.revoked.delete(id);
   else remember(memory.revoked, id, true, REVOKED_MAX);
   if (answer.nextUpdate === undefined) memory.verdicts.delete(key);
-  else remember(memory.verdicts, key, { ...answer, askedAt: world.env.clock.now() }, verdictsMax);
+  else remember(memory.verdicts, key, { ...answer, askedAt: external.env.clock.now() }, verdictsMax);
   return answer.status === 'revoked';
 }
 
@@ -135,39 +139,39 @@ function isFinal(answer: Answer | undefined): answer is RevocationStatus | Doubt
 }
 
 async function answerFrom(
-  world: ExternalContext,
+  external: ExternalContext,
   url: string,
   subject: Subject,
   rules: OcspRules,
   { failures }: Memory,
 ): Promise<Answer> {
-  const { clock, timers } = world.env;
+  const { clock, timers } = external.env;
   const began = clock.monotonic();
   const isProbe = rules.failOpen && began - (failures.get(url) ?? Number.NEGATIVE_INFINITY) < FAILURE_MS;
   for (let attempt = 0; ; attempt++) {
-    const answer = await askOnce(world, url, subject, rules, isProbe ? PROBE_MS_MAX : ANSWER_MS_MAX);
+    const answer = await askOnce(external, url, subject, rules, isProbe ? PROBE_MS_MAX : ANSWER_MS_MAX);
     if (!(answer instanceof Outage)) failures.delete(url);
     if (isFinal(answer)) return answer;
-    const pause = retryDelayMs(world, attempt, PAUSE_MS);
+    const pause = retryDelayMs(external, attempt, PAUSE_MS);
     if (isProbe || attempt >= rules.retriesMax || clock.monotonic() + pause - began > RESPONDER_MS_MAX) {
       if (answer instanceof Outage && !isProbe) remember(failures, url, clock.monotonic(), OTHERS_MAX);
       return typeof answer === 'string' || answer instanceof Outage
         ? answer
         : `${redactedUrl(url)} does not know the certificate`;
     }
-    await timers.sleep(pause, world.signal);
+    await timers.sleep(pause, external.signal);
   }
 }
 
 /** By GET, which caches know, and when that gives nothing by POST, which every responder knows. */
 async function askOnce(
-  world: ExternalContext,
+  external: ExternalContext,
   url: string,
   subject: Subject,
   { authorities, ageMsMax }: OcspRules,
   ms: number,
 ): Promise<Answer> {
-  const request = await world.env.libraries.encodeOcspRequest(certificateId(world.env, subject));
+  const request = await external.env.libraries.encodeOcspRequest(certificateId(external.env, subject));
   const accept = 'application/ocsp-response';
   const caPem = certificatesPem(unwrapped(authorities));
   const ways = [
@@ -181,9 +185,9 @@ async function askOnce(
   let last: Answer = '';
   for (const way of ways) {
     try {
-      const { status, body } = await answerOnce(world, { ...way, caPem }, ms);
-      const now = world.env.clock.now();
-      last = await readOcspStatus(world.env, body, subject, now);
+      const { status, body } = await answerOnce(external, { ...way, caPem }, ms);
+      const now = external.env.clock.now();
+      last = await readOcspStatus(external.env, body, subject, now);
       const mayBeRevoked = isFinal(last) && last.status !== 'good';
       if (status !== 200 && !mayBeRevoked) last = `status ${status} from ${redactedUrl(url)}`;
       if (typeof last === 'string' && (isTransientStatus(status) || asksForRetry(body)))

@@ -62,21 +62,21 @@ async function ask({ fields }: Call): Promise<Given> {
   return { name, url: url.trim() };
 }
 
-async function reach(given: Given, world: ExternalContext): Promise<void> {
+async function reach(given: Given, external: ExternalContext): Promise<void> {
   if ('url' in given) {
-    await putList(world.write, given.name, await published(world, given.url), given.url);
+    await putList(external.write, given.name, await published(external, given.url), given.url);
     return;
   }
-  const list = await listIn(utf8(given.text.trim()), paceOf(world.env));
+  const list = await listIn(utf8(given.text.trim()), paceOf(external.env));
   if (list === undefined)
     throw badRequest('failed to parse CRL: the text is not a PEM CRL, or one of its blocks is damaged');
-  await putList(world.write, given.name, list, undefined);
+  await putList(external.write, given.name, list, undefined);
 }
 
 /** Refusal 400 when the address has no list. */
-async function published(world: ExternalContext, url: string): Promise<RevocationList> {
+async function published(external: ExternalContext, url: string): Promise<RevocationList> {
   try {
-    return await fetchedList(world, url);
+    return await fetchedList(external, url);
   } catch (failure) {
     if (failure instanceof Fault) throw new Refusal(statusForFailedCheck(failure), failure.message);
     throw failure;

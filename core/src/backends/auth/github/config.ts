@@ -118,10 +118,13 @@ function parseBaseUrl(given: string): string {
 }
 
 /** The call is anonymous: the server's own credentials never go to an address that a mount's administrator chose. */
-async function withOrganizationId(config: Config, world: ExternalContext): Promise<Config> {
+async function withOrganizationId(config: Config, external: ExternalContext): Promise<Config> {
   if (config.organizationId !== 0) return config;
   try {
-    const { id } = await getOrganization({ world, baseUrl: config.baseUrl, token: '' }, config.organization);
+    const { id } = await getOrganization(
+      { world: external, baseUrl: config.baseUrl, token: '' },
+      config.organization,
+    );
     return { ...config, organizationId: id };
   } catch (failure) {
     const reason = reasonOf(failure);

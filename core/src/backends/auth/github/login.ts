@@ -20,7 +20,7 @@ export const loginRoute = route(githubLogin, {
       config: await configFor(call.view, call.request),
       token: tokenOf(call),
     }),
-    call: ({ config, token }, world) => membershipOf(world, config, token),
+    call: ({ config, token }, external) => membershipOf(external, config, token),
     handle,
   }),
 });

@@ -33,14 +33,14 @@ export async function configFor(view: ReadTx, { remoteAddress }: Request): Promi
 }
 
 /** Throws NoMember, or Refusal 500 when GitHub gives no usable answer. */
-export async function membershipOf(world: Asking, config: Config, token: string): Promise<Membership> {
+export async function membershipOf(external: Asking, config: Config, token: string): Promise<Membership> {
   try {
-    return await askGitHub({ world, baseUrl: config.baseUrl, token }, config);
+    return await askGitHub({ world: external, baseUrl: config.baseUrl, token }, config);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
     if (failure instanceof BadCredentials) throw new NoMember(reason);
-    world.env.log.named('auth.github').write('warn', 'could not check a membership', { reason });
+    external.env.log.named('auth.github').write('warn', 'could not check a membership', { reason });
     throw new Refusal(500, reason);
   }
 }

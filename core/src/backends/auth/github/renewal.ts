@@ -15,8 +15,8 @@ export const githubRenewalCheck: NonNullable<Backend['renewalCheck']> = async (v
   // Otherwise an administrator of the mount could collect the GitHub tokens of past logins.
   if (credential?.baseUrl !== config.baseUrl)
     throw badRequest('failed to renew entry: base_url has changed since the login, not renewing');
-  return (world) =>
-    membershipOf(world, config, credential.token).catch((failure: unknown) => {
+  return (external) =>
+    membershipOf(external, config, credential.token).catch((failure: unknown) => {
       throw failure instanceof NoMember ? badRequest(`failed to renew entry: ${failure.message}`) : failure;
     });
 };

@@ -52,13 +52,13 @@ async function list<T>(client: Client, path: string, parse: (item: unknown) => T
   throw new Fault(`the response of GitHub for ${path} has more than ${PAGES_MAX} pages`);
 }
 
-async function get({ world, baseUrl, token }: Client, path: string) {
+async function get({ world: external, baseUrl, token }: Client, path: string) {
   const url = (baseUrl || PUBLIC_API) + path;
   const headers = {
     accept: 'application/vnd.github.v3+json',
     ...(token !== '' && { authorization: `Bearer ${token}` }),
   };
-  const reply = await answerOf(world, { method: 'GET', url, headers });
+  const reply = await answerOf(external, { method: 'GET', url, headers });
   const document = documentIn(reply.body);
   if (reply.status === 200)
     return { document, hasNext: /;\s*rel="?next\b/.test(reply.headers['link'] ?? '') };

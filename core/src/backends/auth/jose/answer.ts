@@ -24,13 +24,13 @@ type Attempt = (signal: Signal) => Promise<HttpReply>;
  * reason that may be shown, also when it takes longer than `ms`.
  */
 export function answerOf(
-  world: Asking,
+  external: Asking,
   question: OutboundRequest,
   ms = ANSWER_MS_MAX,
   mayPass = ({ status }: HttpReply): boolean => isTransientStatus(status),
 ): Promise<HttpReply> {
-  const attempt: Attempt = (signal) => asked(world, { ...question, isRepeatable: true }, signal);
-  return despiteStatus(world, ms, mayPass, (signal) =>
+  const attempt: Attempt = (signal) => asked(external, { ...question, isRepeatable: true }, signal);
+  return despiteStatus(external, ms, mayPass, (signal) =>
     attempt(signal).catch((failure: unknown) =>
       failure instanceof Unreachable ? attempt(signal) : Promise.reject(failure),
     ),
@@ -38,34 +38,38 @@ export function answerOf(
 }
 
 /** The same for a question that works only once. It is repeated only when the server has turned it away. */
-export function answerOfSingleUse(world: Asking, question: OutboundRequest): Promise<HttpReply> {
+export function answerOfSingleUse(external: Asking, question: OutboundRequest): Promise<HttpReply> {
   return despiteStatus(
-    world,
+    external,
     ANSWER_MS_MAX,
     ({ status }) => status === 429 || status === 503,
-    (signal) => asked(world, question, signal),
+    (signal) => asked(external, question, signal),
   );
 }
 
 /** One attempt at a question that may be repeated, for callers whose retries are a setting. */
-export function answerOnce(world: Asking, question: OutboundRequest, ms = ANSWER_MS_MAX): Promise<HttpReply> {
-  return within(world, ms, (signal) => asked(world, { ...question, isRepeatable: true }, signal));
+export function answerOnce(
+  external: Asking,
+  question: OutboundRequest,
+  ms = ANSWER_MS_MAX,
+): Promise<HttpReply> {
+  return within(external, ms, (signal) => asked(external, { ...question, isRepeatable: true }, signal));
 }
 
 function despiteStatus(
-  world: Asking,
+  external: Asking,
   ms: number,
   isRetried: (reply: HttpReply) => boolean,
   attempt: Attempt,
 ): Promise<HttpReply> {
-  const { clock, timers } = world.env;
+  const { clock, timers } = external.env;
   const end = clock.monotonic() + ms;
-  return within(world, ms, async (signal) => {
+  return within(external, ms, async (signal) => {
     for (let retry = 0; ; retry++) {
       const reply = await attempt(signal);
       if (retry === RETRIES_MAX || !isRetried(reply)) return reply;
       const waitMs = Math.max(
-        retryDelayMs(world, retry),
+        retryDelayMs(external, retry),
         retryAfterMs(reply.headers['retry-after'], clock.now()) ?? 0,
       );
       if (clock.monotonic() + waitMs >= end) return reply;
@@ -74,10 +78,10 @@ function despiteStatus(
   });
 }
 
-async function within(world: Asking, ms: number, work: Attempt): Promise<HttpReply> {
-  const scope = createScope(world.signal);
+async function within(external: Asking, ms: number, work: Attempt): Promise<HttpReply> {
+  const scope = createScope(external.signal);
   const never = new Promise<never>(() => undefined);
-  const late = world.env.timers.sleep(ms, scope.signal).then(
+  const late = external.env.timers.sleep(ms, scope.signal).then(
     () => {
       throw new Outage(`no response within ${ms / 1000} s`);
     },
@@ -125,8 +129,13 @@ export function membersOf(value: unknown): Readonly<Record<string, unknown>> {
 }
 
 /** The document at an address. Throws Fault with why there is none. */
-export async function documentAt(world: Asking, url: string, caPem: string, ms?: number): Promise<unknown> {
-  const reply = await answerOf(world, { method: 'GET', url, caPem }, ms);
+export async function documentAt(
+  external: Asking,
+  url: string,
+  caPem: string,
+  ms?: number,
+): Promise<unknown> {
+  const reply = await answerOf(external, { method: 'GET', url, caPem }, ms);
   if (reply.status !== 200)
     throw statusFault(reply.status, `status ${reply.status} from ${redactedUrl(url)}`);
   return documentOf(reply);

@@ -36,18 +36,22 @@ function keysFor({ keyId }: SignedToken, listed: readonly Listed[]): readonly Pu
 }
 
 /** Asks for the key set now. Throws Fault with why there is none. */
-export async function checkKeySet(world: Asking, page: Page): Promise<void> {
-  await keySets.fetched(world, page);
+export async function checkKeySet(external: Asking, page: Page): Promise<void> {
+  await keySets.fetched(external, page);
 }
 
 /** Why no published key signed the token, or undefined when one did. Throws Outage while that cannot be known. */
-export async function unsigned(world: Asking, token: SignedToken, page: Page): Promise<string | undefined> {
+export async function unsigned(
+  external: Asking,
+  token: SignedToken,
+  page: Page,
+): Promise<string | undefined> {
   try {
-    if (await isSignedBy(world.env, token, keysFor(token, await keySets.current(world, page))))
+    if (await isSignedBy(external.env, token, keysFor(token, await keySets.current(external, page))))
       return undefined;
     // The issuer may have a new key since.
-    const renewed = await keySets.renewed(world, page);
-    if (renewed !== undefined && (await isSignedBy(world.env, token, keysFor(token, renewed))))
+    const renewed = await keySets.renewed(external, page);
+    if (renewed !== undefined && (await isSignedBy(external.env, token, keysFor(token, renewed))))
       return undefined;
     return 'failed to verify id token signature';
   } catch (failure) {

@@ -44,11 +44,11 @@ type Entry<T> = {
 
 export type Published<T> = {
   /** The page as it is kept, or as its server gives it now. Throws Fault with why there is none. */
-  current(world: Asking, page: Page): Promise<T>;
+  current(external: Asking, page: Page): Promise<T>;
   /** The page asked for again because something is missing in it; undefined when that happened too often just now. */
-  renewed(world: Asking, page: Page): Promise<T | undefined>;
+  renewed(external: Asking, page: Page): Promise<T | undefined>;
   /** The page as its server gives it now. Throws Fault with why there is none. */
-  fetched(world: Asking, page: Page): Promise<T>;
+  fetched(external: Asking, page: Page): Promise<T>;
 };
 
 /** Pages of one kind. `read` throws Fault for a document that is no such page. */
@@ -68,10 +68,10 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     return found;
   }
 
-  async function askNow(world: Asking, page: Page, entry: Entry<T>, ms?: number): Promise<Outcome<T>> {
-    const { clock } = world.env;
+  async function askNow(external: Asking, page: Page, entry: Entry<T>, ms?: number): Promise<Outcome<T>> {
+    const { clock } = external.env;
     try {
-      const content = read(await documentAt(world, page.url, page.caPem, ms), page, world.env);
+      const content = read(await documentAt(external, page.url, page.caPem, ms), page, external.env);
       entry.value = { content, readAt: clock.monotonic() };
       return { value: content };
     } catch (failure) {
@@ -80,48 +80,48 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     }
   }
 
-  async function ask(world: Asking, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
+  async function ask(external: Asking, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
     for (;;) {
       const joined = entry.asking !== undefined;
-      entry.asking ??= askNow(world, page, entry, ms).finally(() => {
+      entry.asking ??= askNow(external, page, entry, ms).finally(() => {
         entry.asking = undefined;
       });
       const outcome = await entry.asking;
       if ('value' in outcome) return outcome.value;
       // The login that asked was ended itself; this one goes on.
-      if (joined && !(outcome.failure instanceof Fault) && !world.signal.aborted) continue;
+      if (joined && !(outcome.failure instanceof Fault) && !external.signal.aborted) continue;
       throw outcome.failure;
     }
   }
 
   return {
-    async current(world, page) {
-      const entry = entryOf(world, page);
+    async current(external, page) {
+      const entry = entryOf(external, page);
       const { value } = entry;
-      const now = world.env.clock.monotonic();
-      if (value === undefined || now - value.readAt >= USABLE_MS) return ask(world, page, entry);
+      const now = external.env.clock.monotonic();
+      if (value === undefined || now - value.readAt >= USABLE_MS) return ask(external, page, entry);
       if (now - value.readAt < FRESH_MS || now - entry.failedAt < FAILURE_MS) return value.content;
       try {
-        return await ask(world, page, entry, RENEWAL_MS_MAX);
+        return await ask(external, page, entry, RENEWAL_MS_MAX);
       } catch (failure) {
         if (failure instanceof Fault) return value.content;
         throw failure;
       }
     },
-    async renewed(world, page) {
-      const entry = entryOf(world, page);
-      const now = world.env.clock.monotonic();
+    async renewed(external, page) {
+      const entry = entryOf(external, page);
+      const now = external.env.clock.monotonic();
       const recent = entry.renewals.filter((at) => now - at < RENEWAL_WINDOW_MS);
       if (entry.asking === undefined) {
         if (recent.length >= RENEWALS_MAX) return undefined;
         entry.renewals = [...recent, now];
       }
-      return ask(world, page, entry).catch((failure: unknown) => {
+      return ask(external, page, entry).catch((failure: unknown) => {
         // An outage does not count: at the limit, a token with a new key would be called invalid.
         if (failure instanceof Outage) entry.renewals = entry.renewals.slice(0, RENEWALS_MAX - 1);
         throw failure;
       });
     },
-    fetched: (world, page) => ask(world, page, entryOf(world, page)),
+    fetched: (external, page) => ask(external, page, entryOf(external, page)),
   };
 }

@@ -34,18 +34,18 @@ async function ask(call: Call): Promise<Config> {
   return config;
 }
 
-async function reach(config: Config, world: ExternalContext): Promise<void> {
+async function reach(config: Config, external: ExternalContext): Promise<void> {
   const workspace = workspaceOf(config.providerConfig);
-  if (workspace) await reached('invalid provider_config', () => serviceAccountKey(world, workspace));
-  const source = keySourceOf(world.instance, config);
+  if (workspace) await reached('invalid provider_config', () => serviceAccountKey(external, workspace));
+  const source = keySourceOf(external.instance, config);
   if (source.kind === 'static') return;
   if (source.kind === 'discovered') {
-    await reached('error checking oidc discovery URL', () => discoverNow(world, source.issuer));
+    await reached('error checking oidc discovery URL', () => discoverNow(external, source.issuer));
     return;
   }
   await Promise.all(
     source.pages.map((page) =>
-      reached(`error checking jwks URL ${redactedUrl(page.url)}`, () => checkKeySet(world, page)),
+      reached(`error checking jwks URL ${redactedUrl(page.url)}`, () => checkKeySet(external, page)),
     ),
   );
 }

@@ -43,11 +43,11 @@ const documents = published((document, { url, caPem }): Discovery => {
 });
 
 /** What the issuer at `url` says. Throws Fault with why it is not known. */
-export function discover(world: Asking, { url, caPem }: Page): Promise<Discovery> {
-  return documents.current(world, { url: url + DISCOVERY_PATH, caPem });
+export function discover(external: Asking, { url, caPem }: Page): Promise<Discovery> {
+  return documents.current(external, { url: url + DISCOVERY_PATH, caPem });
 }
 
 /** The same, asked for now. */
-export function discoverNow(world: Asking, { url, caPem }: Page): Promise<Discovery> {
-  return documents.fetched(world, { url: url + DISCOVERY_PATH, caPem });
+export function discoverNow(external: Asking, { url, caPem }: Page): Promise<Discovery> {
+  return documents.fetched(external, { url: url + DISCOVERY_PATH, caPem });
 }

@@ -83,38 +83,41 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { config, role, jwt, accessToken: pastedText(fields.distributed_claim_access_token ?? '') };
 }
 
-async function reach({ config, role, jwt, accessToken }: Question, world: ExternalContext): Promise<Finding> {
+async function reach(
+  { config, role, jwt, accessToken }: Question,
+  external: ExternalContext,
+): Promise<Finding> {
   const token = readToken(jwt);
   const refusal = (status: number, reason: string) =>
     new Refusal(status, `error validating token: error verifying token signature: ${reason}`);
   if (typeof token === 'string') throw refusal(400, token);
-  const wrong = await wrongSignature(world, config, token).catch((failure: unknown) => {
+  const wrong = await wrongSignature(external, config, token).catch((failure: unknown) => {
     throw failure instanceof Fault ? refusal(statusForFailure(failure), failure.message) : failure;
   });
   if (wrong !== undefined) throw refusal(400, wrong);
   if (config.providerConfig['provider'] === undefined) return { config, token, fetched: {} };
-  checkToken(config, role, token, world.env.clock.now());
-  const fetched = await lookUp(world, config, role, token.claims, { token: accessToken, from: 'client' });
+  checkToken(config, role, token, external.env.clock.now());
+  const fetched = await lookUp(external, config, role, token.claims, { token: accessToken, from: 'client' });
   return { config, token, fetched };
 }
 
 /** Why no key of the configuration signed the token; undefined when one did. Throws Fault when the keys are not known. */
 async function wrongSignature(
-  world: ExternalContext,
+  external: ExternalContext,
   config: Config,
   token: SignedToken,
 ): Promise<string | undefined> {
-  const source = keySourceOf(world.instance, config);
+  const source = keySourceOf(external.instance, config);
   switch (source.kind) {
     case 'static': {
-      const signed = await isSignedBy(world.env, token, staticKeys(world, source.pems) ?? []);
+      const signed = await isSignedBy(external.env, token, staticKeys(external, source.pems) ?? []);
       return signed ? undefined : 'no known key successfully validated the token signature';
     }
     case 'published': {
       const reasons = [];
       let isComplete = true;
       for (const page of source.pages) {
-        const reason = await unsigned(world, token, page).catch((failure: unknown) => {
+        const reason = await unsigned(external, token, page).catch((failure: unknown) => {
           if (!(failure instanceof Outage)) throw failure;
           isComplete = false;
           return failure.message;
@@ -126,7 +129,7 @@ async function wrongSignature(
       throw new Outage(reasons.join('; '));
     }
     case 'discovered':
-      return unsigned(world, token, (await discover(world, source.issuer)).keys);
+      return unsigned(external, token, (await discover(external, source.issuer)).keys);
   }
 }
 

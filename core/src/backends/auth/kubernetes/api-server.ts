@@ -41,7 +41,7 @@ export type Review =
 
 /** Whether Kubernetes takes the token for one of `account`, and the groups of that. Throws Fault without an answer. */
 export async function reviewOf(
-  world: ExternalContext,
+  external: ExternalContext,
   server: ApiServer,
   jwt: string,
   account: ServiceAccount,
@@ -53,7 +53,7 @@ export async function reviewOf(
     spec: { token: jwt, ...(audiences.length > 0 && { audiences }) },
   };
   const path = '/apis/authentication.k8s.io/v1/tokenreviews';
-  const status = membersOf((await ask(world, server, jwt, path, review))['status']);
+  const status = membersOf((await ask(external, server, jwt, path, review))['status']);
   if (typeof status['error'] === 'string' && status['error'] !== '') return rejected(status['error']);
   if (status['authenticated'] !== true) return rejected('service account jwt not valid');
   const valid = Array.isArray(status['audiences']) ? status['audiences'] : [];
@@ -76,35 +76,35 @@ function rejected(reason: string): Review {
 
 /** Throws Fault without an answer. */
 export async function labelsOfNamespace(
-  world: ExternalContext,
+  external: ExternalContext,
   server: ApiServer,
   namespace: string,
 ): Promise<Members> {
   if (server.ownToken === '')
     throw new Fault('token_reviewer_jwt is missing, which namespace selectors need');
   const path = `/api/v1/namespaces/${namespace}`;
-  return membersOf(membersOf((await ask(world, server, '', path))['metadata'])['labels']);
+  return membersOf(membersOf((await ask(external, server, '', path))['metadata'])['labels']);
 }
 
 /** Throws Fault without an answer. */
 export async function annotationsOf(
-  world: ExternalContext,
+  external: ExternalContext,
   server: ApiServer,
   jwt: string,
   { namespace, name }: ServiceAccount,
 ): Promise<Members> {
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}`;
-  return membersOf(membersOf((await ask(world, server, jwt, path))['metadata'])['annotations']);
+  return membersOf(membersOf((await ask(external, server, jwt, path))['metadata'])['annotations']);
 }
 
 async function ask(
-  world: ExternalContext,
+  external: ExternalContext,
   server: ApiServer,
   jwt: string,
   path: string,
   body?: Members,
 ): Promise<Members> {
-  const reply = await answerOf(world, {
+  const reply = await answerOf(external, {
     method: body === undefined ? 'GET' : 'POST',
     url: server.url + path,
     caPem: server.caPem,

@@ -50,9 +50,9 @@ export const configRoute = route(kubernetesConfig, {
   },
   update: withExternalCall({
     prepare: async (call) => configOf(call),
-    async call(config, world) {
-      await checkAuthorities(config, world);
-      return usesPodToken(config) && Boolean((await world.outside.podFiles()).token);
+    async call(config, external) {
+      await checkAuthorities(config, external);
+      return usesPodToken(config) && Boolean((await external.outside.podFiles()).token);
     },
     handle: store,
   }),

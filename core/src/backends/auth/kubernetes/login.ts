@@ -66,26 +66,26 @@ async function rulesOf(view: ReadTx, { fields, request }: Call): Promise<Rules> 
   return { name, role, config };
 }
 
-async function reach({ jwt, ...rules }: Question, world: ExternalContext): Promise<Finding> {
+async function reach({ jwt, ...rules }: Question, external: ExternalContext): Promise<Finding> {
   const { role, config } = rules;
-  const token = await signedToken(jwt, config, world);
+  const token = await signedToken(jwt, config, external);
   const issuer = config.disableIssuerValidation ? '' : config.issuer;
   const audiences = role.audience === '' ? [] : [role.audience];
   const expected = { issuer, subject: '', audiences, leeways: NO_LEEWAYS, timeless: true } as const;
-  const wrong = wrongClaim(token.claims, expected, world.env.clock.now());
+  const wrong = wrongClaim(token.claims, expected, external.env.clock.now());
   if (wrong !== undefined) throw new Refusal(403, wrong);
   const account = serviceAccountOf(token.claims);
-  if (account === undefined) throw denied(world, 'the token names no service account');
-  const server = await apiServerOf(config, world);
-  await checkAccount(account, role, server, world);
+  if (account === undefined) throw denied(external, 'the token names no service account');
+  const server = await apiServerOf(config, external);
+  await checkAccount(account, role, server, external);
   const asked = audiences.length > 0 ? audiences : audiencesOf(token.claims);
-  const review = await reviewOf(world, server, jwt, account, asked).catch((failure: unknown) => {
+  const review = await reviewOf(external, server, jwt, account, asked).catch((failure: unknown) => {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
-    throw failure instanceof Outage ? unavailable(world, reason) : denied(world, reason, 'warn');
+    throw failure instanceof Outage ? unavailable(external, reason) : denied(external, reason, 'warn');
   });
-  if (review.kind === 'rejected') throw denied(world, review.reason);
-  const annotations = config.annotationsAsMetadata ? await metadataOf(world, server, jwt, account) : {};
+  if (review.kind === 'rejected') throw denied(external, review.reason);
+  const annotations = config.annotationsAsMetadata ? await metadataOf(external, server, jwt, account) : {};
   return { rules, account, groups: review.groups, annotations };
 }
 
@@ -101,13 +101,17 @@ function unavailable({ env }: ExternalContext, reason: string): Refusal {
 }
 
 /** Refusal 403 for what is no token, or is signed by another key than the configuration has. */
-async function signedToken(jwt: string, { pemKeys }: Config, world: ExternalContext): Promise<SignedToken> {
+async function signedToken(
+  jwt: string,
+  { pemKeys }: Config,
+  external: ExternalContext,
+): Promise<SignedToken> {
   const token = readToken(jwt);
-  if (typeof token === 'string') throw denied(world, token);
-  if (!ALGORITHMS.has(token.algorithm)) throw denied(world, 'the token is signed with another algorithm');
-  const keys = staticKeys(world, pemKeys) ?? [];
-  if (pemKeys.length > 0 && !(await isSignedBy(world.env, token, keys))) {
-    throw denied(world, 'none of pem_keys signed the token');
+  if (typeof token === 'string') throw denied(external, token);
+  if (!ALGORITHMS.has(token.algorithm)) throw denied(external, 'the token is signed with another algorithm');
+  const keys = staticKeys(external, pemKeys) ?? [];
+  if (pemKeys.length > 0 && !(await isSignedBy(external.env, token, keys))) {
+    throw denied(external, 'none of pem_keys signed the token');
   }
   return token;
 }
@@ -117,7 +121,7 @@ async function checkAccount(
   { name, namespace }: ServiceAccount,
   role: Role,
   server: ApiServer,
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<void> {
   if (!matchesAny(role.names, name)) throw new Refusal(403, 'service account name not authorized');
   if (matchesAny(role.namespaces ?? [], namespace)) return;
@@ -125,9 +129,9 @@ async function checkAccount(
   const refused = 'namespace not authorized';
   if (selector === '') throw new Refusal(403, refused);
   try {
-    if (selects(selector, await labelsOfNamespace(world, server, namespace))) return;
+    if (selects(selector, await labelsOfNamespace(external, server, namespace))) return;
   } catch (failure) {
-    if (failure instanceof Outage) throw unavailable(world, failure.message);
+    if (failure instanceof Outage) throw unavailable(external, failure.message);
     const reason = reasonOf(failure);
     throw reason === undefined ? failure : new Refusal(403, `${refused} err=${reason}`);
   }
@@ -138,13 +142,13 @@ const ANNOTATION = 'vault.hashicorp.com/alias-metadata-';
 
 /** Refusal 400 for annotations with the names of what is known anyway, 504 when they cannot be read. */
 async function metadataOf(
-  world: ExternalContext,
+  external: ExternalContext,
   server: ApiServer,
   jwt: string,
   account: ServiceAccount,
 ): Promise<Readonly<Record<string, string>>> {
   try {
-    const annotations = Object.entries(await annotationsOf(world, server, jwt, account));
+    const annotations = Object.entries(await annotationsOf(external, server, jwt, account));
     const found = Object.fromEntries(
       annotations
         .filter(

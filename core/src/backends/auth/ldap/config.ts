@@ -123,8 +123,8 @@ export const configRoutes = [
   route(ldapAuthRotateRoot, {
     update: withExternalCall({
       prepare: accountToRotate,
-      call: (account, world) =>
-        rotate(world, account).catch(refuseWith('failed to rotate the bind password')),
+      call: (account, external) =>
+        rotate(external, account).catch(refuseWith('failed to rotate the bind password')),
       handle: async () => NO_CONTENT,
     }),
   }),

@@ -39,15 +39,15 @@ export async function rootForLogins(view: ReadTx): Promise<Root<Config>> {
 
 /** Refusal 500 with the reason when the directory gives no verdict. That counts against no user. */
 export async function askDirectory(
-  world: ExternalContext,
+  external: ExternalContext,
   root: Root<Config>,
   given: Credentials,
 ): Promise<Finding> {
   try {
-    return { settings: root.connection.settings, person: await authenticate(world, root, given) };
+    return { settings: root.connection.settings, person: await authenticate(external, root, given) };
   } catch (error) {
     if (!(error instanceof DirectoryFailure)) throw error;
-    world.env.log
+    external.env.log
       .named('auth.ldap')
       .write('warn', 'a request to the directory failed', { reason: error.message });
     throw new Refusal(500, `ldap operation failed: ${error.message}`);
@@ -123,7 +123,7 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
 export const loginRoute = route(ldapAuthLogin, {
   update: withExternalCall({
     prepare: ask,
-    call: ({ root, ...given }, world) => askDirectory(world, root, given),
+    call: ({ root, ...given }, external) => askDirectory(external, root, given),
     handle,
   }),
 });

@@ -47,7 +47,7 @@ const PLAIN_NAME = /^[!-~]+(?: [!-~]+)*$/;
 
 /** Rejects with DirectoryFailure when the directory gives no verdict on the password. */
 export async function authenticate(
-  world: ExternalContext,
+  external: ExternalContext,
   root: Root,
   given: Credentials,
 ): Promise<Person | Denied> {
@@ -56,19 +56,19 @@ export async function authenticate(
   const check = async (session: DirectorySession): Promise<Person | Denied> => {
     const searches = settings.discoverdn || hasRootAccount(root);
     const found = await (searches
-      ? searchAndBind(world, session, root, given)
-      : bindAndRead(world, session, settings, given));
+      ? searchAndBind(external, session, root, given)
+      : bindAndRead(external, session, settings, given));
     if ('kind' in found) return found;
     const name = spellingOf(found, settings, given.name);
     if (name === undefined) return { kind: 'denied', isKnown: true };
     if (settings.anonymous_group_search) await session.bindAnonymously();
-    else if (hasRootAccount(root)) await bindAsRoot(world, session, root);
+    else if (hasRootAccount(root)) await bindAsRoot(external, session, root);
     const [attributeValue] = textsOf(found, userAttribute(settings));
-    const groups = await groupsOf(world.env, session, settings, name, found.dn);
-    if (groups.length === 0) await checkGroupDn(world, session, settings);
+    const groups = await groupsOf(external.env, session, settings, name, found.dn);
+    if (groups.length === 0) await checkGroupDn(external, session, settings);
     return { kind: 'accepted', name, attributeValue, groups };
   };
-  return inSession(world, settings, check, given.urls.join());
+  return inSession(external, settings, check, given.urls.join());
 }
 
 /** The DN or UPN that a user binds as when there is no search. */
@@ -78,14 +78,14 @@ export function userBindName(settings: Settings, name: string): string {
 }
 
 async function searchAndBind(
-  world: ExternalContext,
+  external: ExternalContext,
   session: DirectorySession,
   root: Root,
   { name, password }: Credentials,
 ): Promise<Entry | Denied> {
   const { settings } = root.connection;
-  await (hasRootAccount(root) ? bindAsRoot(world, session, root) : session.bindAnonymously());
-  const filter = userFilter(world.env, settings, name);
+  await (hasRootAccount(root) ? bindAsRoot(external, session, root) : session.bindAnonymously());
+  const filter = userFilter(external.env, settings, name);
   const query = {
     base: settings.userdn,
     scope: 'sub',

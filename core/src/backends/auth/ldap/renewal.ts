@@ -19,7 +19,8 @@ export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (vie
   if (urls.length === 0)
     throw badRequest('failed to renew entry: url has changed since the login, not renewing');
   // The world of the request is that of auth/token.
-  return () => instance.reach((world) => askDirectory(world, root, { ...login, urls }), { onlyLooks: true });
+  return () =>
+    instance.reach((external) => askDirectory(external, root, { ...login, urls }), { onlyLooks: true });
 };
 
 export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { checked }) => {

@@ -60,7 +60,7 @@ async function askedOf(call: Context, entry: TokenEntry, text: string, increment
 function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>): Handler<E> {
   return withExternalCall({
     prepare: async (call: Context<E>) => outsideCheck(await find(call)),
-    call: async (check, world) => ({ checked: await check?.(world) }),
+    call: async (check, external) => ({ checked: await check?.(external) }),
     handle: async (call, { checked }) => renewed(await find(call), checked),
     async tryLocal(call) {
       const asked = await find(call);

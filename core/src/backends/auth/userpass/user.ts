@@ -102,9 +102,9 @@ export function checkedHash(hash: string): string {
 /** The hash that is stored of what was given. */
 export async function hashOf(
   given: GivenPassword | undefined,
-  world: Pick<ExternalContext, 'env' | 'turn' | 'signal'>,
+  external: Pick<ExternalContext, 'env' | 'turn' | 'signal'>,
 ): Promise<string | undefined> {
   if (given === undefined) return undefined;
   if ('hash' in given) return given.hash;
-  return world.env.crypto.passwordHash(given.password, PASSWORD_HASH_COST, world);
+  return external.env.crypto.passwordHash(given.password, PASSWORD_HASH_COST, external);
 }

@@ -26,13 +26,13 @@ const DUTIES: Readonly<Record<string, Duty>> = {
   search: {
     prefix: 'search/',
     runsOnSecondary: true,
-    run: (world, _name, mount) => exclusively(world, SEARCH, () => searchLostUsers(world, mount)),
+    run: (external, _name, mount) => exclusively(external, SEARCH, () => searchLostUsers(external, mount)),
   },
   static: {
     prefix: STATIC_ROLES,
-    run: (world, name) =>
-      exclusively(world, `static/${name}`, () => attendStatic(world, name)).catch(
-        reporting(world, AWS_EVENTS.event('rotate-fail', name)),
+    run: (external, name) =>
+      exclusively(external, `static/${name}`, () => attendStatic(external, name)).catch(
+        reporting(external, AWS_EVENTS.event('rotate-fail', name)),
       ),
   },
   retired: { prefix: RETIRED, run: deleteRetired },

@@ -6,21 +6,21 @@ import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { withRootKey } from '../../accounts/aws-root-key.ts';
 import { type Account, getAccount, type Settings } from './account.ts';
 
-export function iamOf(world: ExternalContext, account: Account): AwsClient {
-  return asRoot(world, account, iamAccess(account.settings));
+export function iamOf(external: ExternalContext, account: Account): AwsClient {
+  return asRoot(external, account, iamAccess(account.settings));
 }
 
 /** With `keys` in place of the root credentials. */
-export function iamAs(world: ExternalContext, { settings }: Account, keys: AwsKeys): AwsClient {
-  return awsClient(world, { ...iamAccess(settings), keys });
+export function iamAs(external: ExternalContext, { settings }: Account, keys: AwsKeys): AwsClient {
+  return awsClient(external, { ...iamAccess(settings), keys });
 }
 
 /** Only the last endpoint gets retries, so that a silent one leaves time for the next. */
-export function stsOf(world: ExternalContext, account: Account): AwsClient {
+export function stsOf(external: ExternalContext, account: Account): AwsClient {
   const { stsEndpoint, stsRegion, region, stsFallbacks, retriesMax } = account.settings;
   const places = [{ endpoint: stsEndpoint, region: stsRegion || region }, ...stsFallbacks];
   const clients = places.map((place, at) =>
-    asRoot(world, account, {
+    asRoot(external, account, {
       service: 'sts',
       ...place,
       retriesMax: at < stsFallbacks.length ? 0 : retriesMax,
@@ -44,6 +44,6 @@ function iamAccess({ region, iamEndpoint: endpoint, retriesMax }: Settings): Omi
   return { service: 'iam', region, endpoint, retriesMax };
 }
 
-function asRoot(world: ExternalContext, { root }: Account, access: Omit<AwsAccess, 'keys'>): AwsClient {
-  return withRootKey(world, root, access, async () => (await world.read(getAccount)).root);
+function asRoot(external: ExternalContext, { root }: Account, access: Omit<AwsAccess, 'keys'>): AwsClient {
+  return withRootKey(external, root, access, async () => (await external.read(getAccount)).root);
 }

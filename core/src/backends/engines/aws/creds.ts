@@ -38,9 +38,9 @@ function generating(ofLegacyRole: string) {
     },
     leaseData: (order): Json =>
       order.kind === 'user' ? { ...order.user, intendedEnd: order.life.expireTime } : {},
-    call: async (order, world) => ({
+    call: async (order, external) => ({
       order,
-      response: await (order.kind === 'user' ? createUser(order, world) : createToken(order, world)),
+      response: await (order.kind === 'user' ? createUser(order, external) : createToken(order, external)),
     }),
     async handle({ view }, { order, response }): Promise<Response> {
       if (order.kind === 'user') setUserState(view, order.user, 'leased');

@@ -98,11 +98,11 @@ export async function orderUser(
 }
 
 /** A refusal other than NothingMade leaves the user to the lease that was stored ahead. */
-export async function createUser(order: UserOrder, world: ExternalContext): Promise<Response> {
+export async function createUser(order: UserOrder, external: ExternalContext): Promise<Response> {
   const { account, user, life, maxTtlMs } = order;
-  const iam = iamOf(world, account);
+  const iam = iamOf(external, account);
   const nothingMade = async (error: AwsFailure) => {
-    await world.write(async (view) => setUserState(view, user, undefined));
+    await external.write(async (view) => setUserState(view, user, undefined));
     return new NothingCreated(awsStatus(error), error.message);
   };
   await addUser(iam, order)
@@ -112,9 +112,9 @@ export async function createUser(order: UserOrder, world: ExternalContext): Prom
       throw error.kind === 'lost' ? new Refusal(OUTAGE_STATUS, error.message) : await nothingMade(error);
     });
   // A name without a mark may be somebody else's until AWS has created it.
-  if (!user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
+  if (!user.isUnique) await external.write(async (view) => setUserState(view, user, 'intended'));
   const isLag = (error: unknown) => isUnknown(user, error);
-  const patient: AwsClient = (...call) => despiteLag(world, isLag, () => iam(...call));
+  const patient: AwsClient = (...call) => despiteLag(external, isLag, () => iam(...call));
   const keys = await equip(patient, order).catch(async (error: unknown) => {
     if (!(error instanceof AwsFailure)) throw error;
     if (error.kind !== 'refused' || isLag(error)) throw new Refusal(OUTAGE_STATUS, error.message);
@@ -175,30 +175,30 @@ async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
   );
 }
 
-async function revokeUser(user: User, world: ExternalContext, account?: Account): Promise<void> {
-  const state = await world.read((view) => getUserState(view, user));
+async function revokeUser(user: User, external: ExternalContext, account?: Account): Promise<void> {
+  const state = await external.read((view) => getUserState(view, user));
   if (!user.isUnique && state === undefined) return;
-  const iam = iamOf(world, account ?? (await world.read(getAccount)));
-  const isDeleted = state === undefined && user.epoch === currentEpoch(world);
-  if (isDeleted || !mayLag(world.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
+  const iam = iamOf(external, account ?? (await external.read(getAccount)));
+  const isDeleted = state === undefined && user.epoch === currentEpoch(external);
+  if (isDeleted || !mayLag(external.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
   else {
     // A list that lags behind leaves something on the user, which IAM reports as a conflict.
     const isLag = (error: unknown) =>
       hasAwsCode(error, 'NoSuchEntity') || hasAwsCode(error, 'DeleteConflict');
-    await despiteLag(world, isLag, () => deleteUser(iam, user.name)).catch((error: unknown) =>
+    await despiteLag(external, isLag, () => deleteUser(iam, user.name)).catch((error: unknown) =>
       isLag(error)
         ? explained('the user is new, and IAM may not show all of it yet')(error)
         : Promise.reject(error),
     );
   }
-  await world.write(async (view) => setUserState(view, user, undefined));
+  await external.write(async (view) => setUserState(view, user, undefined));
 }
 
 /** A lease of 0.2.0 does not say whose account made it. The server's is not tried, where "not found" would count as revoked. */
 function revokeMoved(user: User, reach: RunExternal): Promise<void> {
-  if (user.serverAccess === undefined) return reach((world) => revokeUser(user, world));
+  if (user.serverAccess === undefined) return reach((external) => revokeUser(user, external));
   const account = accountOfServer(user.serverAccess);
-  return reach((world) => revokeUser(user, world, account), { asServer: true });
+  return reach((external) => revokeUser(user, external, account), { asServer: true });
 }
 
 function isUser(internal: Json): internal is User {
@@ -206,8 +206,8 @@ function isUser(internal: Json): internal is User {
 }
 
 export const userLeases: NonNullable<Backend['secrets']> = {
-  async revoke(user, world) {
-    if (isUser(user)) await revokeUser(user, world).catch(refusedAs(failure));
+  async revoke(user, external) {
+    if (isUser(user)) await revokeUser(user, external).catch(refusedAs(failure));
   },
   async revokeMoved(user, reach) {
     if (isUser(user)) await revokeMoved(user, reach).catch(refusedAs(failure));
@@ -217,6 +217,6 @@ export const userLeases: NonNullable<Backend['secrets']> = {
     if (isUser(user)) await refuseDeleted(view, user);
     return getLeaseTimes(view);
   },
-  promisedUntil: async (user, _expireTime, world) =>
-    isUser(user) && user.epoch !== currentEpoch(world) ? user.intendedEnd : undefined,
+  promisedUntil: async (user, _expireTime, external) =>
+    isUser(user) && user.epoch !== currentEpoch(external) ? user.intendedEnd : undefined,
 };

@@ -39,25 +39,25 @@ export async function prepareSearch(view: Tx, env: Env, limits: TtlLimits): Prom
 
 /** Gives the time of the next search; undefined when none is needed. */
 export async function searchLostUsers(
-  world: ExternalContext,
+  external: ExternalContext,
   mount: MountEntry,
 ): Promise<number | undefined> {
-  const { env } = world;
-  const [stored, account, times] = await world.read((view) =>
+  const { env } = external;
+  const [stored, account, times] = await external.read((view) =>
     Promise.all([getJson<TtlLimits>(view, SEARCH), getAccount(view), getLeaseTimes(view)]),
   );
   if (stored === undefined) return undefined;
   const limits = limitsOf(mount, stored);
   const serverAccess = serverAccessOf(account);
-  return searchLost(world, mount, {
+  return searchLost(external, mount, {
     engine: 'aws',
     connection: CONNECTION,
     list: async () =>
-      (await listAll(iamOf(world, account), 'ListUsers', {}, 'Users')).map((user) => ({
+      (await listAll(iamOf(external, account), 'ListUsers', {}, 'Users')).map((user) => ({
         name: textAt(user, 'UserName'),
       })),
     async identifier(madeBy, pace) {
-      const roles = await world.read((view) => view.list(ROLES));
+      const roles = await external.read((view) => view.list(ROLES));
       return async ({ id, hash, found: { name } }) => {
         const role = await likeliestRole(env, { settings: account.settings, hash }, roles, name, pace);
         if (role === undefined) return undefined;
@@ -74,7 +74,7 @@ export async function searchLostUsers(
     },
   }).catch((error: unknown) => {
     if (!hasAwsCode(error, 'AccessDenied')) throw error;
-    return afterRefusal(world, mount);
+    return afterRefusal(external, mount);
   });
 }
 

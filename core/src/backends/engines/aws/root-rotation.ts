@@ -11,18 +11,18 @@ export function isScheduled({ schedule, isScheduleDisabled }: Settings): boolean
   return !isScheduleDisabled && (schedule.periodMs > 0 || schedule.cron !== '');
 }
 
-export function attendRoot(world: ExternalContext): Promise<number | undefined> {
-  return attendRootKey(world, rotationSettings);
+export function attendRoot(external: ExternalContext): Promise<number | undefined> {
+  return attendRootKey(external, rotationSettings);
 }
 
 export const rotateRootRoute = route(awsRotateRoot, { update: rotatingRootKey(rotationSettings) });
 
-async function rotationSettings(world: ExternalContext): Promise<RotationSettings> {
-  const account = await world.read(getAccount);
+async function rotationSettings(external: ExternalContext): Promise<RotationSettings> {
+  const account = await external.read(getAccount);
   const { settings } = account;
   return {
-    iamAs: (keys) => iamAs(world, account, keys),
+    iamAs: (keys) => iamAs(external, account, keys),
     rotationTime: async ({ time }) =>
-      isScheduled(settings) ? nextRotation(world, settings.schedule, time) : undefined,
+      isScheduled(settings) ? nextRotation(external, settings.schedule, time) : undefined,
   };
 }

@@ -60,22 +60,24 @@ function changed(fields: Fields, old: StaticRole | undefined): ManagedUser & { r
   return { ...role, periodMs };
 }
 
-async function write(fields: Fields, world: ExternalContext): Promise<StaticRole> {
+async function write(fields: Fields, external: ExternalContext): Promise<StaticRole> {
   const { name } = fields;
-  const { clock } = world.env;
-  const [old, key] = await world.read((view) =>
+  const { clock } = external.env;
+  const [old, key] = await external.read((view) =>
     Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
   );
   const wanted = changed(fields, old);
   if (fields.access_key || fields.secret_key)
-    return adopt(fields, { priorKeyIds: [], userId: '', ...old, ...wanted }, world);
+    return adopt(fields, { priorKeyIds: [], userId: '', ...old, ...wanted }, external);
   const inspected = () =>
-    inspect(world, wanted, old?.userId).catch(explained(`unable to validate username "${wanted.username}"`));
+    inspect(external, wanted, old?.userId).catch(
+      explained(`unable to validate username "${wanted.username}"`),
+    );
   if (old !== undefined && key !== undefined) {
     const ofUser = ['username', 'assumeRoleArn', 'sessionName', 'externalId'] as const;
     if (ofUser.some((field) => wanted[field] !== old[field])) await inspected();
     const expireTime = wanted.periodMs === old.periodMs ? key.expireTime : clock.now() + wanted.periodMs;
-    return world.write(async (view) => {
+    return external.write(async (view) => {
       putJson(view, STATIC_ROLES + name, { ...old, ...wanted });
       putJson(view, STATIC_KEYS + name, { ...key, expireTime });
       if (expireTime !== key.expireTime) await setPlan(view, `static/${name}`, { time: expireTime });
@@ -88,36 +90,36 @@ async function write(fields: Fields, world: ExternalContext): Promise<StaticRole
     userId: user.userId,
     priorKeyIds: old?.priorKeyIds ?? user.keys.map(({ id }) => id),
   };
-  await world.write(async (view) => {
+  await external.write(async (view) => {
     await refuseSharedUser(view, name, role);
     putJson(view, STATIC_ROLES + name, role);
     await setPlan(view, `static/${name}`, { time: clock.now() + UNFINISHED_MS });
   });
-  await rotateStatic(world, name, role, user).catch(async (error: unknown) => {
+  await rotateStatic(external, name, role, user).catch(async (error: unknown) => {
     if (old === undefined && error instanceof AwsFailure && error.kind !== 'lost')
-      await world.write((view) => retireRole(view, name));
+      await external.write((view) => retireRole(view, name));
     explained(`failed to create an access key for "${role.username}"`)(error);
   });
   return role;
 }
 
 /** Takes a key that another server has created. The first rotation checks the user, and spares a newer key of that server. */
-function adopt(fields: Fields, known: StaticRole, world: ExternalContext): Promise<StaticRole> {
+function adopt(fields: Fields, known: StaticRole, external: ExternalContext): Promise<StaticRole> {
   const { name, access_key: accessKeyId, secret_key: secretAccessKey, id: userId = known.userId } = fields;
   if (!accessKeyId || !secretAccessKey || !userId)
     throw badRequest('access_key, secret_key and id must be set together');
   if (known.userId !== '' && userId !== known.userId)
     throw badRequest('the role manages an IAM user with another id: delete it first');
   const role = { ...known, userId };
-  const time = world.env.clock.now();
+  const time = external.env.clock.now();
   const key: StaticKey = {
     keys: { accessKeyId, secretAccessKey },
     time,
     expireTime: time + role.periodMs,
     epoch: '',
-    importEpoch: currentEpoch(world),
+    importEpoch: currentEpoch(external),
   };
-  return world.write(async (view) => {
+  return external.write(async (view) => {
     if ((await getRootKey(view)).keys.accessKeyId === accessKeyId)
       throw badRequest('access_key is that of config/root: use config/rotate-root for it');
     await refuseSharedUser(view, name, role);
@@ -129,10 +131,10 @@ function adopt(fields: Fields, known: StaticRole, world: ExternalContext): Promi
 }
 
 /** The role goes even while AWS is down. Gives the warnings. */
-async function remove(name: string, world: ExternalContext): Promise<readonly string[]> {
-  const retired = await world.write((view) => retireRole(view, name));
+async function remove(name: string, external: ExternalContext): Promise<readonly string[]> {
+  const retired = await external.write((view) => retireRole(view, name));
   try {
-    if (retired !== undefined) await deleteRetired(world, retired);
+    if (retired !== undefined) await deleteRetired(external, retired);
     return [];
   } catch (error) {
     if (!(error instanceof AwsFailure)) throw error;
@@ -176,13 +178,15 @@ export const staticRoutes = [
     },
     update: withExternalCall({
       prepare: async ({ fields }: Call) => fields,
-      call: (fields, world) =>
-        exclusively(world, `static/${fields.name}`, () => write(fields, world)).catch(refusedAs(failure)),
+      call: (fields, external) =>
+        exclusively(external, `static/${fields.name}`, () => write(fields, external)).catch(
+          refusedAs(failure),
+        ),
       handle: async ({ fields }, role) => shown(fields.name, role),
     }),
     delete: withExternalCall({
       prepare: async ({ fields }: Call) => fields.name,
-      call: (name, world) => exclusively(world, `static/${name}`, () => remove(name, world)),
+      call: (name, external) => exclusively(external, `static/${name}`, () => remove(name, external)),
       handle: async (_call, warnings) => warnedWith200(warnings),
     }),
   }),

@@ -47,11 +47,11 @@ const SESSION_SECONDS = 900;
 
 /** Refuses the root user, and with `userId` also another user of the same name. */
 export async function inspect(
-  world: ExternalContext,
+  external: ExternalContext,
   user: ManagedUser,
   userId?: string,
 ): Promise<Inspected> {
-  const iam = await iamFor(world, user);
+  const iam = await iamFor(external, user);
   const found = textAt(await iam('GetUser', { UserName: user.username }), 'User', 'UserId');
   if (userId !== undefined && found !== userId) {
     throw badRequest(
@@ -59,57 +59,62 @@ export async function inspect(
     );
   }
   const keys = await listKeys(iam, user.username);
-  const root = await world.read(getRootKey);
+  const root = await external.read(getRootKey);
   if (keys.some(({ id }) => id === root.keys.accessKeyId))
     throw badRequest(`${user.username} is the IAM user of config/root: use config/rotate-root for it`);
   return { iam, userId: found, keys };
 }
 
 /** Checks the key, and rotates it when it is due or gone. Gives the time of the next rotation. Hold the role's lock. */
-export async function attendStatic(world: ExternalContext, name: string): Promise<number | undefined> {
-  const [role, key] = await world.read((view) =>
+export async function attendStatic(external: ExternalContext, name: string): Promise<number | undefined> {
+  const [role, key] = await external.read((view) =>
     Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
   );
   if (role === undefined) return undefined;
-  const user = await inspect(world, role, role.userId);
+  const user = await inspect(external, role, role.userId);
   const listed = user.keys.find(({ id }) => id === key?.keys.accessKeyId);
   const isNewest = key !== undefined && user.keys.every(({ createTime }) => createTime <= key.time);
-  if (listed === undefined && isNewest && key.epoch === currentEpoch(world) && mayLag(world.env, key.time))
-    return world.env.clock.now() + LAG_PAUSE_MS;
+  if (
+    listed === undefined &&
+    isNewest &&
+    key.epoch === currentEpoch(external) &&
+    mayLag(external.env, key.time)
+  )
+    return external.env.clock.now() + LAG_PAUSE_MS;
   // Whoever has replaced the key by hand may use the one that a rotation would delete.
-  if (listed === undefined && key && isAfterPlannedMove(world, key)) {
+  if (listed === undefined && key && isAfterPlannedMove(external, key)) {
     const text = 'IAM does not list the access key of a static role; it is replaced at its next rotation';
-    world.env.log.named('aws').write('warn', text, { role: name });
+    external.env.log.named('aws').write('warn', text, { role: name });
     return key.expireTime;
   }
-  if (key === undefined || listed === undefined) return rotateStatic(world, name, role, user);
+  if (key === undefined || listed === undefined) return rotateStatic(external, name, role, user);
   let { expireTime } = key;
   // A newer key is a rotation of the former primary. Applications hold it, so it gets its period too.
   const lost = user.keys.find(({ createTime }) => createTime > listed.createTime);
-  if (lost !== undefined && key.epoch !== currentEpoch(world)) {
+  if (lost !== undefined && key.epoch !== currentEpoch(external)) {
     expireTime = Math.max(expireTime, lost.createTime + role.periodMs);
-    await storeKey(world, name, role, { ...key, expireTime, epoch: currentEpoch(world) });
+    await storeKey(external, name, role, { ...key, expireTime, epoch: currentEpoch(external) });
   }
-  return hasElapsed(expireTime - role.periodMs, role.periodMs, world.env.clock.now())
-    ? rotateStatic(world, name, role, user, listed.id)
+  return hasElapsed(expireTime - role.periodMs, role.periodMs, external.env.clock.now())
+    ? rotateStatic(external, name, role, user, listed.id)
     : expireTime;
 }
 
 /** Whether only a migration or a switchover has caused this check. */
 function isAfterPlannedMove(
-  world: ExternalContext,
+  external: ExternalContext,
   { epoch, importEpoch = '', expireTime }: StaticKey,
 ): boolean {
   return (
-    epoch !== currentEpoch(world) &&
-    isLosslessSince(world, epoch || importEpoch) &&
-    world.env.clock.now() < expireTime
+    epoch !== currentEpoch(external) &&
+    isLosslessSince(external, epoch || importEpoch) &&
+    external.env.clock.now() < expireTime
   );
 }
 
 /** `storedId` is the key that the role gives out, while AWS has it. Gives the time of the next rotation. */
 export async function rotateStatic(
-  world: ExternalContext,
+  external: ExternalContext,
   name: string,
   role: StaticRole,
   { iam, keys }: Inspected,
@@ -123,45 +128,45 @@ export async function rotateStatic(
   const priorIds = [...role.priorKeyIds, ...keys.map(({ id }) => id)];
   const isLag = (error: unknown) =>
     needsRoom && hasAwsCode(error, 'LimitExceeded') && awsFailedAs(error, 'refused');
-  const created = await despiteLag(world, isLag, () => createKey(iam, role.username, priorIds));
-  const time = world.env.clock.now();
+  const created = await despiteLag(external, isLag, () => createKey(iam, role.username, priorIds));
+  const time = external.env.clock.now();
   const expireTime = time + role.periodMs;
   const key = { keys: created, ...(storedId && { previousKeyId: storedId }), time, expireTime };
-  await storeKey(world, name, role, { ...key, epoch: currentEpoch(world) });
+  await storeKey(external, name, role, { ...key, epoch: currentEpoch(external) });
   return expireTime;
 }
 
 /** Deletes the keys of a deleted role in AWS. The lock keeps the job from taking the request's deletion for lag. */
-export function deleteRetired(world: ExternalContext, id: string): Promise<undefined> {
-  return exclusively(world, RETIRED + id, () => deleteKeys(world, id));
+export function deleteRetired(external: ExternalContext, id: string): Promise<undefined> {
+  return exclusively(external, RETIRED + id, () => deleteKeys(external, id));
 }
 
-async function deleteKeys(world: ExternalContext, id: string): Promise<undefined> {
-  const retired = await world.read((view) => getJson<RetiredKeys>(view, RETIRED + id));
+async function deleteKeys(external: ExternalContext, id: string): Promise<undefined> {
+  const retired = await external.read((view) => getJson<RetiredKeys>(view, RETIRED + id));
   if (retired === undefined) return;
-  const iam = await iamFor(world, retired.role);
-  const root = await world.read(getRootKey);
+  const iam = await iamFor(external, retired.role);
+  const root = await external.read(getRootKey);
   const unknown: string[] = [];
   for (const keyId of retired.keyIds)
     if (keyId !== root.keys.accessKeyId && !(await deleteKey(iam, retired.role.username, keyId)))
       unknown.push(keyId);
-  if (unknown.length > 0 && mayLag(world.env, retired.time)) {
-    await world.write(async (view) => putJson(view, RETIRED + id, { ...retired, keyIds: unknown }));
+  if (unknown.length > 0 && mayLag(external.env, retired.time)) {
+    await external.write(async (view) => putJson(view, RETIRED + id, { ...retired, keyIds: unknown }));
     throw new AwsFailure('refused', `the key ${unknown[0]} is new, and IAM may not show it yet`);
   }
-  await world.write(async (view) => {
+  await external.write(async (view) => {
     view.delete(RETIRED + id);
     await setPlan(view, `retired/${id}`, undefined);
   });
 }
 
 function storeKey(
-  world: ExternalContext,
+  external: ExternalContext,
   name: string,
   { userId }: StaticRole,
   key: StaticKey,
 ): Promise<void> {
-  return world.write(async (view) => {
+  return external.write(async (view) => {
     // Put-back takes no lock.
     if ((await getStaticRole(view, name))?.userId !== userId)
       throw failure('the role was deleted concurrently');
@@ -170,14 +175,14 @@ function storeKey(
   });
 }
 
-async function iamFor(world: ExternalContext, user: ManagedUser): Promise<AwsClient> {
-  const account = await world.read(getAccount);
-  if (user.assumeRoleArn === '') return iamOf(world, account);
-  const session = await stsOf(world, account)('AssumeRole', {
+async function iamFor(external: ExternalContext, user: ManagedUser): Promise<AwsClient> {
+  const account = await external.read(getAccount);
+  if (user.assumeRoleArn === '') return iamOf(external, account);
+  const session = await stsOf(external, account)('AssumeRole', {
     RoleArn: user.assumeRoleArn,
     RoleSessionName: user.sessionName,
     ExternalId: user.externalId || undefined,
     DurationSeconds: SESSION_SECONDS,
   });
-  return iamAs(world, account, keysIn(session, 'Credentials'));
+  return iamAs(external, account, keysIn(session, 'Credentials'));
 }

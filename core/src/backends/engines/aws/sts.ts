@@ -78,21 +78,21 @@ function roleArnOf({ role_arn: asked, name }: Call['fields'], { role_arns: allow
   throw badRequest(`role_arn ${JSON.stringify(arn)} not in allowed role arns for Vault role "${name}"`);
 }
 
-export function createToken(order: TokenOrder, world: ExternalContext): Promise<Response> {
-  return requestToken(order, world)
+export function createToken(order: TokenOrder, external: ExternalContext): Promise<Response> {
+  return requestToken(order, external)
     .catch(explained(order.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))
     .catch(refusedAs((reason, status) => new NothingCreated(status, reason)));
 }
 
-async function requestToken(order: TokenOrder, world: ExternalContext): Promise<Response> {
+async function requestToken(order: TokenOrder, external: ExternalContext): Promise<Response> {
   const { action, account, role, parameters, ttlMs, maxTtlMs } = order;
-  const answer = await stsOf(world, account)(action, {
+  const answer = await stsOf(external, account)(action, {
     ...parameters,
-    ...(await sessionPolicies(iamOf(world, account), role)),
+    ...(await sessionPolicies(iamOf(external, account), role)),
     DurationSeconds: seconds(ttlMs),
   });
   const { accessKeyId, secretAccessKey, sessionToken } = keysIn(answer, 'Credentials');
-  const now = world.env.clock.now();
+  const now = external.env.clock.now();
   // AWS may grant less than was asked for. Its clock is not ours, so a time in the past still gets a lease.
   const untilEnd = Date.parse(textAt(answer, 'Credentials', 'Expiration')) - now;
   const leftMs = Math.max(1000, Math.min(ttlMs, Number.isNaN(untilEnd) ? ttlMs : untilEnd));

@@ -58,53 +58,54 @@ export function rootAccount(connection: Connection): Account {
 }
 
 export async function asRoot<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   connection: Connection,
   work: Work<T>,
   options: SessionOptions = {},
 ): Promise<T> {
   const root = rootAccount(connection);
   for (let attempt = 1; ; attempt++) {
-    const current = await rootPassword(world, root);
+    const current = await rootPassword(external, root);
     try {
-      return await inSession(world, connection, { name: root.name, password: current }, options, work);
+      return await inSession(external, connection, { name: root.name, password: current }, options, work);
     } catch (error) {
       if (!failedAs(error, 'denied') || current === '' || attempt === LOGINS_MAX) throw error;
-      await exclusively(world, root.owner, async () => {
-        if ((await rootPassword(world, root)) !== current) return;
-        const stored = await world.read((view) => getPassword(view, root.owner));
-        const known = stored ?? (await world.read((view) => getKept(view, connection.name)))?.password;
+      await exclusively(external, root.owner, async () => {
+        if ((await rootPassword(external, root)) !== current) return;
+        const stored = await external.read((view) => getPassword(view, root.owner));
+        const known = stored ?? (await external.read((view) => getKept(view, connection.name)))?.password;
         if (known === undefined) throw error;
-        if (stored !== undefined && (await writesMount(world))) await regain(world, root, stored, error);
-        else await findSuccessor(world, root, known, current, error);
+        if (stored !== undefined && (await writesMount(external)))
+          await regain(external, root, stored, error);
+        else await findSuccessor(external, root, known, current, error);
       });
     }
   }
 }
 
 /** The password to log in with. */
-async function rootPassword(world: ExternalContext, { owner, connection }: Account): Promise<string> {
-  const stored = await world.read(
+async function rootPassword(external: ExternalContext, { owner, connection }: Account): Promise<string> {
+  const stored = await external.read(
     async (view) =>
       (await getPassword(view, owner))?.current ?? (await getKept(view, connection.name))?.password.current,
   );
   if (stored === undefined) throw deleted();
-  const found = memoryOf(world.instance).successors.get(owner);
+  const found = memoryOf(external.instance).successors.get(owner);
   return found?.stored === stored ? found.password : stored;
 }
 
 /** The primary may have rotated the password without this cluster learning of it. What is found stays in memory. */
 async function findSuccessor(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
   denied: string,
   denial: DatabaseFailure,
 ): Promise<void> {
-  const { successors } = memoryOf(world.instance);
+  const { successors } = memoryOf(external.instance);
   successors.delete(account.owner);
   const password = await guessUnlessPausing(
-    world,
+    external,
     account,
     { ...stored, current: denied },
     GUESSES_OF_SECONDARY_MAX,
@@ -115,77 +116,80 @@ async function findSuccessor(
 
 /** Finds and stores the password that the database takes in place of the stored one; otherwise throws `denial`. */
 export async function regain(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
   denial: DatabaseFailure,
 ): Promise<Password> {
-  const found = await guessUnlessPausing(world, account, stored, guessesFor(world, stored));
+  const found = await guessUnlessPausing(external, account, stored, guessesFor(external, stored));
   if (found === undefined) throw denial;
-  return adopt(world, account, stored, found);
+  return adopt(external, account, stored, found);
 }
 
 /** After a search without result, only the pending password is tried for a while. */
 async function guessUnlessPausing(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
   count: number,
 ): Promise<string | undefined> {
-  const { nextGuesses } = memoryOf(world.instance);
-  const now = world.env.clock.now();
-  const key = `${account.owner}/${stored.time}/${currentEpoch(world)}`;
+  const { nextGuesses } = memoryOf(external.instance);
+  const now = external.env.clock.now();
+  const key = `${account.owner}/${stored.time}/${currentEpoch(external)}`;
   const isPausing = now < (nextGuesses.get(key) ?? 0);
-  const found = await guess(world, account, stored, isPausing ? 0 : count);
+  const found = await guess(external, account, stored, isPausing ? 0 : count);
   if (found === undefined && !isPausing) nextGuesses.set(key, now + GUESS_PAUSE_MS);
-  return found !== undefined && (await isProven(world, account, stored)) ? found : undefined;
+  return found !== undefined && (await isProven(external, account, stored)) ? found : undefined;
 }
 
 /** A plugin may have failed for another reason than the password, and accept any. So the stored one must still be refused. */
 export async function isProven(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   { current }: Password,
 ): Promise<boolean> {
-  return !account.connection.external || (await denialOf(world, account, current)) !== undefined;
+  return !account.connection.external || (await denialOf(external, account, current)) !== undefined;
 }
 
 /** The first that logs in, of the pending password and `count` successors. */
 export async function guess(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
   count: number,
 ): Promise<string | undefined> {
-  if (stored.pending !== undefined && (await denialOf(world, account, stored.pending)) === undefined)
+  if (stored.pending !== undefined && (await denialOf(external, account, stored.pending)) === undefined)
     return stored.pending;
-  for await (const current of successorsOf(world, stored, count, (one) => successor(world, account, one))) {
-    if (current !== stored.pending && (await denialOf(world, account, current)) === undefined) return current;
+  for await (const current of successorsOf(external, stored, count, (one) =>
+    successor(external, account, one),
+  )) {
+    if (current !== stored.pending && (await denialOf(external, account, current)) === undefined)
+      return current;
   }
   return undefined;
 }
 
 export function adopt(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
   found: string,
 ): Promise<Password> {
   const facts = { connection: account.connection.name, username: account.name };
-  world.env.log
+  external.env.log
     .named('database')
     .write('warn', 'recovered a password whose rotation was not recorded', facts);
-  return replacePassword(world, account.owner, stored, rotated(world, stored, found));
+  return replacePassword(external, account.owner, stored, rotated(external, stored, found));
 }
 
 /** Undefined when the password logs in. Other failures than a refused password are thrown. */
 export async function denialOf(
-  world: ExternalContext,
+  external: ExternalContext,
   { connection, name }: Account,
   password: string,
 ): Promise<DatabaseFailure | undefined> {
   try {
-    await logIn(world, connection, { name, password });
+    await logIn(external, connection, { name, password });
     return undefined;
   } catch (error) {
     if (failedAs(error, 'denied')) return error;
@@ -193,18 +197,22 @@ export async function denialOf(
   }
 }
 
-export async function successor(world: ExternalContext, account: Account, stored: Password): Promise<string> {
+export async function successor(
+  external: ExternalContext,
+  account: Account,
+  stored: Password,
+): Promise<string> {
   if (account.keyBits !== undefined)
     return stored.pending && isPrivateKey(stored.pending)
       ? stored.pending
-      : newPrivateKey(world, account.keyBits);
-  const policy = await world.readAll((tx) => passwordPolicy(tx, account.policy));
-  const seed = await world.read((view) => getSeedOfUsers(view, account.connection.name));
-  return generatePassword(derivedPasswordEntropy(world.env.crypto, seed, account, stored), policy);
+      : newPrivateKey(external, account.keyBits);
+  const policy = await external.readAll((tx) => passwordPolicy(tx, account.policy));
+  const seed = await external.read((view) => getSeedOfUsers(view, account.connection.name));
+  return generatePassword(derivedPasswordEntropy(external.env.crypto, seed, account, stored), policy);
 }
 
-export async function storedPassword(world: ExternalContext, { owner }: Account): Promise<Password> {
-  const stored = await world.read((view) => getPassword(view, owner));
+export async function storedPassword(external: ExternalContext, { owner }: Account): Promise<Password> {
+  const stored = await external.read((view) => getPassword(view, owner));
   if (stored === undefined) throw deleted();
   return stored;
 }
@@ -213,8 +221,8 @@ function deleted(): DatabaseFailure {
   return new DatabaseFailure('unreached', 'the connection or role was deleted concurrently');
 }
 
-function guessesFor(world: ExternalContext, stored: Password): number {
-  const [, ...later] = world.epochs();
-  const isAftermath = later.some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
-  return isAftermath || stored.epoch !== currentEpoch(world) ? GUESSES_AFTER_FAILOVER_MAX : GUESSES_MAX;
+function guessesFor(external: ExternalContext, stored: Password): number {
+  const [, ...later] = external.epochs();
+  const isAftermath = later.some(({ time }) => external.env.clock.now() < time + AFTERMATH_MS);
+  return isAftermath || stored.epoch !== currentEpoch(external) ? GUESSES_AFTER_FAILOVER_MAX : GUESSES_MAX;
 }

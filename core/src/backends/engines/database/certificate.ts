@@ -65,14 +65,14 @@ export function certificateConfig(env: Env, given: Readonly<Record<string, strin
 
 /** The members of the answer. */
 export async function clientCertificate(
-  world: ExternalContext,
+  external: ExternalContext,
   config: CertificateConfig,
   commonName: string,
   notAfter: number,
 ): Promise<Json> {
-  const { env } = world;
-  const pair = await env.crypto.keys.generatePair(keyTypeOf(config), world);
-  const certificate = await signCertificate(encoderOf(world), signerOf(env, config), {
+  const { env } = external;
+  const pair = await env.crypto.keys.generatePair(keyTypeOf(config), external);
+  const certificate = await signCertificate(encoderOf(external), signerOf(env, config), {
     serial: newSerial(env.entropy),
     subject: writeSubject({ commonName: [commonName] }),
     publicKey: pair.publicKey,

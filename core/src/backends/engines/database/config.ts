@@ -229,21 +229,21 @@ function isTried({ verifies, details }: Connection): boolean {
 
 async function verify(
   { connection, password, move, path }: Awaited<ReturnType<typeof changed>>,
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<Json> {
   const plugin = pluginOfConnection(connection);
   const login = { name: connection.details.username ?? '', password };
   // A plugin checks its fields also without a login.
   const attempt = async () => {
     if (plugin)
-      return tryInitialize(world, { plugin, connection, login }, connection.verifies).catch(
+      return tryInitialize(external, { plugin, connection, login }, connection.verifies).catch(
         hidingSecrets(connection, password),
       );
-    if (isTried(connection)) await logIn(world, connection, login);
+    if (isTried(connection)) await logIn(external, connection, login);
     return {};
   };
   const warnings = isTried(connection) ? newAddressWarnings(move) : [];
-  return tryAddress(world.env, path, warnings, () => attempt().catch(unverified(connection, password)));
+  return tryAddress(external.env, path, warnings, () => attempt().catch(unverified(connection, password)));
 }
 
 function unverified({ external }: Connection, password: string): (error: unknown) => never {

@@ -91,40 +91,44 @@ function checkFit({ credential, creation }: Role, connection: Connection): void 
   if (isSql && unpacked(creation).length === 0) throw badRequest('empty creation statements');
 }
 
-async function issue({ role, life, password, commonName }: Order, world: ExternalContext): Promise<Issued> {
+async function issue(
+  { role, life, password, commonName }: Order,
+  external: ExternalContext,
+): Promise<Issued> {
   const { type, config } = role.credential;
   if (type === 'password') return { secret: { password } };
   if (type === 'rsa_private_key') {
-    const key = await newPrivateKey(world, config.key_bits);
-    return { secret: { rsa_private_key: key }, told: { publicKey: publicKeyOf(world.env, key) } };
+    const key = await newPrivateKey(external, config.key_bits);
+    return { secret: { rsa_private_key: key }, told: { publicKey: publicKeyOf(external.env, key) } };
   }
   return {
-    secret: await clientCertificate(world, config, commonName, expirationFor(life.expireTime)),
+    secret: await clientCertificate(external, config, commonName, expirationFor(life.expireTime)),
     // RFC 4514, section 2.4.
     told: { subject: `CN=${commonName.replace(/^#|[,+"\\<>;]/g, '\\$&')}` },
   };
 }
 
-async function reach(order: Order, world: ExternalContext): Promise<Made> {
+async function reach(order: Order, external: ExternalContext): Promise<Made> {
   const { role, connection, user, password } = order;
-  const { secret, told } = await issue(order, world);
+  const { secret, told } = await issue(order, external);
   try {
-    const name = await asRoot(world, connection, (users) => create(order, told, users, world), {
+    const name = await asRoot(external, connection, (users) => create(order, told, users, external), {
       secret: password,
     });
     // The request may still fail, and the lease that was stored ahead must then find the user.
-    if (connection.external) await world.write(async (view) => setUserState(view, user, { createdAs: name }));
+    if (connection.external)
+      await external.write(async (view) => setUserState(view, user, { createdAs: name }));
     return {
       ...order,
       secret,
       user: name === user.name ? user : { ...user, name, isUnique: false, isNamedByPlugin: true },
     };
   } catch (error) {
-    world.instance.notify(databaseEvent('creds-create-fail', role.name));
+    external.instance.notify(databaseEvent('creds-create-fail', role.name));
     if (!(error instanceof DatabaseFailure)) throw error;
     const refusal = failure(`failed to create user: ${error.message}`);
     if (error.kind === 'lost') throw refusal;
-    await forgetUser(world, user);
+    await forgetUser(external, user);
     throw new NothingCreated(refusal.status, refusal.errors);
   }
 }
@@ -134,10 +138,10 @@ async function create(
   { role, connection, life, user, password, displayName }: Order,
   told: Issued['told'],
   users: Users,
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<string> {
   const isNew = user.isUnique || (await exists(users, user)) === false;
-  if (isNew && !user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
+  if (isNew && !user.isUnique) await external.write(async (view) => setUserState(view, user, 'intended'));
   // Redis would add the password to the user that has the name.
   if (!isNew && dialectOf(connection)?.kind === 'redis')
     throw new DatabaseFailure('refused', `user "${user.name}" already exists`);
@@ -151,7 +155,7 @@ async function create(
       ...told,
       statements: role.creation,
       rollbackStatements: role.rollback,
-      expiresAt: expirationFor(world.env.clock.now() + life.ttlMs),
+      expiresAt: expirationFor(external.env.clock.now() + life.ttlMs),
     });
   } catch (error) {
     // A plugin rolls back by itself.

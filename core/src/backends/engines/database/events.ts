@@ -48,11 +48,15 @@ export const databaseEvents: EventSource = {
 export const databaseEvent = FAMILY.event;
 
 /** For `catch`: reports that the password of `owner` could not be rotated, and throws again. */
-export function rotationFailed(world: ExternalContext, owner: string): (error: unknown) => never {
+export function rotationFailed(external: ExternalContext, owner: string): (error: unknown) => never {
   const name = owner.slice(owner.indexOf('/') + 1);
   return owner.startsWith('root/')
-    ? reporting(world, databaseEvent('rotate-root-fail', name))
-    : reporting(world, databaseEvent('rotate-fail', name), databaseEvent('static-creds-create-fail', name));
+    ? reporting(external, databaseEvent('rotate-root-fail', name))
+    : reporting(
+        external,
+        databaseEvent('rotate-fail', name),
+        databaseEvent('static-creds-create-fail', name),
+      );
 }
 
 function eventsOf(write: CommittedWrite): readonly MountEvent[] {

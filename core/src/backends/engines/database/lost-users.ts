@@ -26,28 +26,32 @@ type Search = {
 
 /** Gives the time of the next search; undefined when none is needed. */
 export async function searchLostUsers(
-  world: ExternalContext,
+  external: ExternalContext,
   mount: MountEntry,
   connection: Connection,
 ): Promise<number | undefined> {
   if (connection.details.self_managed || connection.external) return undefined;
   const limits = limitsOf(mount, connection.limits);
-  return searchLost(world, mount, {
+  return searchLost(external, mount, {
     engine: 'database',
     connection: connection.name,
-    list: () => asRoot(world, connection, async (users) => (await users.list()) ?? [], { isAside: true }),
+    list: () => asRoot(external, connection, async (users) => (await users.list()) ?? [], { isAside: true }),
     async identifier(madeBy, pace) {
-      const roles = await rolesOf(world, connection, pace);
-      return (suspect) => identify({ world, connection, pace, roles, limits, madeBy }, suspect);
+      const roles = await rolesOf(external, connection, pace);
+      return (suspect) => identify({ world: external, connection, pace, roles, limits, madeBy }, suspect);
     },
   });
 }
 
 /** The last one stands for a role that the failover lost too: it has the times of the mount. */
-async function rolesOf(world: ExternalContext, connection: Connection, pace: Pace): Promise<readonly Role[]> {
+async function rolesOf(
+  external: ExternalContext,
+  connection: Connection,
+  pace: Pace,
+): Promise<readonly Role[]> {
   const roles: Role[] = [];
-  for (const name of await world.read((view) => view.list(ROLES))) {
-    const role = await world.read((view) => getRole(view, name));
+  for (const name of await external.read((view) => view.list(ROLES))) {
+    const role = await external.read((view) => getRole(view, name));
     if (role?.connection === connection.name) roles.push(role);
     await pace();
   }

@@ -24,22 +24,22 @@ import { rotate } from './rotation.ts';
 import { refuseWith, unlessRefused } from './session.ts';
 import { sharedRootWarnings } from './shared-users.ts';
 
-async function reconnect(connection: Connection, world: ExternalContext): Promise<void> {
-  await world.instance.plugins.release(connection.name);
+async function reconnect(connection: Connection, external: ExternalContext): Promise<void> {
+  await external.instance.plugins.release(connection.name);
   if (connection.details.self_managed) return;
-  await asRoot(world, connection, async () => undefined, { isFresh: true }).catch((error: unknown) => {
+  await asRoot(external, connection, async () => undefined, { isFresh: true }).catch((error: unknown) => {
     if (connection.verifies || !(error instanceof DatabaseFailure))
       refuseWith(`error verifying connection "${connection.name}"`)(error);
   });
 }
 
-async function reload(connection: Connection, world: ExternalContext): Promise<void> {
+async function reload(connection: Connection, external: ExternalContext): Promise<void> {
   const { plugin, name } = connection;
-  await reconnect(connection, world).catch((error: unknown) => {
-    world.instance.notify(databaseEvent('reload-connection-fail', plugin, { name }));
+  await reconnect(connection, external).catch((error: unknown) => {
+    external.instance.notify(databaseEvent('reload-connection-fail', plugin, { name }));
     throw error;
   });
-  world.instance.notify(databaseEvent('reload-connection', plugin, { name }));
+  external.instance.notify(databaseEvent('reload-connection', plugin, { name }));
 }
 
 async function connectionsOfPlugin({
@@ -67,12 +67,12 @@ type Check = {
   readonly error: string;
 };
 
-async function check(connection: Connection | undefined, world: ExternalContext): Promise<Check> {
+async function check(connection: Connection | undefined, external: ExternalContext): Promise<Check> {
   if (connection === undefined) throw notFound();
   const { self_managed, username } = connection.details;
   if (self_managed) return { connected: null, lists_users: null, error: '' };
   try {
-    const users = await asRoot(world, connection, (all) => all.list(username).catch(unlessRefused), {
+    const users = await asRoot(external, connection, (all) => all.list(username).catch(unlessRefused), {
       isFresh: true,
       isAside: true,
     });
@@ -112,9 +112,9 @@ export const operationRoutes = [
   route(databaseReset, {
     update: withExternalCall({
       prepare: ({ view, fields }) => needConnection(view, fields.name),
-      async call(connection, world) {
-        await reconnect(connection, world);
-        world.instance.notify({ ...databaseEvent('reset', connection.name), modified: false });
+      async call(connection, external) {
+        await reconnect(connection, external);
+        external.instance.notify({ ...databaseEvent('reset', connection.name), modified: false });
       },
       handle: async () => NO_CONTENT,
     }),
@@ -122,12 +122,12 @@ export const operationRoutes = [
   route(databaseReload, {
     update: withExternalCall({
       prepare: connectionsOfPlugin,
-      async call(connections, world) {
+      async call(connections, external) {
         // A process that they share ends only with the last of them.
-        await Promise.all(connections.map(({ name }) => world.instance.plugins.release(name)));
-        for (const connection of connections) await reload(connection, world);
+        await Promise.all(connections.map(({ name }) => external.instance.plugins.release(name)));
+        for (const connection of connections) await reload(connection, external);
         const plugin = connections[0]?.plugin;
-        if (plugin) world.instance.notify(databaseEvent('reload', plugin, { plugin_name: plugin }));
+        if (plugin) external.instance.notify(databaseEvent('reload', plugin, { plugin_name: plugin }));
         return connections.map(({ name }) => name);
       },
       handle: async ({ fields }, connections) => ({
@@ -142,10 +142,10 @@ export const operationRoutes = [
   route(databaseRotateRoot, {
     update: withExternalCall({
       prepare: rootToRotate,
-      call: (root, world) =>
-        rotate(world, root).catch(async (error: unknown) => {
+      call: (root, external) =>
+        rotate(external, root).catch(async (error: unknown) => {
           // No refused login may ever show that a plugin has changed the password, so the job finds out.
-          if (root.connection.external) await world.write((view) => setPlan(view, root.owner, AT_ONCE));
+          if (root.connection.external) await external.write((view) => setPlan(view, root.owner, AT_ONCE));
           return refuseWith('failed to update user')(error);
         }),
       async handle({ view, fields }) {

@@ -33,53 +33,56 @@ import { isPrivateKey, publicKeyOf } from './rsa-key.ts';
 import { inSession, isPassing } from './session.ts';
 import type { Work } from './users.ts';
 
-export function rotate(world: ExternalContext, account: Account): Promise<Password> {
-  return exclusively(world, account.owner, async () =>
-    change(world, account, await settled(world, account, account.isOnItsOwn)),
-  ).catch(rotationFailed(world, account.owner));
+export function rotate(external: ExternalContext, account: Account): Promise<Password> {
+  return exclusively(external, account.owner, async () =>
+    change(external, account, await settled(external, account, account.isOnItsOwn)),
+  ).catch(rotationFailed(external, account.owner));
 }
 
 /** Ends every doubt, and rotates when the schedule says so. Gives the time of the next rotation. */
 export function attend(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   schedule?: Schedule,
 ): Promise<number | undefined> {
-  const { clock } = world.env;
-  const next = async ({ time }: Password) => schedule && nextRotation(world, schedule, time);
+  const { clock } = external.env;
+  const next = async ({ time }: Password) => schedule && nextRotation(external, schedule, time);
   const isDue = async (password: Password) =>
     ((await next(password)) ?? Number.POSITIVE_INFINITY) <= clock.now();
-  return exclusively(world, account.owner, async () => {
+  return exclusively(external, account.owner, async () => {
     const password = await settled(
-      world,
+      external,
       account,
-      account.isOnItsOwn && (await isDue(await storedPassword(world, account))),
+      account.isOnItsOwn && (await isDue(await storedPassword(external, account))),
     );
     const isUnfinished = password.pending !== undefined;
-    return next(isUnfinished || (await isDue(password)) ? await change(world, account, password) : password);
-  }).catch(rotationFailed(world, account.owner));
+    return next(
+      isUnfinished || (await isDue(password)) ? await change(external, account, password) : password,
+    );
+  }).catch(rotationFailed(external, account.owner));
 }
 
-async function change(world: ExternalContext, account: Account, before: Password): Promise<Password> {
-  const stored = await withActiveSalt(world, before);
-  const pending = await successor(world, account, stored);
-  await replacePassword(world, account.owner, stored, { ...stored, pending });
-  await send(world, account, stored, pending).catch(async (error: unknown) => {
+async function change(external: ExternalContext, account: Account, before: Password): Promise<Password> {
+  const stored = await withActiveSalt(external, before);
+  const pending = await successor(external, account, stored);
+  await replacePassword(external, account.owner, stored, { ...stored, pending });
+  await send(external, account, stored, pending).catch(async (error: unknown) => {
     // The order never left, so nothing has to be finished outside of the schedule.
-    if (failedAs(error, 'unreached', 'denied')) await replacePassword(world, account.owner, stored, stored);
+    if (failedAs(error, 'unreached', 'denied'))
+      await replacePassword(external, account.owner, stored, stored);
     throw error;
   });
-  if (account.isOnItsOwn && (await denialOf(world, account, pending)) !== undefined) {
+  if (account.isOnItsOwn && (await denialOf(external, account, pending)) !== undefined) {
     throw new DatabaseFailure(
       'refused',
       `the statements ran, but "${account.name}" cannot log in with the new password; the engine keeps the old one`,
     );
   }
-  return replacePassword(world, account.owner, stored, rotated(world, stored, pending));
+  return replacePassword(external, account.owner, stored, rotated(external, stored, pending));
 }
 
 function send(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   { current }: Password,
   password: string,
@@ -87,90 +90,94 @@ function send(
   const { connection, name, statements } = account;
   const work: Work<void> = async (users) => {
     // A demotion or a fence may have come while this waited for the session, and the new primary owns the password.
-    if (!(await writesMount(world))) throw new SharedWrite();
-    if (isPrivateKey(password)) await users.setKey(statements, name, publicKeyOf(world.env, password));
+    if (!(await writesMount(external))) throw new SharedWrite();
+    if (isPrivateKey(password)) await users.setKey(statements, name, publicKeyOf(external.env, password));
     else await users.setPassword(statements, { name, password });
   };
   return account.isOnItsOwn
     ? inSession(
-        world,
+        external,
         connection,
         { name, password: current },
         { isFresh: true, isAside: true, secret: password },
         work,
       )
-    : asRoot(world, connection, work, { secret: password });
+    : asRoot(external, connection, work, { secret: password });
 }
 
 /** The password that the database has. A rotation that stays pending is one that the root user can finish. */
-async function settled(world: ExternalContext, account: Account, needsProof: boolean): Promise<Password> {
-  const stored = await trustMigrated(world, account.owner, await storedPassword(world, account));
-  if (!needsProof && !isInDoubt(world, stored)) return stored;
-  const { pending, ...known } = { ...stored, epoch: currentEpoch(world) };
+async function settled(external: ExternalContext, account: Account, needsProof: boolean): Promise<Password> {
+  const stored = await trustMigrated(external, account.owner, await storedPassword(external, account));
+  if (!needsProof && !isInDoubt(external, stored)) return stored;
+  const { pending, ...known } = { ...stored, epoch: currentEpoch(external) };
   if (account.isOnItsOwn) {
-    const denial = stored.current === '' ? undefined : await denialOf(world, account, stored.current);
+    const denial = stored.current === '' ? undefined : await denialOf(external, account, stored.current);
     const isAmbiguous =
       account.connection.external &&
       !denial &&
       pending !== undefined &&
-      !(await denialOf(world, account, pending));
-    if (isAmbiguous) return finish(world, account, stored, pending);
+      !(await denialOf(external, account, pending));
+    if (isAmbiguous) return finish(external, account, stored, pending);
     return denial === undefined
-      ? replacePassword(world, account.owner, stored, known)
-      : regain(world, account, stored, denial);
+      ? replacePassword(external, account.owner, stored, known)
+      : regain(external, account, stored, denial);
   }
   if (stored.pending !== undefined && stored.epoch === known.epoch) return stored;
-  return settledByRoot(world, account, stored);
+  return settledByRoot(external, account, stored);
 }
 
 /** For a plugin whose logins test no password. Only a change shows which of the two the database has. */
 async function finish(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
   pending: string,
 ): Promise<Password> {
-  await send(world, account, stored, pending).catch((error: unknown) => {
+  await send(external, account, stored, pending).catch((error: unknown) => {
     if (!failedAs(error, 'refused')) throw error;
-    return send(world, account, { ...stored, current: pending }, pending);
+    return send(external, account, { ...stored, current: pending }, pending);
   });
-  return replacePassword(world, account.owner, stored, rotated(world, stored, pending));
+  return replacePassword(external, account.owner, stored, rotated(external, stored, pending));
 }
 
-async function settledByRoot(world: ExternalContext, account: Account, stored: Password): Promise<Password> {
-  const known = { ...stored, epoch: currentEpoch(world) };
-  const logins = await tryLogins(world, account, stored);
-  if (typeof logins === 'object') return adopt(world, account, stored, logins.successor);
+async function settledByRoot(
+  external: ExternalContext,
+  account: Account,
+  stored: Password,
+): Promise<Password> {
+  const known = { ...stored, epoch: currentEpoch(external) };
+  const logins = await tryLogins(external, account, stored);
+  if (typeof logins === 'object') return adopt(external, account, stored, logins.successor);
   // A switchover must not take the password from those who hold it, even if somebody has set it by hand.
-  if (stored.pending === undefined && isLosslessSince(world, stored.epoch)) {
+  if (stored.pending === undefined && isLosslessSince(external, stored.epoch)) {
     const text =
       'the password of a static role does not log in from this host; rotate the role if it is wrong';
     if (logins === 'denied' && stored.current !== '')
-      world.env.log.named('database').write('warn', text, { account: account.name });
-    return replacePassword(world, account.owner, stored, known);
+      external.env.log.named('database').write('warn', text, { account: account.name });
+    return replacePassword(external, account.owner, stored, known);
   }
   if (logins === 'denied' && stored.isRotated) {
     // The stored password and its successors may have been given up for a reason: a new salt begins a new chain.
-    return change(world, account, { ...stored, salt: base62(world.env.entropy, 20) });
+    return change(external, account, { ...stored, salt: base62(external.env.entropy, 20) });
   }
   if (logins !== 'stored' && stored.current !== '' && stored.pending === undefined)
-    await send(world, account, stored, stored.current);
-  return replacePassword(world, account.owner, stored, known);
+    await send(external, account, stored, stored.current);
+  return replacePassword(external, account.owner, stored, known);
 }
 
 /** Which password logs in. `unknown`: the user may not log in from here, or may without a password. */
 async function tryLogins(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account,
   stored: Password,
 ): Promise<'stored' | 'denied' | 'unknown' | { readonly successor: string }> {
   if (account.keyBits !== undefined || isPrivateKey(stored.current)) return 'unknown';
   try {
-    if ((await denialOf(world, account, stored.current)) === undefined) {
-      return (await guess(world, account, stored, 1)) === undefined ? 'stored' : 'unknown';
+    if ((await denialOf(external, account, stored.current)) === undefined) {
+      return (await guess(external, account, stored, 1)) === undefined ? 'stored' : 'unknown';
     }
-    const found = await guess(world, account, stored, GUESSES_MAX);
-    if (found !== undefined && (await isProven(world, account, stored))) return { successor: found };
+    const found = await guess(external, account, stored, GUESSES_MAX);
+    if (found !== undefined && (await isProven(external, account, stored))) return { successor: found };
     // MySQL refuses a foreign host in the same words as a wrong password, and a plugin's test may need the rights of a root user.
     return account.connection.external || dialectOf(account.connection)?.kind === 'mysql'
       ? 'unknown'

@@ -6,9 +6,9 @@ import { pem } from '../../../base/x509/pem.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 
 /** PKCS #8, as PEM. */
-export async function newPrivateKey(world: ExternalContext, bits: number): Promise<string> {
+export async function newPrivateKey(external: ExternalContext, bits: number): Promise<string> {
   const type = bits === 4096 ? 'rsa-4096' : bits === 3072 ? 'rsa-3072' : 'rsa-2048';
-  return pem('PRIVATE KEY', toBase64(await world.env.crypto.keys.generate(type, world)));
+  return pem('PRIVATE KEY', toBase64(await external.env.crypto.keys.generate(type, external)));
 }
 
 /** The credential itself tells, because it outlasts a change of `credential_type` until the next rotation. */

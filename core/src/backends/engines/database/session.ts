@@ -42,7 +42,7 @@ export function isPassing(error: unknown): boolean {
 }
 
 export function inSession<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   connection: Connection,
   login: Login,
   options: SessionOptions,
@@ -50,8 +50,8 @@ export function inSession<T>(
 ): Promise<T> {
   const plugin = pluginOfConnection(connection);
   const done = plugin
-    ? (options.isFresh ? inFreshInstance : inKeptInstance)(world, { plugin, connection, login }, work)
-    : inDialect(world, connection, login, options, work);
+    ? (options.isFresh ? inFreshInstance : inKeptInstance)(external, { plugin, connection, login }, work)
+    : inDialect(external, connection, login, options, work);
   return done.catch(hidingSecrets(connection, login.password, options.secret ?? ''));
 }
 
@@ -70,14 +70,14 @@ export function hidingSecrets(
 }
 
 async function inDialect<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   connection: Connection,
   login: Login,
   options: SessionOptions,
   work: Work<T>,
 ): Promise<T> {
-  const { env, signal, turn } = world;
-  const { databases } = world.outside;
+  const { env, signal, turn } = external;
+  const { databases } = external.outside;
   if (databases === undefined)
     throw new DatabaseFailure('unreached', 'this isolated copy of the cluster cannot connect to databases');
   const dialect = dialectOf(connection);
@@ -90,12 +90,12 @@ async function inDialect<T>(
       hasBegun = true;
       return work(usersOfDialect(dialect, { query, env, hashesPasswords }));
     });
-  return withRetries(world, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
+  return withRetries(external, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
 }
 
 /** Rejects with the reason when the database does not let the user in. */
-export function logIn(world: ExternalContext, connection: Connection, login: Login): Promise<void> {
-  return inSession(world, connection, login, { isFresh: true, isAside: true }, async () => undefined);
+export function logIn(external: ExternalContext, connection: Connection, login: Login): Promise<void> {
+  return inSession(external, connection, login, { isFresh: true, isAside: true }, async () => undefined);
 }
 
 /** For `catch`: makes a failure of the database the answer to a request. */

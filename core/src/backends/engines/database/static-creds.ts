@@ -62,9 +62,9 @@ async function atOnce(call: Call): Promise<Response | undefined> {
   return warnings && shown(found, warnings);
 }
 
-async function catchUp({ role, account }: Found, world: ExternalContext): Promise<readonly string[]> {
+async function catchUp({ role, account }: Found, external: ExternalContext): Promise<readonly string[]> {
   try {
-    await attend(world, account, role.schedule);
+    await attend(external, account, role.schedule);
     return [];
   } catch (error) {
     if (error instanceof DatabaseFailure || error instanceof Refusal)
@@ -73,13 +73,13 @@ async function catchUp({ role, account }: Found, world: ExternalContext): Promis
   }
 }
 
-async function rotateNow({ role, account }: Found, world: ExternalContext): Promise<void> {
+async function rotateNow({ role, account }: Found, external: ExternalContext): Promise<void> {
   try {
-    await rotate(world, account).catch(
+    await rotate(external, account).catch(
       refuseWith('unable to finish rotating credentials; it is safe to try again'),
     );
   } finally {
-    await world.write((view) => setPlan(view, `static/${role.name}`, AT_ONCE));
+    await external.write((view) => setPlan(view, `static/${role.name}`, AT_ONCE));
   }
 }
 

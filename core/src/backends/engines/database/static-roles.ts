@@ -172,13 +172,13 @@ async function ask(call: Call) {
 /** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
 async function create(
   { role, password, account }: Awaited<ReturnType<typeof ask>>,
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<true> {
   const { name } = role;
   // The search reads all roles. In the transaction that writes, it would conflict with every other creation.
-  await exclusively(world, `user/${role.username}`, async () => {
-    await world.read((view) => refuseSharedUser(view, role, account.connection));
-    await world.write(async (view) => {
+  await exclusively(external, `user/${role.username}`, async () => {
+    await external.read((view) => refuseSharedUser(view, role, account.connection));
+    await external.write(async (view) => {
       refuseNamesake((await getStaticRole(view, name)) ?? (await getRole(view, name)));
       putJson(view, STATIC_ROLES + name, role);
       putPassword(view, `static/${name}`, password);
@@ -186,8 +186,9 @@ async function create(
     });
   });
   if (role.skipsImportRotation) return true;
-  await rotate(world, account).catch(async (error: unknown) => {
-    if (!failedAs(error, 'lost') && !world.signal.aborted) await world.write((view) => remove(view, name));
+  await rotate(external, account).catch(async (error: unknown) => {
+    if (!failedAs(error, 'lost') && !external.signal.aborted)
+      await external.write((view) => remove(view, name));
     refuseWith('error setting credentials')(error);
   });
   return true;

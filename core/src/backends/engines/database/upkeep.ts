@@ -14,32 +14,37 @@ import { attend } from './rotation.ts';
 const DUTIES: Readonly<Record<string, Duty>> = {
   root: {
     prefix: CONNECTIONS,
-    async run(world, name) {
-      const connection = await world.read((view) => getConnection(view, name));
+    async run(external, name) {
+      const connection = await external.read((view) => getConnection(view, name));
       if (connection === undefined) return undefined;
       const root = rootAccount(connection);
       const isScheduled =
-        !connection.isScheduleDisabled && (await storedPassword(world, root)).current !== '';
-      return attend(world, root, isScheduled ? connection.schedule : undefined);
+        !connection.isScheduleDisabled && (await storedPassword(external, root)).current !== '';
+      return attend(external, root, isScheduled ? connection.schedule : undefined);
     },
   },
   search: {
     runsOnSecondary: true,
     prefix: CONNECTIONS,
-    async run(world, name, mount) {
-      const connection = await world.read((view) => getConnection(view, name));
+    async run(external, name, mount) {
+      const connection = await external.read((view) => getConnection(view, name));
       return (
-        connection && exclusively(world, `search/${name}`, () => searchLostUsers(world, mount, connection))
+        connection &&
+        exclusively(external, `search/${name}`, () => searchLostUsers(external, mount, connection))
       );
     },
   },
   static: {
     prefix: STATIC_ROLES,
-    async run(world, name) {
-      const role = await world.read((view) => getStaticRole(view, name));
+    async run(external, name) {
+      const role = await external.read((view) => getStaticRole(view, name));
       return (
         role &&
-        attend(world, accountOf(role, await world.read((view) => connectionFor(view, role))), role.schedule)
+        attend(
+          external,
+          accountOf(role, await external.read((view) => connectionFor(view, role))),
+          role.schedule,
+        )
       );
     },
   },
@@ -48,8 +53,8 @@ const DUTIES: Readonly<Record<string, Duty>> = {
 export const upkeep: BackendJob = upkeepJob({
   engine: 'database',
   duties: DUTIES,
-  async before(world) {
-    await refreshKept(world);
-    await releaseUnused(world);
+  async before(external) {
+    await refreshKept(external);
+    await releaseUnused(external);
   },
 });

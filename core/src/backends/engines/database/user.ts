@@ -75,84 +75,85 @@ export async function exists(users: Users, { name, isUnique }: User): Promise<bo
 }
 
 /** `isLeft`: its revocation statements have left it in the database. */
-export async function forgetUser(world: ExternalContext, user: User, isLeft = false): Promise<void> {
-  const isWritable = await writesMount(world);
-  await world.write(async (view) => {
+export async function forgetUser(external: ExternalContext, user: User, isLeft = false): Promise<void> {
+  const isWritable = await writesMount(external);
+  await external.write(async (view) => {
     if (isLeft) noteLeftBehind(view, user);
     setUserState(view, user, undefined);
     if (isWritable) await purgeRetired(view, user.connection);
   });
 }
 
-async function revoke(user: User, world: ExternalContext): Promise<void> {
-  const { connection, role, state } = await world.read(async (view) => ({
+async function revoke(user: User, external: ExternalContext): Promise<void> {
+  const { connection, role, state } = await external.read(async (view) => ({
     connection: await getConnectionOfUsers(view, user.connection),
     role: await getRole(view, user.role),
     state: await getUserState(view, user),
   }));
   // A connection outlasts its users, except those whose leases were put back without it.
-  if (connection === undefined) return state === undefined ? undefined : forgetUser(world, user);
+  if (connection === undefined) return state === undefined ? undefined : forgetUser(external, user);
   // A name that others may have is dropped only while the engine knows it as its own.
   if (state === undefined && !user.isUnique && !user.isNamedByPlugin) return;
   const { revocation } = role?.connection === user.connection ? role : user;
   const name = (typeof state === 'object' && state.createdAs) || undefined;
-  if (name !== undefined) await revokeAt(world, connection, revocation, { ...user, name, isUnique: false });
+  if (name !== undefined)
+    await revokeAt(external, connection, revocation, { ...user, name, isUnique: false });
   else if (user.name === '' || (connection.external && user.intendedEnd !== undefined))
-    await revokeUnanswered(world, connection, revocation, user);
-  else await revokeAt(world, connection, revocation, user);
+    await revokeUnanswered(external, connection, revocation, user);
+  else await revokeAt(external, connection, revocation, user);
 }
 
 /** The plugin's answer is lost. The user may not exist, or have another name, and no call can tell. */
 async function revokeUnanswered(
-  world: ExternalContext,
+  external: ExternalContext,
   connection: Connection,
   revocation: readonly string[],
   user: User,
 ): Promise<void> {
   // The login tells an outage, which is retried, from the refusal to drop an unknown user.
   if (user.name !== '')
-    await asRoot(world, connection, (users) => users.drop(revocation, user).catch(unlessRefused), {
+    await asRoot(external, connection, (users) => users.drop(revocation, user).catch(unlessRefused), {
       isFresh: true,
     });
-  world.env.log
+  external.env.log
     .named('database')
     .write('warn', 'a plugin may have created a user that has no lease; check the database', {
       connection: connection.name,
       role: user.role,
       ...(user.name && { username: user.name }),
     });
-  await forgetUser(world, user);
+  await forgetUser(external, user);
 }
 
 /** The connection may need a socket or a TLS file of the server. It gets them while it is unchanged, for the statements of the lease. */
 function revokeMoved(user: User, reach: RunExternal): Promise<void> {
-  return reach((world) => revoke(user, world)).catch((error: unknown) => {
+  return reach((external) => revoke(user, external)).catch((error: unknown) => {
     if (!failedAs(error, 'unreached')) throw error;
-    const unconfined = async (world: ExternalContext) => {
-      const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
+    const unconfined = async (external: ExternalContext) => {
+      const connection = await external.read((view) => getConnectionOfUsers(view, user.connection));
       if (
         connection === undefined ||
         connection.external ||
-        targetDigest(world.env, connection) !== user.target
+        targetDigest(external.env, connection) !== user.target
       )
         throw error;
-      await revokeAt(world, connection, user.revocation, user);
+      await revokeAt(external, connection, user.revocation, user);
     };
     return reach(unconfined, { asServer: true });
   });
 }
 
 async function revokeAt(
-  world: ExternalContext,
+  external: ExternalContext,
   connection: Connection,
   revocation: readonly string[],
   user: User,
 ): Promise<void> {
-  const isLeft = await asRoot(world, connection, async (users) => {
+  const isLeft = await asRoot(external, connection, async (users) => {
     await dropUser(users, revocation, user);
     return revocation.length > 0 && user.isUnique && exists(users, user);
   });
-  await forgetUser(world, user, isLeft);
+  await forgetUser(external, user, isLeft);
 }
 
 async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
@@ -163,17 +164,17 @@ async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
   return role;
 }
 
-async function renew(user: User, expireTime: number, world: ExternalContext): Promise<void> {
-  const role = await world.read((view) => roleToRenew(view, user));
-  const connection = await world.read((view) => needConnection(view, user.connection));
-  if (user.epoch !== currentEpoch(world)) {
-    await world.write(async (view) => {
+async function renew(user: User, expireTime: number, external: ExternalContext): Promise<void> {
+  const role = await external.read((view) => roleToRenew(view, user));
+  const connection = await external.read((view) => needConnection(view, user.connection));
+  if (user.epoch !== currentEpoch(external)) {
+    await external.write(async (view) => {
       if ((await getUserState(view, user)) !== undefined)
         setUserState(view, user, { renewedUntil: expireTime });
     });
   }
   if (!connection.external && !dialectOf(connection)?.renew) return;
-  await asRoot(world, connection, (users) =>
+  await asRoot(external, connection, (users) =>
     users.renew(role.renewal, user.name, expirationFor(expireTime)),
   ).catch(refuseWith('failed to renew user'));
 }
@@ -181,15 +182,15 @@ async function renew(user: User, expireTime: number, world: ExternalContext): Pr
 async function promisedUntil(
   user: User,
   expireTime: number,
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<number | undefined> {
-  if (user.epoch === currentEpoch(world)) return undefined;
-  const state = await world.read((view) => getUserState(view, user));
+  if (user.epoch === currentEpoch(external)) return undefined;
+  const state = await external.read((view) => getUserState(view, user));
   if (typeof state === 'object') return state.renewedUntil ?? user.intendedEnd;
-  const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
+  const connection = await external.read((view) => getConnectionOfUsers(view, user.connection));
   if (connection === undefined) return undefined;
   if (dialectOf(connection)?.renew === undefined) return user.intendedEnd;
-  const users = await asRoot(world, connection, (all) => all.list(user.name).catch(unlessRefused), {
+  const users = await asRoot(external, connection, (all) => all.list(user.name).catch(unlessRefused), {
     isAside: true,
   });
   const found = users?.find(({ name }) => user.isUnique || name === user.name);
@@ -207,14 +208,14 @@ async function mustBeRevocable(user: User, view: ReadTx): Promise<void> {
 
 /** The `internal` of each lease of this engine is a User. */
 export const userLeases: NonNullable<Backend['secrets']> = {
-  revoke: (user, world) => revoke(user as User, world),
+  revoke: (user, external) => revoke(user as User, external),
   revokeMoved: (user, reach) => revokeMoved(user as User, reach),
-  renew: (user, expireTime, world) => renew(user as User, expireTime, world),
+  renew: (user, expireTime, external) => renew(user as User, expireTime, external),
   stranded: {
     isUntraceable: (user) => (user as User).isExternal === true,
     mustBeRevocable: (user, view) => mustBeRevocable(user as User, view),
   },
   serialOf: (user) => user as User,
   times: (user, view) => roleToRenew(view, user as User),
-  promisedUntil: (user, expireTime, world) => promisedUntil(user as User, expireTime, world),
+  promisedUntil: (user, expireTime, external) => promisedUntil(user as User, expireTime, external),
 };

@@ -34,12 +34,12 @@ const STEPS_MAX = 200;
 /** Sorts behind every name in a folder. */
 const LAST_LETTER = '\u{10FFFF}';
 
-export async function searchSecrets(search: Search, world: ExternalContext): Promise<Found> {
+export async function searchSecrets(search: Search, external: ExternalContext): Promise<Found> {
   const fits = matcherOf(search.query);
   const matches: Match[] = [];
   let steps = 0;
-  for await (const { mount, names, last } of pagesOf(search, world, paceOf(world.env))) {
-    if (world.signal.aborted) throw world.signal.reason;
+  for await (const { mount, names, last } of pagesOf(search, external, paceOf(external.env))) {
+    if (external.signal.aborted) throw external.signal.reason;
     for (const { path, key } of names) {
       if (fits(mount, path) && matches.push({ mount, path }) === search.limit)
         return { matches, next: { mount, key } };
@@ -68,17 +68,17 @@ type Page = {
   readonly last: string;
 };
 
-async function* pagesOf(search: Search, world: ExternalContext, pace: Pace): AsyncGenerator<Page> {
+async function* pagesOf(search: Search, external: ExternalContext, pace: Pace): AsyncGenerator<Page> {
   const { acl, below, after } = search;
   const named = namedBy(acl);
-  for await (const mount of mountsOf(search, world)) {
+  for await (const mount of mountsOf(search, external)) {
     const typed = below.slice(mount.path.length);
     const accessTo = folderAccess(acl, mount, { named, typed });
     let last = after?.mount === mount.path ? after.key : '';
     for (const area of acl.reaches(mount.path) ? areasOf(mount) : []) {
       const prefix = area + typed;
       for (let more = compareKeys(last, prefix + LAST_LETTER) < 0; more; await pace()) {
-        const keys = await world.readAll((tx) =>
+        const keys = await external.readAll((tx) =>
           viewOf(tx, mountPrefix(mount)).scan(prefix, PAGE_KEYS, last),
         );
         const seen = await mapPaced(keys, pace, (key) => ({

@@ -54,9 +54,9 @@ export const ldapBackend: Backend = {
     }),
   ],
   secrets: {
-    revoke(internal, world) {
+    revoke(internal, external) {
       const secret = held(internal);
-      return secret.kind === 'user' ? deleteUser(world, secret) : endLoan(world, secret);
+      return secret.kind === 'user' ? deleteUser(external, secret) : endLoan(external, secret);
     },
     serialOf(internal) {
       const secret = held(internal);

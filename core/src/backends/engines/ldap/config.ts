@@ -128,8 +128,8 @@ export const configRoutes = [
   route(ldapRotateRoot, {
     update: withExternalCall({
       prepare: async ({ view }) => rootAccount(await needRoot(view)),
-      call: (account, world) =>
-        rotate(world, account).catch(refuseWith('failed to rotate the bind password')),
+      call: (account, external) =>
+        rotate(external, account).catch(refuseWith('failed to rotate the bind password')),
       handle: async () => NO_CONTENT,
     }),
   }),

@@ -32,12 +32,12 @@ const QUEUES_BY_AUTHORITY: Slot<Map<string, Queue>> = { create: () => new Map() 
 
 /** A list that shows everything from before this call. With `isForced` a new one in any case. */
 export function buildList(
-  world: ExternalContext,
+  external: ExternalContext,
   issuer: Issuer,
   kind: ListKind,
   isForced = false,
 ): Promise<SignedList> {
-  const queues = world.instance.memory(QUEUES_BY_AUTHORITY);
+  const queues = external.instance.memory(QUEUES_BY_AUTHORITY);
   const name = authorityOf(issuer);
   const queue: Queue = queues.get(name) ?? { last: Promise.resolve(), waiting: new Map() };
   queues.set(name, queue);
@@ -46,7 +46,7 @@ export function buildList(
   if (shared !== undefined) return shared;
   const built = queue.last.then(() => {
     queue.waiting.delete(task);
-    return (isForced ? build : ensure)(world, issuer, kind);
+    return (isForced ? build : ensure)(external, issuer, kind);
   });
   const leave = (): void => {
     if (queue.last === ended) queues.delete(name);
@@ -57,16 +57,17 @@ export function buildList(
   return built;
 }
 
-async function ensure(world: ExternalContext, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+async function ensure(external: ExternalContext, issuer: Issuer, kind: ListKind): Promise<SignedList> {
   return (
-    (await world.read((view) => currentList({ ...world, view }, issuer, kind))) ?? build(world, issuer, kind)
+    (await external.read((view) => currentList({ ...external, view }, issuer, kind))) ??
+    build(external, issuer, kind)
   );
 }
 
-async function build(world: ExternalContext, issuer: Issuer, kind: ListKind): Promise<SignedList> {
-  const { env } = world;
-  const base = isDelta(kind) ? await ensure(world, issuer, baseOf(kind)) : undefined;
-  const { authority, config, stamp, heads, recovered } = await world.read(async (view) => ({
+async function build(external: ExternalContext, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+  const { env } = external;
+  const base = isDelta(kind) ? await ensure(external, issuer, baseOf(kind)) : undefined;
+  const { authority, config, stamp, heads, recovered } = await external.read(async (view) => ({
     authority: await authorityFor({ view, env }, issuer.id, 'crl-signing'),
     config: await crlConfig.get(view),
     stamp: await getStamp(view, kind),
@@ -77,7 +78,7 @@ async function build(world: ExternalContext, issuer: Issuer, kind: ListKind): Pr
   const facts = {
     // All kinds count in one sequence (RFC 5280, 5.2.3).
     number: Math.max(
-      lowestListNumber(world.epochs()),
+      lowestListNumber(external.epochs()),
       recovered?.lowestNumber ?? 0,
       isUnified(kind) ? unifiedListNumber(thisUpdate) : 0,
       ...heads.map((head) => 1 + (head?.number ?? 0)),
@@ -90,22 +91,28 @@ async function build(world: ExternalContext, issuer: Issuer, kind: ListKind): Pr
   const entries =
     config.disable || (base && !config.enable_delta)
       ? []
-      : await entriesOf(world, issuer, kind, base, config.max_crl_entries);
-  return storeList(world, issuer, kind, facts, await signCrl(authority, { ...facts, entries }, paceOf(env)));
+      : await entriesOf(external, issuer, kind, base, config.max_crl_entries);
+  return storeList(
+    external,
+    issuer,
+    kind,
+    facts,
+    await signCrl(authority, { ...facts, entries }, paceOf(env)),
+  );
 }
 
 async function entriesOf(
-  world: ExternalContext,
+  external: ExternalContext,
   issuer: Issuer,
   kind: ListKind,
   base: SignedList | undefined,
   entriesMax: number,
 ): Promise<readonly Bytes[]> {
   const inBase = new Set<bigint>();
-  if (base) await visitCrlEntries(base.der, paceOf(world.env), ({ serial }) => inBase.add(serial));
+  if (base) await visitCrlEntries(base.der, paceOf(external.env), ({ serial }) => inBase.add(serial));
   const parts: Bytes[] = [];
   let count = 0;
-  for await (const entries of revocationPages(world, issuer, kind)) {
+  for await (const entries of revocationPages(external, issuer, kind)) {
     count += entries.length;
     if (entriesMax > 0 && count > entriesMax)
       throw new Refusal(
@@ -119,15 +126,15 @@ async function entriesOf(
 
 /** Each serial number once. Only the lists of a set can meet one twice. */
 export async function* revocationPages(
-  world: Pick<ExternalContext, 'read' | 'env'>,
+  external: Pick<ExternalContext, 'read' | 'env'>,
   issuer: Issuer,
   kind: ListKind,
 ): AsyncGenerator<readonly CrlEntry[]> {
-  const issuers = await world.read((view) => revokedIssuers(view, issuer));
+  const issuers = await external.read((view) => revokedIssuers(view, issuer));
   yield issuers;
   const seen = new Set(issuers.map(({ serial }) => serial));
   for (const prefix of listedPrefixes(issuer, isUnified(kind))) {
-    for await (const keys of keyPages(world, prefix)) {
+    for await (const keys of keyPages(external, prefix)) {
       const entries: CrlEntry[] = [];
       for (const entry of keys.map(listedEntry)) {
         if (!seen.has(entry.serial)) entries.push(entry);

@@ -79,7 +79,9 @@ function reading(path: string) {
       issuer: await signerAt(call, path),
       kind: await kindAt(call.view, path),
     }),
-    call: async ({ issuer, kind }, world) => ({ list: issuer && (await buildList(world, issuer, kind)) }),
+    call: async ({ issuer, kind }, external) => ({
+      list: issuer && (await buildList(external, issuer, kind)),
+    }),
     handle: (call, { list }) => answer(call, path, list),
   });
 }
@@ -143,12 +145,12 @@ function rotating(extent: Extent) {
       isOn: extent === 'complete' || (await crlConfig.get(view)).enable_delta,
       unified: (await hasUnified(view)) && ((await isWritable(tx, mount)) ? 'everywhere' : 'here'),
     }),
-    async call({ issuers, isOn, unified }, world) {
+    async call({ issuers, isOn, unified }, external) {
       if (unified === 'everywhere' && extent === 'complete')
-        await world.write(async (view) => outdateListsEverywhere({ view, env: world.env }));
+        await external.write(async (view) => outdateListsEverywhere({ view, env: external.env }));
       for (const issuer of isOn ? issuers : []) {
-        await buildList(world, issuer, extent, true);
-        if (unified) await buildList(world, issuer, `unified-${extent}`, true);
+        await buildList(external, issuer, extent, true);
+        if (unified) await buildList(external, issuer, `unified-${extent}`, true);
       }
       return warningsOf(
         !isOn && 'requested rebuild of delta CRL when delta CRL is not enabled; this is a no-op',

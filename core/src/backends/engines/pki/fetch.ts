@@ -63,7 +63,7 @@ export const fetchRoutes: readonly Route[] = [
   ...routes(pkiDetails, () => ({ read: readDetails })),
   ...routes(pkiCertificateMetadata, () => ({ read: readMetadata })),
   ...routes(pkiCertificates, (path) => ({
-    list: listing((world, page, clusterId) => listAt(path, world, page, clusterId)),
+    list: listing((external, page, clusterId) => listAt(path, external, page, clusterId)),
   })),
   ...routes(pkiCertificateDetails, () => ({ list: listing(details) })),
 ];
@@ -138,29 +138,29 @@ async function readMetadata({ view, fields }: Call<typeof pkiCertificateMetadata
   return { data };
 }
 
-async function listAt(path: string, world: ExternalContext, page: Page, clusterId: string): Promise<Json> {
-  if (path === 'certs/unified-revoked' && (await world.read(hasUnified)))
-    return listUnifiedRevoked(world, page, clusterId);
-  if (path === 'certs/revocation-queue') return listQueue(world, page, clusterId);
-  return { keys: await serials(world, LISTED[path] ?? REVOKED_PREFIX, page) };
+async function listAt(path: string, external: ExternalContext, page: Page, clusterId: string): Promise<Json> {
+  if (path === 'certs/unified-revoked' && (await external.read(hasUnified)))
+    return listUnifiedRevoked(external, page, clusterId);
+  if (path === 'certs/revocation-queue') return listQueue(external, page, clusterId);
+  return { keys: await serials(external, LISTED[path] ?? REVOKED_PREFIX, page) };
 }
 
-function listing(list: (world: ExternalContext, page: Page, clusterId: string) => Promise<Json>) {
+function listing(list: (external: ExternalContext, page: Page, clusterId: string) => Promise<Json>) {
   return withExternalCall({
     prepare: async ({ fields, node }: Call<typeof pkiCertificates>) => ({
       page: pageOf({ ...fields, after: fields.after?.replace(/[:-]/g, '').toLowerCase() }),
       clusterId: node.slice(0, node.indexOf('/')),
     }),
-    call: ({ page, clusterId }, world) => list(world, page, clusterId),
+    call: ({ page, clusterId }, external) => list(external, page, clusterId),
     handle: async (_, data) => ({ data }),
   });
 }
 
-async function serials(world: ExternalContext, prefix: string, page: Page): Promise<readonly string[]> {
+async function serials(external: ExternalContext, prefix: string, page: Page): Promise<readonly string[]> {
   const found: string[] = [];
 
-  for await (const keys of keyPages(world, prefix, page)) {
-    if (world.signal.aborted) throw world.signal.reason;
+  for await (const keys of keyPages(external, prefix, page)) {
+    if (external.signal.aborted) throw external.signal.reason;
     found.push(...keys.map((key) => withColons(key.slice(prefix.length))));
   }
   return found;
@@ -169,8 +169,8 @@ async function serials(world: ExternalContext, prefix: string, page: Page): Prom
 /** Each takes a read and 0.2 ms. */
 const DETAILED_MAX = 10_000;
 
-async function details(world: ExternalContext, page: Page): Promise<Json> {
-  const keys = await serials(world, CERTIFICATE_PREFIX, {
+async function details(external: ExternalContext, page: Page): Promise<Json> {
+  const keys = await serials(external, CERTIFICATE_PREFIX, {
     ...page,
     limit: Math.min(page.limit ?? Number.POSITIVE_INFINITY, DETAILED_MAX + 1),
   });
@@ -179,9 +179,9 @@ async function details(world: ExternalContext, page: Page): Promise<Json> {
       `the mount has more than ${DETAILED_MAX} certificates; ask for pages with "limit" and "after"`,
     );
   const info: Record<string, Json | undefined> = {};
-  const pace = paceOf(world.env);
+  const pace = paceOf(external.env);
   for (const serial of keys) {
-    info[serial] = await world.read((view) => detailsOf(view, serial.replaceAll(':', '')));
+    info[serial] = await external.read((view) => detailsOf(view, serial.replaceAll(':', '')));
     await pace();
   }
   return { keys: keys.filter((serial) => info[serial]), key_info: info };

@@ -63,7 +63,10 @@ export function withNewKey<E extends Endpoint>(plan: (call: Context<E>) => Promi
       );
     },
     prepare: async (call) => typeOf((await plan(call)).key),
-    call: async (type, world) => ({ ...(await world.env.crypto.keys.generatePair(type, world)), type }),
+    call: async (type, external) => ({
+      ...(await external.env.crypto.keys.generatePair(type, external)),
+      type,
+    }),
     async handle(call, made) {
       const { key, finish } = await plan(call);
       if (typeOf(key) !== made.type)

@@ -54,7 +54,8 @@ function afterBase<E extends Endpoint>(handle: (call: Context<E>) => Promise<Res
   return withExternalCall<E, readonly Issuer[], unknown>({
     tryLocal: async (call) => ((await withoutBase(call)).length === 0 ? handle(call) : undefined),
     prepare: withoutBase,
-    call: (issuers, world) => Promise.all(issuers.map((issuer) => buildList(world, issuer, 'complete'))),
+    call: (issuers, external) =>
+      Promise.all(issuers.map((issuer) => buildList(external, issuer, 'complete'))),
     handle,
   });
 }

@@ -101,16 +101,16 @@ async function dueTime(
 
 /** Null unless the mount asks for counts. */
 export async function storedCounts(
-  world: Pick<ExternalContext, 'read' | 'env' | 'instance'>,
+  external: Pick<ExternalContext, 'read' | 'env' | 'instance'>,
   mount: MountEntry,
   since = 0,
 ): Promise<Json> {
-  const config = await world.read(autoTidyConfig.get);
+  const config = await external.read(autoTidyConfig.get);
   const count = async (prefix: string, metric: string): Promise<number | null> => {
     if (!config.maintain_stored_certificate_counts) return null;
-    const total = await keyCount(world, prefix, since);
+    const total = await keyCount(external, prefix, since);
     if (config.publish_stored_certificate_count_metrics)
-      world.env.metrics.gauge(metric, total, { mount_point: mountRequestPath(mount) });
+      external.env.metrics.gauge(metric, total, { mount_point: mountRequestPath(mount) });
     return total;
   };
   return {

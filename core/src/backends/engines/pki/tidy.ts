@@ -24,7 +24,7 @@ export const tidyRoutes: readonly Route[] = [
   ...routes(pkiTidyStatus, () => ({
     read: withExternalCall({
       prepare: async ({ mount }: Call<typeof pkiTidyStatus>) => mount,
-      call: (mount, world) => storedCounts(world, mount),
+      call: (mount, external) => storedCounts(external, mount),
       handle: async (call, counts) => ({ data: { ...(await status(call)), ...counts } }),
     }),
   })),

@@ -48,11 +48,11 @@ export const unifiedJob: BackendJob = {
   runs: 'in-set',
   async step(job) {
     if (job.mount.local) return undefined;
-    const isComparing = await job.reach(async (world) => {
-      const config = await world.read(crlConfig.get);
-      if (config.cross_cluster_revocation) await serveQueue(world);
-      if (!config.unified_crl) world.instance.memory(PROGRESS).comparison = DUE;
-      return config.unified_crl && compare(world);
+    const isComparing = await job.reach(async (external) => {
+      const config = await external.read(crlConfig.get);
+      if (config.cross_cluster_revocation) await serveQueue(external);
+      if (!config.unified_crl) external.instance.memory(PROGRESS).comparison = DUE;
+      return config.unified_crl && compare(external);
     });
     return (await sendOutbox(job)) || isComparing ? BUSY_PAUSE_MS : undefined;
   },

@@ -16,16 +16,16 @@ import {
   unifiedRevocations,
 } from './unified.ts';
 
-export function listUnifiedRevoked(world: ExternalContext, page: Page, clusterId: string): Promise<Json> {
-  return listed(world, page, [UNIFIED_REVOKED_PREFIX, REVOKED_PREFIX], async (view, serial) => {
+export function listUnifiedRevoked(external: ExternalContext, page: Page, clusterId: string): Promise<Json> {
+  return listed(external, page, [UNIFIED_REVOKED_PREFIX, REVOKED_PREFIX], async (view, serial) => {
     const clusters = (await unifiedRevocations(view, serial)).map(({ cluster }) => cluster);
     return { revoking_clusters: clusters.length > 0 ? clusters : [clusterId] };
   });
 }
 
-export function listQueue(world: ExternalContext, page: Page, clusterId: string): Promise<Json> {
+export function listQueue(external: ExternalContext, page: Page, clusterId: string): Promise<Json> {
   return listed(
-    world,
+    external,
     page,
     [QUEUE_PREFIX, outboxKey({ kind: 'requested', serial: '' })],
     async (view, serial) => ({
@@ -35,26 +35,26 @@ export function listQueue(world: ExternalContext, page: Page, clusterId: string)
 }
 
 async function listed(
-  world: ExternalContext,
+  external: ExternalContext,
   page: Page,
   prefixes: readonly string[],
   infoOf: (view: ReadTx, serial: string) => Promise<Json>,
 ): Promise<Json> {
   const serials = new Set<string>();
   for (const prefix of prefixes) {
-    for await (const keys of keyPages(world, prefix, page)) {
-      if (world.signal.aborted) throw world.signal.reason;
+    for await (const keys of keyPages(external, prefix, page)) {
+      if (external.signal.aborted) throw external.signal.reason;
       for (const key of keys) serials.add(key.slice(prefix.length));
     }
   }
-  const pace = paceOf(world.env);
+  const pace = paceOf(external.env);
   const keys: string[] = [];
   const info: Record<string, Json> = {};
   for (const serial of [...serials].sort().slice(0, page.limit)) {
-    if (world.signal.aborted) throw world.signal.reason;
+    if (external.signal.aborted) throw external.signal.reason;
     const shown = withColons(serial);
     keys.push(shown);
-    info[shown] = await world.read((view) => infoOf(view, serial));
+    info[shown] = await external.read((view) => infoOf(view, serial));
     await pace();
   }
   return { keys, key_info: info };

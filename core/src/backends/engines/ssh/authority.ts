@@ -107,19 +107,19 @@ export function submittedLine(text: string): string {
   return given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd()) ? given : line;
 }
 
-async function halvesOf(given: Given, world: ExternalContext): Promise<Halves> {
+async function halvesOf(given: Given, external: ExternalContext): Promise<Halves> {
   const { public_key: publicText, private_key: privateText, generate_signing_key: generates } = given;
   if (generates && (publicText || privateText)) {
     throw badRequest('public_key and private_key must not be set when generate_signing_key is set to true');
   }
-  if (publicText && privateText) return submittedHalves(world.env, publicText, privateText);
+  if (publicText && privateText) return submittedHalves(external.env, publicText, privateText);
   if (generates === false) throw badRequest(`missing ${publicText ? 'private_key' : 'public_key'}`);
   if (publicText || privateText) {
     throw badRequest(
       'only one of public_key and private_key set; both must be set to use, or both must be blank to auto-generate',
     );
   }
-  const pair = await makePair(wantedKey(given.key_type, given.key_bits), world);
+  const pair = await makePair(wantedKey(given.key_type, given.key_bits), external);
   return { publicKey: publicKeyLine(pair.publicKey), privateKey: toBase64(pair.privateKey) };
 }
 

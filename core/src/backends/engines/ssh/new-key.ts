@@ -33,7 +33,7 @@ export function wantedKey(type: string, bits = 0): NewKey {
   throw badRequest(`key_bits of a new ${name} key must be one of ${sizes.map((key) => key.bits).join(', ')}`);
 }
 
-export async function makePair({ type }: NewKey, world: ExternalContext): Promise<KeyPair> {
-  const { keys } = world.env.crypto;
-  return pairOf(keys, (await keys.generatePair(type, world)).privateKey);
+export async function makePair({ type }: NewKey, external: ExternalContext): Promise<KeyPair> {
+  const { keys } = external.env.crypto;
+  return pairOf(keys, (await keys.generatePair(type, external)).privateKey);
 }

@@ -85,8 +85,8 @@ export const lookupRoute = route(sshLookup, {
   },
 });
 
-export function revokePassword(internal: Json, world: ExternalContext): Promise<void> {
-  return world.write(async (view) => view.delete(String(internal['entry'])));
+export function revokePassword(internal: Json, external: ExternalContext): Promise<void> {
+  return external.write(async (view) => view.delete(String(internal['entry'])));
 }
 
 /** A password that the former primary spent or revoked, in a write that the failover lost. */

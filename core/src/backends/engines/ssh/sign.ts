@@ -43,12 +43,12 @@ export const issueRoute = route(sshIssue, {
       if (role === undefined) throw badRequest(`unknown role: ${fields.role}`);
       return approve(call, role, wantedKey(fields.key_type, fields.key_bits));
     },
-    async call(approval, world) {
-      const pair = await makePair(approval.key, world);
-      const answer = await signed(world.env, { ...approval, key: pair.publicKey });
+    async call(approval, external) {
+      const pair = await makePair(approval.key, external);
+      const answer = await signed(external.env, { ...approval, key: pair.publicKey });
       return {
         ...answer,
-        data: { private_key: privateKeyFile(world.env.crypto.keys, pair), ...answer.data },
+        data: { private_key: privateKeyFile(external.env.crypto.keys, pair), ...answer.data },
       };
     },
     handle: async ({ fields }, answer) => ({

@@ -25,7 +25,7 @@ export const keyRoute = route(transitKey, {
   read,
   update: withExternalCall({
     prepare: wantedKey,
-    call: async (wanted, world) => wanted && (await makeKey(world, wanted)),
+    call: async (wanted, external) => wanted && (await makeKey(external, wanted)),
     handle: create,
   }),
   delete: remove,

@@ -14,7 +14,7 @@ type Call = Context<typeof transitKeyRotate>;
 export const keyRotateRoute = route(transitKeyRotate, {
   update: withExternalCall({
     prepare: currentKey,
-    call: async (key, world) => ({ key, version: await nextVersion(world, key) }),
+    call: async (key, external) => ({ key, version: await nextVersion(external, key) }),
     handle: async (call: Call, found) => {
       const key = await currentKey(call);
       if (!isAlike(key, found.key)) throw changed();

@@ -33,7 +33,7 @@ export const wrappingKeyRoute = route(transitWrappingKey, {
       if (known === undefined && !(await isWritable(tx, mount))) throw new SharedWrite();
       return known;
     },
-    call: async (known, world) => known ?? (await makeWrappingKey(world)),
+    call: async (known, external) => known ?? (await makeWrappingKey(external)),
     handle: async ({ view }, found) => {
       const known = await getWrappingKey(view);
       if (known === undefined) putWrappingKey(view, found);

@@ -28,7 +28,7 @@ const MEMBER_OBJECTS = /\/getMemberObjects(?:\?.*)?$/;
 
 /** `source` is the endpoint of a distributed claim. Without one, Graph is asked about the owner of the access token. */
 export async function entraGroups(
-  world: Asking,
+  external: Asking,
   claims: Claims,
   source: string,
   { token, from }: AccessToken,
@@ -39,7 +39,7 @@ export async function entraGroups(
     throw new Fault(`Microsoft Graph needs an access token for fetch_groups or a groups overage: ${remedy}`);
   }
   if (/[^ -~]/.test(token)) throw new Fault('the access token is malformed');
-  const graph: Graph = (url, body) => call(world, { ...authorized(token, url, body), caPem });
+  const graph: Graph = (url, body) => call(external, { ...authorized(token, url, body), caPem });
   const me = `${textAt(claims, 'iss').startsWith('https://login.microsoftonline.us/') ? GRAPH_US : GRAPH}/me`;
   const url = source === '' ? `${me}/getMemberObjects` : endpointOf(source);
   const [owner] = ABOUT_TOKEN_OWNER.exec(url) ?? [];

@@ -32,16 +32,16 @@ const tokensOf = pooledCache<GoogleToken>(CACHED_CHARACTERS_MAX);
 
 /** Runs `work` again with a new token if Google no longer accepts the cached one. */
 export async function withGoogleToken<T>(
-  world: Asking,
+  external: Asking,
   workspace: Workspace,
   work: (token: string) => Promise<T>,
 ): Promise<T> {
-  const { crypto, clock } = world.env;
+  const { crypto, clock } = external.env;
   // A mount that has moved to a namespace keeps its cache, but not the server's credentials.
-  if (!hasInlineKey(workspace)) ambientOf(world);
-  const key = await serviceAccountKey(world, workspace);
+  if (!hasInlineKey(workspace)) ambientOf(external);
+  const key = await serviceAccountKey(external, workspace);
   const name = toBase64Url(crypto.sha256(utf8(JSON.stringify([key, workspace.admin, workspace.principal]))));
-  const tokens = tokensOf(world.instance);
+  const tokens = tokensOf(external.instance);
   const cached = tokens.get(name);
   try {
     if (cached !== undefined && cached.expiresAt - MARGIN_MS > clock.now()) return await work(cached.token);
@@ -50,20 +50,20 @@ export async function withGoogleToken<T>(
     tokens.delete(name);
   }
   const fresh = await (key === undefined
-    ? tokenOfServer(world, workspace)
-    : tokenOfKey(world, key, workspace));
+    ? tokenOfServer(external, workspace)
+    : tokenOfKey(external, key, workspace));
   if (fresh.token === '') throw new Fault('Google issued no access token');
   tokens.set(name, fresh, name.length + fresh.token.length);
   return work(fresh.token);
 }
 
 /** Undefined when none is configured. Throws Fault. */
-export async function serviceAccountKey(world: Asking, workspace: Workspace): Promise<Json | undefined> {
+export async function serviceAccountKey(external: Asking, workspace: Workspace): Promise<Json | undefined> {
   const { serviceAccount } = workspace;
   if (serviceAccount === '') return undefined;
   const bytes: Bytes | undefined = hasInlineKey(workspace)
     ? utf8(serviceAccount)
-    : await ambientOf(world).keyFile(serviceAccount);
+    : await ambientOf(external).keyFile(serviceAccount);
   const key = bytes && jsonObject(toBase64Url(bytes));
   if (key?.['type'] === 'service_account') return key;
   throw new Fault(
@@ -78,32 +78,32 @@ function ambientOf({ outside }: Asking): AmbientGoogle {
   );
 }
 
-async function tokenOfKey(world: Asking, key: Json, { admin }: Workspace): Promise<GoogleToken> {
-  const { keys } = world.env.crypto;
+async function tokenOfKey(external: Asking, key: Json, { admin }: Workspace): Promise<GoogleToken> {
+  const { keys } = external.env.crypto;
   const pair = keys.read(textAt(key, 'private_key'));
   const privateKey = pair?.kind === 'rsa' ? pair.privateKey : undefined;
   if (privateKey === undefined) throw new Fault('gsuite_service_account has no RSA private key');
   const url = textAt(key, 'token_uri') || TOKEN_URL;
   const assertion = await signedJws(
     { alg: 'RS256', typ: 'JWT', kid: textAt(key, 'private_key_id') || undefined },
-    assertedClaims(world, textAt(key, 'client_email'), admin, url),
+    assertedClaims(external, textAt(key, 'client_email'), admin, url),
     (message) => keys.sign(privateKey, { kind: 'rsa-pkcs1v15', hash: 'sha2-256' }, message),
   );
-  return redeem(world, url, assertion);
+  return redeem(external, url, assertion);
 }
 
-async function tokenOfServer(world: Asking, { principal, admin }: Workspace): Promise<GoogleToken> {
-  if (principal === '') return ambientOf(world).token(SCOPES);
-  const { token } = await ambientOf(world).token(IAM_SCOPES);
+async function tokenOfServer(external: Asking, { principal, admin }: Workspace): Promise<GoogleToken> {
+  if (principal === '') return ambientOf(external).token(SCOPES);
+  const { token } = await ambientOf(external).token(IAM_SCOPES);
   const account = ACCOUNTS_URL + encodeURIComponent(principal).replace('%40', '@');
   if (admin === '') {
     const body = { scope: SCOPES, lifetime: `${LIFETIME_SECONDS}s` };
-    const issued = await call(world, authorized(token, `${account}:generateAccessToken`, body));
+    const issued = await call(external, authorized(token, `${account}:generateAccessToken`, body));
     return { token: textAt(issued, 'accessToken'), expiresAt: Date.parse(textAt(issued, 'expireTime')) || 0 };
   }
-  const payload = JSON.stringify(assertedClaims(world, principal, admin, TOKEN_URL));
-  const signed = await call(world, authorized(token, `${account}:signJwt`, { payload }));
-  return redeem(world, TOKEN_URL, textAt(signed, 'signedJwt'));
+  const payload = JSON.stringify(assertedClaims(external, principal, admin, TOKEN_URL));
+  const signed = await call(external, authorized(token, `${account}:signJwt`, { payload }));
+  return redeem(external, TOKEN_URL, textAt(signed, 'signedJwt'));
 }
 
 function assertedClaims({ env }: Asking, iss: string, sub: string, aud: string): Json {
@@ -112,13 +112,13 @@ function assertedClaims({ env }: Asking, iss: string, sub: string, aud: string):
 }
 
 /** RFC 7523, section 2.1. */
-async function redeem(world: Asking, url: string, assertion: string): Promise<GoogleToken> {
-  const issued = await call(world, {
+async function redeem(external: Asking, url: string, assertion: string): Promise<GoogleToken> {
+  const issued = await call(external, {
     method: 'POST',
     url,
     headers: { 'content-type': 'application/x-www-form-urlencoded' },
     body: encodeForm({ grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion }),
   });
   const seconds = typeof issued['expires_in'] === 'number' ? issued['expires_in'] : 0;
-  return { token: textAt(issued, 'access_token'), expiresAt: world.env.clock.now() + seconds * 1000 };
+  return { token: textAt(issued, 'access_token'), expiresAt: external.env.clock.now() + seconds * 1000 };
 }

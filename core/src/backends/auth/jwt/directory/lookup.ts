@@ -30,7 +30,7 @@ export type Fetched = {
 
 /** Refusal 500 during an outage of the directory, and 400 when its answer is a refusal or incomplete. */
 export async function lookUp(
-  world: Asking,
+  external: Asking,
   config: Config,
   role: Role,
   claims: Claims,
@@ -39,19 +39,19 @@ export async function lookUp(
   const lookup = lookupOf(config, role, claims);
   if (lookup === undefined) return {};
   if (lookup.kind === 'entra') {
-    const { caPem } = issuerOf(world.instance, config);
+    const { caPem } = issuerOf(external.instance, config);
     return {
       lookup,
-      groups: await orRefused('groups', entraGroups(world, claims, lookup.source, access, caPem)),
+      groups: await orRefused('groups', entraGroups(external, claims, lookup.source, access, caPem)),
     };
   }
   const { workspace, user, hasGroups } = lookup;
   return {
     lookup,
     ...(workspace.schemas && {
-      claims: await orRefused('user info', workspaceClaims(world, workspace, user)),
+      claims: await orRefused('user info', workspaceClaims(external, workspace, user)),
     }),
-    ...(hasGroups && { groups: await orRefused('groups', workspaceGroups(world, workspace, user)) }),
+    ...(hasGroups && { groups: await orRefused('groups', workspaceGroups(external, workspace, user)) }),
   };
 }
 

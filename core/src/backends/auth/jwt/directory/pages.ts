@@ -37,8 +37,8 @@ const LIMITS = { ...JSON_FREE_FORM_LIMITS, exactNumbers: false };
 const THROTTLED = ['userRateLimitExceeded', 'rateLimitExceeded', 'quotaExceeded'];
 
 /** The JSON object of a 200. Throws Outage when throttling outlasts the retries, and otherwise Fault. */
-export async function call(world: Asking, question: OutboundRequest): Promise<Json> {
-  const reply = await answerOf(world, { ...question, followsNoRedirect: true }, ANSWER_MS_MAX, mayPass);
+export async function call(external: Asking, question: OutboundRequest): Promise<Json> {
+  const reply = await answerOf(external, { ...question, followsNoRedirect: true }, ANSWER_MS_MAX, mayPass);
   const body = reply.body.length === 0 ? undefined : documentIfAny(reply, LIMITS);
   if (reply.status === 200 && isObject(body) && body['error'] === undefined) return body;
   const code = textAt(body, 'error', 'code') || textAt(body, 'error');

@@ -18,17 +18,17 @@ const CALLS_MAX = 4;
  * path would reach further groups, and so widen access after a migration.
  */
 export function workspaceGroups(
-  world: Asking,
+  external: Asking,
   workspace: Workspace,
   user: string,
 ): Promise<readonly string[]> {
-  return withGoogleToken(world, workspace, async (token) => {
+  return withGoogleToken(external, workspace, async (token) => {
     const groups = new Set<string>();
     async function climb(members: readonly string[], depth: number): Promise<void> {
       for (let at = 0; depth <= workspace.depthMax && at < members.length; at += CALLS_MAX) {
         const lists = members
           .slice(at, at + CALLS_MAX)
-          .map((member) => parentsOf(world, token, workspace, member));
+          .map((member) => parentsOf(external, token, workspace, member));
         for (const page of (await Promise.all(lists)).flat()) await climb(addGroups(groups, page), depth + 1);
       }
     }
@@ -38,22 +38,22 @@ export function workspaceGroups(
 }
 
 /** One claim for each schema in which the user has values. */
-export async function workspaceClaims(world: Asking, workspace: Workspace, user: string): Promise<Claims> {
+export async function workspaceClaims(external: Asking, workspace: Workspace, user: string): Promise<Claims> {
   const query = encodeForm({
     projection: 'custom',
     customFieldMask: workspace.schemas,
     fields: 'customSchemas',
   });
   const url = `${DIRECTORY}/users/${encodeURIComponent(user)}?${query}`;
-  const { customSchemas = {} } = await withGoogleToken(world, workspace, (token) =>
-    call(world, authorized(token, url)),
+  const { customSchemas = {} } = await withGoogleToken(external, workspace, (token) =>
+    call(external, authorized(token, url)),
   );
   if (isObject(customSchemas) && Object.values(customSchemas).every(isObject)) return customSchemas;
   throw new Fault('the custom schemas are malformed');
 }
 
 function parentsOf(
-  world: Asking,
+  external: Asking,
   token: string,
   { domain }: Workspace,
   userKey: string,
@@ -63,7 +63,7 @@ function parentsOf(
     const query = encodeForm({ userKey, domain, pageToken, fields: 'nextPageToken,groups(email)' });
     // Google omits an empty list.
     const { groups = [], nextPageToken } = await call(
-      world,
+      external,
       authorized(token, `${DIRECTORY}/groups?${query}`),
     );
     return { items: groups, next: nextPageToken };

@@ -50,14 +50,14 @@ async function ask({ view, fields, request }: Context<typeof jwtOidcAuthUrl>): P
   return { config, name, role, redirectUri, clientNonce, remoteAddress };
 }
 
-async function reach(question: Question, world: ExternalContext): Promise<string> {
+async function reach(question: Question, external: ExternalContext): Promise<string> {
   try {
-    return await addressFor(question, world);
+    return await addressFor(question, external);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
     const fields = { role: question.name, reason };
-    world.env.log.named('auth.oidc').write('warn', 'could not start an OIDC login', fields);
+    external.env.log.named('auth.oidc').write('warn', 'could not start an OIDC login', fields);
     if (failure instanceof Outage)
       throw new Refusal(OUTAGE_STATUS, 'the OIDC provider is unavailable; try again');
     return '';
@@ -69,16 +69,16 @@ async function handle(_call: Context<typeof jwtOidcAuthUrl>, address: string): P
 }
 
 /** Throws Fault when the role does not allow the redirect URI, or the issuer is not known. */
-async function addressFor(question: Question, world: ExternalContext): Promise<string> {
+async function addressFor(question: Question, external: ExternalContext): Promise<string> {
   const { config, role, name, clientNonce, remoteAddress } = question;
-  const { env } = world;
+  const { env } = external;
   const { bare, namespace } = withoutNamespace(question);
   if (!isAllowedRedirect(bare, role.allowedRedirectUris ?? [])) {
     throw new Fault(`allowed_redirect_uris of the role lacks ${bare.slice(0, 200)}`);
   }
   // The web interface names its own page; a posted answer has to come to this server.
   const redirectUri = config.responseMode === 'form_post' ? bare.replace('ui/vault', 'v1') : bare;
-  const { authorizationEndpoint } = await discover(world, issuerOf(world.instance, config));
+  const { authorizationEndpoint } = await discover(external, issuerOf(external.instance, config));
   if (authorizationEndpoint === '') {
     // Vault answers with the parameters alone, and there are clients that look for them.
     const reason = 'the discovery document has no authorization_endpoint';
@@ -90,7 +90,7 @@ async function addressFor(question: Question, world: ExternalContext): Promise<s
   const [nonce, verifier] = [unguessable(env), implicit ? '' : unguessable(env)];
   const loggedInSince = role.maxAgeMs === 0 ? 0 : env.clock.now() - role.maxAgeMs;
   const known = { role: name, redirectUri, clientNonce, remoteAddress };
-  const state = begin(world, { ...known, nonce, verifier, loggedInSince });
+  const state = begin(external, { ...known, nonce, verifier, loggedInSince });
   const parameters = encodeForm({
     client_id: config.clientId,
     code_challenge: verifier && challengeOf(env, verifier),

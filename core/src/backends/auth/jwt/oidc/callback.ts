@@ -70,28 +70,28 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { config, state, code, clientNonce, remoteAddress };
 }
 
-async function reach(question: Question, world: ExternalContext): Promise<Finding> {
+async function reach(question: Question, external: ExternalContext): Promise<Finding> {
   const { config, state, clientNonce, remoteAddress } = question;
-  const login = end(world, state);
+  const login = end(external, state);
   if (login === undefined || !hasBrowserLogins(config)) throw failed(NO_STATE);
   if (login.clientNonce !== '' && login.clientNonce !== clientNonce) throw badRequest('invalid client_nonce');
-  const role = await world.read((view) => getRole(view, login.role));
+  const role = await external.read((view) => getRole(view, login.role));
   if (role === undefined) throw failed('Role could not be found');
   checkBoundCidrs(role.token, remoteAddress);
   try {
-    const discovery = await discover(world, issuerOf(world.instance, config));
-    return { config, name: login.role, ...(await claimsOf(world, question, login, role, discovery)) };
+    const discovery = await discover(external, issuerOf(external.instance, config));
+    return { config, name: login.role, ...(await claimsOf(external, question, login, role, discovery)) };
   } catch (failure) {
     const reason = reasonOf(failure);
     // Clients repeat the request after a 500.
     if (failure instanceof Outage || (failure instanceof Refusal && failure.status === OUTAGE_STATUS))
-      resume(world, state, login);
+      resume(external, state, login);
     throw reason === undefined ? failure : exchangeFailed(reason, statusForFailure(failure));
   }
 }
 
 async function claimsOf(
-  world: ExternalContext,
+  external: ExternalContext,
   { config, code: given }: Question,
   login: StartedLogin,
   role: Role,
@@ -101,28 +101,28 @@ async function claimsOf(
   const posted = login.posted?.idToken ?? '';
   if (code === '' && posted === '') throw failed('No code or id_token received.');
   if (code !== '' && login.redeemed?.code !== code)
-    login.redeemed = { code, ...(await exchange(world, config, discovery, login, code)) };
+    login.redeemed = { code, ...(await exchange(external, config, discovery, login, code)) };
   const { idToken, accessToken } = (code !== '' && login.redeemed) || { idToken: posted, accessToken: '' };
-  const claims = await provenClaims(world, idToken, { config, discovery, role, login, accessToken, code });
+  const claims = await provenClaims(external, idToken, { config, discovery, role, login, accessToken, code });
   if (typeof claims === 'string') {
     throw code === '' ? badRequest(`Token verification failed. ${claims}`) : exchangeFailed(claims);
   }
   const { nonce: _, ...proven } = claims;
-  const all = { ...proven, ...(await moreClaims(world, discovery, accessToken, claims, role)) };
+  const all = { ...proven, ...(await moreClaims(external, discovery, accessToken, claims, role)) };
   if (role.verboseLogging) {
-    world.env.log.named('auth.oidc').write('debug', 'claims of a login', { claims: JSON.stringify(all) });
+    external.env.log.named('auth.oidc').write('debug', 'claims of a login', { claims: JSON.stringify(all) });
   }
-  const fetched = await lookUp(world, config, role, all, { token: accessToken, from: 'issuer' });
+  const fetched = await lookUp(external, config, role, all, { token: accessToken, from: 'issuer' });
   if (role.verboseLogging && fetched.lookup !== undefined) {
     const found = JSON.stringify({ groups: fetched.groups, claims: fetched.claims });
-    world.env.log.named('auth.oidc').write('debug', 'directory data of a login', { found });
+    external.env.log.named('auth.oidc').write('debug', 'directory data of a login', { found });
   }
   return { claims: all, fetched };
 }
 
 /** A login does without what the issuer says besides, unless an outage withholds a claim that the role needs. */
 async function moreClaims(
-  world: ExternalContext,
+  external: ExternalContext,
   discovery: Discovery,
   accessToken: string,
   claims: Claims,
@@ -130,11 +130,11 @@ async function moreClaims(
 ): Promise<Claims> {
   if (discovery.userinfoEndpoint === '' || accessToken === '') return {};
   try {
-    return await userInfo(world, discovery, accessToken, claims['sub']);
+    return await userInfo(external, discovery, accessToken, claims['sub']);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
-    world.env.log.named('auth.oidc').write('warn', 'the issuer returned no user info', { reason });
+    external.env.log.named('auth.oidc').write('warn', 'the issuer returned no user info', { reason });
     if (failure instanceof Outage && lacksClaim(role, claims)) throw failure;
     return {};
   }
@@ -175,8 +175,8 @@ async function askPosted({ view, fields }: Call): Promise<Posted> {
   return { state, code, idToken };
 }
 
-async function reachPosted({ state, code, idToken }: Posted, world: ExternalContext): Promise<boolean> {
-  return post(world, state, { code, idToken });
+async function reachPosted({ state, code, idToken }: Posted, external: ExternalContext): Promise<boolean> {
+  return post(external, state, { code, idToken });
 }
 
 async function handlePosted({ mount, fields }: Call, taken: boolean): Promise<Response> {

@@ -33,7 +33,7 @@ const USER_INFO_MS_MAX = 10_000;
  * the first was refused, as from Vault.
  */
 export async function exchange(
-  world: Asking,
+  external: Asking,
   config: Config,
   discovery: Discovery,
   login: StartedLogin,
@@ -50,7 +50,7 @@ export async function exchange(
   };
   const reasons = new Set<string>();
   for (const inForm of onlyInForm ? [true, false] : [false, true]) {
-    const reply = await answerOfSingleUse(world, questionFor(config, discovery, grant, inForm));
+    const reply = await answerOfSingleUse(external, questionFor(config, discovery, grant, inForm));
     const answer = tokensIn(reply);
     if ('idToken' in answer) return answer;
     if (isTransientStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
@@ -107,13 +107,13 @@ function encoded(text: string): string {
 
 /** More claims of the same person. Throws Fault with why there are none. */
 export async function userInfo(
-  world: Asking,
+  external: Asking,
   { userinfoEndpoint, keys }: Discovery,
   accessToken: string,
   subject: unknown,
 ): Promise<Claims> {
   const reply = await answerOf(
-    world,
+    external,
     {
       method: 'GET',
       url: userinfoEndpoint,

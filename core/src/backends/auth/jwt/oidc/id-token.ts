@@ -31,22 +31,22 @@ export type Proof = {
 };
 
 /** The claims of a token that holds for this login, or why it does not. */
-export async function provenClaims(world: Asking, text: string, proof: Proof): Promise<Claims | string> {
+export async function provenClaims(external: Asking, text: string, proof: Proof): Promise<Claims | string> {
   const token = readToken(text);
   if (typeof token === 'string') return token;
   const { config, discovery, role, login } = proof;
   const algorithms = config.algorithms.length > 0 ? config.algorithms : ['RS256'];
   if (!algorithms.includes(token.algorithm)) return `id token signed with unsupported algorithm`;
-  const wrong = await unsigned(world, token, discovery.keys);
+  const wrong = await unsigned(external, token, discovery.keys);
   if (wrong !== undefined) return wrong;
   const { claims } = token;
   if (!claims['exp']) return 'the exp claim is missing';
   const expected = { subject: '', audiences: role.boundAudiences ?? [], leeways: LEEWAYS };
   return (
-    wrongClaim(claims, { ...expected, issuer: discovery.issuer }, world.env.clock.now()) ??
+    wrongClaim(claims, { ...expected, issuer: discovery.issuer }, external.env.clock.now()) ??
     wrongParty(claims, config.clientId) ??
     wrongLogin(claims, login) ??
-    wrongHash(world.env, token.algorithm, claims, proof) ??
+    wrongHash(external.env, token.algorithm, claims, proof) ??
     claims
   );
 }

@@ -43,43 +43,51 @@ const INSTANCES = {
 };
 
 /** In the instance that the connection keeps. */
-export function inKeptInstance<T>(world: ExternalContext, target: PluginTarget, work: Work<T>): Promise<T> {
+export function inKeptInstance<T>(
+  external: ExternalContext,
+  target: PluginTarget,
+  work: Work<T>,
+): Promise<T> {
   const { plugin, connection, login } = target;
-  const config = configOf(world.env, connection, login);
+  const config = configOf(external.env, connection, login);
   const user = { ...INSTANCES, plugin, key: connection.name, revision: JSON.stringify(config) };
   const run = async (instance: Instance) => {
-    instance.initialized ??= initialize(world, instance, config, connection.verifies).catch(
+    instance.initialized ??= initialize(external, instance, config, connection.verifies).catch(
       (error: unknown) => {
         instance.initialized = undefined;
         throw error;
       },
     );
-    await orAborted(instance.initialized, world.signal);
-    if (instance.isDenied && connection.verifies) await tryInitialize(world, target, true);
+    await orAborted(instance.initialized, external.signal);
+    if (instance.isDenied && connection.verifies) await tryInitialize(external, target, true);
     instance.isDenied = false;
-    return work(usersOf(world, target, instance.database, () => testLogin(world, target, instance)));
+    return work(usersOf(external, target, instance.database, () => testLogin(external, target, instance)));
   };
-  return world.instance.plugins.use(user, world.signal, run).catch(unavailable);
+  return external.instance.plugins.use(user, external.signal, run).catch(unavailable);
 }
 
 /** Logs in anew. */
-export function inFreshInstance<T>(world: ExternalContext, target: PluginTarget, work: Work<T>): Promise<T> {
-  return transiently(world, target, async (instance) => {
-    await initialize(world, instance, configOf(world.env, target.connection, target.login), true);
-    return work(usersOf(world, target, instance.database, async () => true));
+export function inFreshInstance<T>(
+  external: ExternalContext,
+  target: PluginTarget,
+  work: Work<T>,
+): Promise<T> {
+  return transiently(external, target, async (instance) => {
+    await initialize(external, instance, configOf(external.env, target.connection, target.login), true);
+    return work(usersOf(external, target, instance.database, async () => true));
   });
 }
 
 /** Has the plugin check the connection's fields, and returns those that it wants added or changed. */
 export async function tryInitialize(
-  world: ExternalContext,
+  external: ExternalContext,
   target: PluginTarget,
   verifies: boolean,
 ): Promise<Json> {
   const { connection, login } = target;
-  const config = configOf(world.env, connection, login);
-  const returned = await transiently(world, target, (instance) =>
-    initialize(world, instance, config, verifies),
+  const config = configOf(external.env, connection, login);
+  const returned = await transiently(external, target, (instance) =>
+    initialize(external, instance, config, verifies),
   );
   // A copy of the password would be shown by reads, and be stale after a rotation.
   const hasPassword = (value: unknown) =>
@@ -110,13 +118,13 @@ export async function releaseUnused({ instance, read }: ExternalContext): Promis
 
 /** One at a time for a connection, because each may need a process. */
 function transiently<T>(
-  world: ExternalContext,
+  external: ExternalContext,
   { plugin, connection }: PluginTarget,
   work: (instance: Instance) => Promise<T>,
 ): Promise<T> {
   const user = { ...INSTANCES, plugin, key: connection.name, isTransient: true };
-  return exclusively(world, `plugin/${connection.name}`, () =>
-    world.instance.plugins.use(user, world.signal, work),
+  return exclusively(external, `plugin/${connection.name}`, () =>
+    external.instance.plugins.use(user, external.signal, work),
   ).catch(unavailable);
 }
 
@@ -138,8 +146,12 @@ async function initialize(
 }
 
 /** False when the database refuses the password, which another cluster may have rotated. */
-async function testLogin(world: ExternalContext, target: PluginTarget, instance: Instance): Promise<boolean> {
-  instance.isDenied = await tryInitialize(world, target, true).then(
+async function testLogin(
+  external: ExternalContext,
+  target: PluginTarget,
+  instance: Instance,
+): Promise<boolean> {
+  instance.isDenied = await tryInitialize(external, target, true).then(
     () => false,
     (error: unknown) => failedAs(error, 'denied'),
   );

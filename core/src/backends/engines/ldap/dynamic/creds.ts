@@ -62,17 +62,17 @@ async function ask(call: Call) {
   return { root, role, life, user, password, creation, rollback };
 }
 
-async function reach(order: Order, world: ExternalContext): Promise<Order> {
+async function reach(order: Order, external: ExternalContext): Promise<Order> {
   const { root, user } = order;
-  const run = () => asRoot(world, root, (session) => create(order, session, world));
+  const run = () => asRoot(external, root, (session) => create(order, session, external));
   try {
-    await (user.isUnique ? run() : exclusively(world, `user/${user.name.toLowerCase()}`, run));
+    await (user.isUnique ? run() : exclusively(external, `user/${user.name.toLowerCase()}`, run));
     return order;
   } catch (error) {
     if (!(error instanceof DirectoryFailure)) throw error;
     const refusal = failure(`failed to create user: ${error.message}`);
     if (error.kind === 'lost') throw refusal;
-    await world.write(async (view) => setUserState(view, user, undefined));
+    await external.write(async (view) => setUserState(view, user, undefined));
     throw new NothingCreated(refusal.status, refusal.errors);
   }
 }
@@ -81,14 +81,14 @@ async function reach(order: Order, world: ExternalContext): Promise<Order> {
 async function create(
   { root, user, creation, rollback }: Order,
   session: DirectorySession,
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<void> {
   if (!user.isUnique) {
     for (const { kind, dn } of creation) {
       if (kind === 'add' && (await find(session, root.connection.settings, { base: dn })).length > 0)
         throw new DirectoryFailure('refused', `the entry ${dn} already exists`);
     }
-    await world.write(async (view) => setUserState(view, user, 'intended'));
+    await external.write(async (view) => setUserState(view, user, 'intended'));
   }
   for (const [at, change] of creation.entries()) {
     await session.change(change).catch(async (error: unknown) => {

@@ -35,16 +35,16 @@ const PAGE_SIZE = 500;
 export const searchDuty: Duty = {
   prefix: CONNECTIONS,
   runsOnSecondary: true,
-  async run(world, _name, mount) {
-    const root = await world.read(getRoot<Config>);
+  async run(external, _name, mount) {
+    const root = await external.read(getRoot<Config>);
     if (root === undefined || !hasRootAccount(root)) return undefined;
     const limits = limitsOf(mount, root.connection.limits);
     const refusals: string[] = [];
-    const next = await searchLost<Listed>(world, mount, {
+    const next = await searchLost<Listed>(external, mount, {
       engine: 'ldap',
       connection: DIRECTORY,
-      list: () => listUsers(world, root, refusals),
-      identifier: async (madeBy) => async (suspect) => identify(world.env, limits, madeBy, suspect),
+      list: () => listUsers(external, root, refusals),
+      identifier: async (madeBy) => async (suspect) => identify(external.env, limits, madeBy, suspect),
     });
     if (refusals.length > 0) throw new DirectoryFailure('refused', refusals.join('; '));
     return next;
@@ -52,12 +52,16 @@ export const searchDuty: Duty = {
 };
 
 /** A search that the directory refuses is added to `refusals`, and does not hide the users of other roles. */
-async function listUsers(world: ExternalContext, root: Root, refusals: string[]): Promise<readonly Listed[]> {
-  const pace = paceOf(world.env);
+async function listUsers(
+  external: ExternalContext,
+  root: Root,
+  refusals: string[],
+): Promise<readonly Listed[]> {
+  const pace = paceOf(external.env);
   const homes = new Map<string, Home & { readonly roles: Role[] }>();
-  for (const key of await world.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {
-    const role = await world.read((view) => getRole(view, key.slice(ROLES.length)));
-    const home = role && homeOf(world.env, role);
+  for (const key of await external.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {
+    const role = await external.read((view) => getRole(view, key.slice(ROLES.length)));
+    const home = role && homeOf(external.env, role);
     if (role !== undefined && home !== undefined) {
       const id = JSON.stringify(home).toLowerCase();
       homes.set(id, { ...home, roles: [...(homes.get(id)?.roles ?? []), role] });
@@ -67,7 +71,7 @@ async function listUsers(world: ExternalContext, root: Root, refusals: string[])
   const users: Listed[] = [];
   for (const { roles, ...home } of homes.values()) {
     const { before, after } = home;
-    for (const { dn } of await asRoot(world, root, (session) =>
+    for (const { dn } of await asRoot(external, root, (session) =>
       entriesOf(session, root, home, roles, refusals),
     )) {
       const value = parseDn(dn)?.[0]?.value ?? '';

@@ -68,16 +68,16 @@ async function isGone(
   return comparisons.length > 0 && (await find(session, root.connection.settings, query)).length === 0;
 }
 
-export async function deleteUser(world: ExternalContext, user: User): Promise<void> {
-  const [root, state] = await world.read(
+export async function deleteUser(external: ExternalContext, user: User): Promise<void> {
+  const [root, state] = await external.read(
     async (view) => [await getRootOfUsers(view), await getUserState(view, user)] as const,
   );
   // The configuration outlasts its users. A name that others may have is deleted only while the engine knows it as its own.
   if (state === undefined && (root === undefined || !user.isUnique)) return;
   if (root === undefined) throw badRequest('missing LDAP configuration');
-  const changes = changesOf(world.env, 'deletion_ldif', user.deletion, user);
-  await asRoot(world, root, async (session) => {
-    const isNew = state === 'leased' && mayLag(world.env, user.issueTime);
+  const changes = changesOf(external.env, 'deletion_ldif', user.deletion, user);
+  await asRoot(external, root, async (session) => {
+    const isNew = state === 'leased' && mayLag(external.env, user.issueTime);
     const missing = isNew ? await unreplicated(session, root, changes) : undefined;
     await undo(session, root, changes);
     if (missing !== undefined)
@@ -86,7 +86,7 @@ export async function deleteUser(world: ExternalContext, user: User): Promise<vo
         `the entry ${missing} is new, and may not have reached this server yet`,
       );
   });
-  await world.write(async (view) => {
+  await external.write(async (view) => {
     // A deletion may only disable the entry.
     if (user.isUnique && !changes.some(({ kind }) => kind === 'delete')) noteLeftBehind(view, user);
     setUserState(view, user, undefined);

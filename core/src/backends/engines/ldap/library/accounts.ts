@@ -77,39 +77,42 @@ export async function storeAccount(
 }
 
 export function isReady(
-  world: Pick<ExternalContext, 'epochs'>,
+  external: Pick<ExternalContext, 'epochs'>,
   account: Account,
 ): account is Account & { kind: 'ready' } {
-  return account.kind === 'ready' && account.epoch === currentEpoch(world);
+  return account.kind === 'ready' && account.epoch === currentEpoch(external);
 }
 
 /**
  * Gives an account a password that nobody has seen, unless it has one or is lent. `loanId` ends that loan, but only once its
  * password has stopped working.
  */
-export function makeReady(world: ExternalContext, place: string, loanId?: string): Promise<void> {
+export function makeReady(external: ExternalContext, place: string, loanId?: string): Promise<void> {
   const isDue = (account: Account | undefined): account is Account =>
     account !== undefined &&
-    (account.kind === 'lent' ? account.loan.id === loanId : !isReady(world, account));
-  return exclusively(world, `lending/${place}`, async () => {
-    const account = await world.read((view) => getAccount(view, place));
+    (account.kind === 'lent' ? account.loan.id === loanId : !isReady(external, account));
+  return exclusively(external, `lending/${place}`, async () => {
+    const account = await external.read((view) => getAccount(view, place));
     if (!isDue(account)) return;
-    const root = await world.read(needRoot);
+    const root = await external.read(needRoot);
     const { connection } = root;
-    const password = newPassword(world.env.entropy, await world.readAll((tx) => policyOf(tx, connection)));
-    await asRoot(world, root, async (session) => {
+    const password = newPassword(
+      external.env.entropy,
+      await external.readAll((tx) => policyOf(tx, connection)),
+    );
+    await asRoot(external, root, async (session) => {
       const dn = await dnOfAccount(session, connection.settings, account);
-      await setPassword(world, session, connection, dn, password);
+      await setPassword(external, session, connection, dn, password);
     });
-    await world.write(async (view) => {
+    await external.write(async (view) => {
       const now = await getAccount(view, place);
       if (now === undefined) return;
       if (!isDue(now)) throw failure('another request changed the account concurrently; try again');
-      await storeAccount(view, world.env, place, {
+      await storeAccount(view, external.env, place, {
         kind: 'ready',
         name: account.name,
         password,
-        epoch: currentEpoch(world),
+        epoch: currentEpoch(external),
       });
     });
   });
@@ -117,31 +120,31 @@ export function makeReady(world: ExternalContext, place: string, loanId?: string
 
 export const lendingDuty: Duty = {
   prefix: ACCOUNTS,
-  async run(world, place) {
-    const account = await world.read((view) => getAccount(view, place));
+  async run(external, place) {
+    const account = await external.read((view) => getAccount(view, place));
     const loan = account?.kind === 'lent' ? account.loan : undefined;
-    if (loan !== undefined && world.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
-    if (!keepsPassword(world, account)) await makeReady(world, place, loan?.id);
-    else if (account.epoch !== currentEpoch(world)) await enterEpoch(world, place);
+    if (loan !== undefined && external.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
+    if (!keepsPassword(external, account)) await makeReady(external, place, loan?.id);
+    else if (account.epoch !== currentEpoch(external)) await enterEpoch(external, place);
     return undefined;
   },
 };
 
 /** Whether it is available, and no check-out can have been lost. */
 function keepsPassword(
-  world: ExternalContext,
+  external: ExternalContext,
   account: Account | undefined,
 ): account is Account & { epoch: string } {
   // Release 0.3.0 converted accounts without an epoch.
   if (account?.kind === 'imported' && account.epoch === '') return true;
-  return account !== undefined && 'epoch' in account && isLosslessSince(world, account.epoch);
+  return account !== undefined && 'epoch' in account && isLosslessSince(external, account.epoch);
 }
 
 /** After a planned migration or a switchover. It drops a stored password, which every cluster of the former epoch has. */
-function enterEpoch(world: ExternalContext, place: string): Promise<void> {
-  return world.write(async (view) => {
-    const [account, epoch] = [await getAccount(view, place), currentEpoch(world)];
-    if (keepsPassword(world, account) && account.epoch !== epoch)
+function enterEpoch(external: ExternalContext, place: string): Promise<void> {
+  return external.write(async (view) => {
+    const [account, epoch] = [await getAccount(view, place), currentEpoch(external)];
+    if (keepsPassword(external, account) && account.epoch !== epoch)
       putJson(view, ACCOUNTS + place, { kind: 'imported', name: account.name, epoch } satisfies Account);
   });
 }

@@ -120,10 +120,10 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
 }
 
 /** One account that the directory refuses does not block the others. */
-async function prepareAny(places: readonly string[], world: ExternalContext): Promise<true> {
+async function prepareAny(places: readonly string[], external: ExternalContext): Promise<true> {
   for (const [at, place] of places.entries()) {
     try {
-      await makeReady(world, place);
+      await makeReady(external, place);
       break;
     } catch (error) {
       if (at === places.length - 1 || !failedAs(error, 'refused'))
@@ -175,9 +175,9 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
 function checkingIn(isForced: boolean) {
   return withExternalCall({
     prepare: (call: CheckIn) => loansToEnd(call, isForced),
-    async call({ loans, warnings }, world) {
+    async call({ loans, warnings }, external) {
       for (const { name, place, id } of loans)
-        await makeReady(world, place, id).catch(refuseWith(`failed to check in "${name}"`));
+        await makeReady(external, place, id).catch(refuseWith(`failed to check in "${name}"`));
       return { data: { check_ins: loans.map(({ name }) => name) }, warnings };
     },
     handle: async (_call, response) => response,
@@ -209,9 +209,9 @@ function shownAccount(account: Account): Json {
 }
 
 /** A lease that outlives its check-in ends no later loan. After a demotion the new primary ends the loan, at its maximum TTL. */
-export async function endLoan(world: ExternalContext, { place, id }: Borrowed): Promise<void> {
-  if ((await loanAt(world.read, place))?.id === id && (await writesMount(world)))
-    await makeReady(world, place, id);
+export async function endLoan(external: ExternalContext, { place, id }: Borrowed): Promise<void> {
+  if ((await loanAt(external.read, place))?.id === id && (await writesMount(external)))
+    await makeReady(external, place, id);
 }
 
 export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: Borrowed) {

@@ -115,22 +115,22 @@ function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet, old: LibrarySet | u
 }
 
 /** No password changes until every new account is found, and the set is stored. */
-async function write({ root, old, set, added, state }: Order, world: ExternalContext): Promise<true> {
-  const { env } = world;
+async function write({ root, old, set, added, state }: Order, external: ExternalContext): Promise<true> {
+  const { env } = external;
   const replace = (from: LibrarySet | undefined, to: LibrarySet | undefined) =>
-    world.write(async (view) => {
+    external.write(async (view) => {
       if (!sameJson(await getSet(view, set.name), from))
         throw badRequest('another request changed this library set concurrently; try again');
       await storeSet({ view, env }, set.name, to, state);
     });
   if (added.length > 0) {
-    await asRoot(world, root, async (session) => {
+    await asRoot(external, root, async (session) => {
       for (const name of added) await dnOfAccount(session, root.connection.settings, { name });
     }).catch(refuseWith('failed to find the service accounts'));
   }
   await replace(old, set);
   for (const [at, account] of added.entries()) {
-    await makeReady(world, placeOf(env, set.name, account)).catch(async (error: unknown) => {
+    await makeReady(external, placeOf(env, set.name, account)).catch(async (error: unknown) => {
       // Once a password has changed, the set stays and the job rotates the rest.
       const isUndone = at === 0 && failedAs(error, 'refused', 'denied', 'unreached');
       if (isUndone) await replace(set, old);

@@ -48,8 +48,8 @@ async function atOnce(call: Call): Promise<Response | undefined> {
   return warnings && { data, warnings };
 }
 
-async function catchUp(role: StaticRole, world: ExternalContext): Promise<readonly string[]> {
-  return attend(world, accountOf(role), dueTimeOf(world, role)).then(
+async function catchUp(role: StaticRole, external: ExternalContext): Promise<readonly string[]> {
+  return attend(external, accountOf(role), dueTimeOf(external, role)).then(
     () => [],
     (error: unknown) => {
       if (!(error instanceof DirectoryFailure || error instanceof Refusal)) throw error;
@@ -70,8 +70,8 @@ export const staticCredRoutes = [
   route(ldapRotateRole, {
     update: withExternalCall({
       prepare: async (call: Call) => accountOf(await roleOf(call, "role doesn't exist")),
-      call: (account, world) =>
-        rotate(world, account).catch(
+      call: (account, external) =>
+        rotate(external, account).catch(
           refuseWith('unable to finish rotating credentials; it is safe to try again'),
         ),
       handle: async () => NO_CONTENT,

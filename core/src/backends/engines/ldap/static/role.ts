@@ -59,8 +59,8 @@ export function shownRole({ dn, username, schedule: { periodMs, cron, windowMs }
 
 export const staticDuty: Duty = {
   prefix: STATIC_ROLES,
-  async run(world, name) {
-    const role = await world.read((view) => getStaticRole(view, name));
-    return role && attend(world, accountOf(role), dueTimeOf(world, role));
+  async run(external, name) {
+    const role = await external.read((view) => getStaticRole(view, name));
+    return role && attend(external, accountOf(role), dueTimeOf(external, role));
   },
 };

@@ -84,12 +84,12 @@ async function newRole(call: Call): Promise<StaticRole> {
 /** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
 async function create(
   { role, current }: { role: StaticRole; current: string },
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<true> {
-  const { env } = world;
+  const { env } = external;
   const account = accountOf(role);
   const time = env.clock.now();
-  await world.write(async (view) => {
+  await external.write(async (view) => {
     if ((await getStaticRole(view, role.name)) !== undefined)
       throw badRequest('another request created this role concurrently; try again');
     await storeStaticRole({ view, env }, role.name, role);
@@ -99,13 +99,13 @@ async function create(
       salt,
       time,
       isRotated: false,
-      epoch: currentEpoch(world),
+      epoch: currentEpoch(external),
     });
     await setPlan(view, account.owner, { time: time + FOLLOW_UP_MS });
   });
   if (role.skipsImportRotation) return true;
-  return rotate(world, account).catch(async (error: unknown) => {
-    await world.write(async (view) => {
+  return rotate(external, account).catch(async (error: unknown) => {
+    await external.write(async (view) => {
       const password = await getPassword(view, account.owner);
       if (password?.pending === undefined && !password?.isRotated)
         await storeStaticRole({ view, env }, role.name, undefined);

@@ -33,12 +33,12 @@ function contactsIn(payload: Json | undefined, before: readonly string[]): reado
 
 export function newAccount(message: Message): Promise<Response> {
   const {
-    world,
+    world: external,
     directory,
     payload,
     key: { jwk, thumbprint },
   } = message;
-  return world.write(async (view) => {
+  return external.write(async (view) => {
     const known = await accountWithKey(view, { directory: directory.path, thumbprint });
     if (known !== undefined) {
       checkStanding(directory, known);
@@ -47,14 +47,14 @@ export function newAccount(message: Message): Promise<Response> {
     if (payload?.['onlyReturnExisting'] === true)
       throw problem('accountDoesNotExist', 'no account has this key');
     const account: Account = {
-      id: uuid(world.env.entropy),
+      id: uuid(external.env.entropy),
       directory: directory.path,
       jwk,
       thumbprint,
       status: 'valid',
       contact: contactsIn(payload, []),
       externalId: await spendExternalKey(view, message),
-      activeTime: world.env.clock.now(),
+      activeTime: external.env.clock.now(),
     };
     putAccount(view, account);
     return answer(directory, account, 201);
@@ -62,7 +62,7 @@ export function newAccount(message: Message): Promise<Response> {
 }
 
 export function changeAccount(message: Message): Promise<Response> {
-  const { world, directory, payload, fields } = message;
+  const { world: external, directory, payload, fields } = message;
   return asAccount(message, async (view, old) => {
     if (fields.kid !== old.id) throw problem('unauthorized', 'this is the URL of another account');
     const account: Account = {
@@ -70,7 +70,7 @@ export function changeAccount(message: Message): Promise<Response> {
       contact: contactsIn(payload, old.contact),
       ...(payload?.['status'] === 'deactivated' && {
         status: 'deactivated',
-        activeTime: world.env.clock.now(),
+        activeTime: external.env.clock.now(),
       }),
     };
     if (payload !== undefined) putAccount(view, account);

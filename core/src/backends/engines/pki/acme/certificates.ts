@@ -113,13 +113,13 @@ const REASONS: readonly unknown[] = [0, 1, 2, 3, 4, 5, 9, 10];
 
 /** By the account that ordered the certificate, or by its own key. */
 export function revokeOrdered(message: Message): Promise<Response> {
-  const { world, payload, key, accountId } = message;
+  const { world: external, payload, key, accountId } = message;
   const revoke = async (view: Tx, account?: Account): Promise<Response> => {
     const given = readCertificate(fromBase64(textAt(payload, 'certificate')) ?? EMPTY);
     if (given === undefined) throw problem('malformed', '"certificate" must be DER in base64url');
     if (!REASONS.includes(payload?.['reason'] ?? 0))
       throw problem('badRevocationReason', `the reason must be one of ${REASONS.join(', ')}`);
-    const place = { view, env: world.env };
+    const place = { view, env: external.env };
     const certificate = await brought(place, given);
     const serial = serialHex(certificate.serial);
     const isOwner = account
@@ -137,5 +137,5 @@ export function revokeOrdered(message: Message): Promise<Response> {
     if (!data) throw problem('malformed', 'refusing to revoke expired certificate');
     return { bare: data };
   };
-  return accountId === undefined ? world.write((view) => revoke(view)) : asAccount(message, revoke);
+  return accountId === undefined ? external.write((view) => revoke(view)) : asAccount(message, revoke);
 }

@@ -113,7 +113,7 @@ export async function answerChallenge(message: Message): Promise<Response> {
 
 export async function answerAuthorization(message: Message): Promise<Response> {
   const {
-    world,
+    world: external,
     payload,
     fields: { auth_id = '' },
   } = message;
@@ -125,7 +125,7 @@ export async function answerAuthorization(message: Message): Promise<Response> {
   return {
     bare: {
       identifier: { ...identifier, value: hostIn(identifier) },
-      status: world.env.clock.now() > order.expireTime ? 'expired' : status,
+      status: external.env.clock.now() > order.expireTime ? 'expired' : status,
       expires: rfc3339(order.expireTime),
       challenges: types.map((type) => shownChallenge(message, authorization, type)),
       ...(hostIn(identifier) !== identifier.value && { wildcard: true }),

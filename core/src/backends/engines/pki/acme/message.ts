@@ -34,19 +34,19 @@ export function accountUrl({ url }: Directory, id: string): string {
 }
 
 export async function verifiedMessage(exchange: Exchange, fields: MessageFields): Promise<Message> {
-  const { world, directory } = exchange;
+  const { world: external, directory } = exchange;
   const jws = readJws(fields, exchange.url);
   const kid = textAt(jws.header, 'kid');
   if ((kid === '') === !jws.header['jwk'])
     throw problem('malformed', "the header needs either 'jwk' or 'kid'");
-  spendNonce(world, textAt(jws.header, 'nonce'));
+  spendNonce(external, textAt(jws.header, 'nonce'));
   // The id alone counts, so that accounts outlive a new address of the cluster.
   const account =
     kid === ''
       ? undefined
-      : await world.read((view) => knownAccount(view, directory, kid.slice(kid.lastIndexOf('/') + 1)));
-  const key = clientKey(world.env, account?.jwk ?? jws.header['jwk']);
-  await checkSignature(world.env, jws, key);
+      : await external.read((view) => knownAccount(view, directory, kid.slice(kid.lastIndexOf('/') + 1)));
+  const key = clientKey(external.env, account?.jwk ?? jws.header['jwk']);
+  await checkSignature(external.env, jws, key);
   return { ...exchange, fields, payload: jws.payload, key, accountId: account?.id };
 }
 
@@ -65,10 +65,10 @@ export function checkStanding({ config }: Directory, account: Account): void {
 
 /** A transaction for the account that signed, while it is valid and still has that key. */
 export function asAccount<T>(
-  { world, directory, accountId, key }: Message,
+  { world: external, directory, accountId, key }: Message,
   work: (view: Tx, account: Account) => Promise<T>,
 ): Promise<T> {
-  return world.write(async (view) => {
+  return external.write(async (view) => {
     if (accountId === undefined) throw problem('malformed', "this request needs the 'kid' of an account");
     const account = await knownAccount(view, directory, accountId);
     if (account.thumbprint !== key.thumbprint)

@@ -28,13 +28,13 @@ export function orderStatus({ clock }: Env, order: Order): 'pending' | 'ready' |
   return statuses.includes('pending') ? 'pending' : 'ready';
 }
 
-export function orderAnswer({ world, directory }: Exchange, order: Order, status = 200): Response {
+export function orderAnswer({ world: external, directory }: Exchange, order: Order, status = 200): Response {
   const location = `${directory.url}order/${order.id}`;
   return {
     status,
     headers: { location },
     bare: {
-      status: orderStatus(world.env, order),
+      status: orderStatus(external.env, order),
       expires: rfc3339(order.expireTime),
       identifiers: order.authorizations.map(({ identifier }) => identifier),
       authorizations: order.authorizations.map((_, at) => `${directory.url}authorization/${order.id}.${at}`),

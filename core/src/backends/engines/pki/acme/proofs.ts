@@ -66,11 +66,11 @@ export function isOnLoopback(url: string): boolean {
 
 /** Undefined when the proof is there. */
 export async function missingProof(
-  { world, directory, key }: Message,
+  { world: external, directory, key }: Message,
   { identifier, token }: Authorization,
   type: ChallengeType,
 ): Promise<Refusal | undefined> {
-  const { validation } = world.outside;
+  const { validation } = external.outside;
   if (validation === undefined)
     return problem('connection', 'outbound connections are disabled on this server');
   const authorization = `${token}.${key.thumbprint}`;
@@ -82,10 +82,10 @@ export async function missingProof(
     allowsLoopback: isOnLoopback(directory.url),
     token,
     authorization,
-    digest: world.env.crypto.sha256(utf8(authorization)),
+    digest: external.env.crypto.sha256(utf8(authorization)),
   };
   const subject = `${type} for ${identifier.value}`;
-  return PROOFS[type](validation, wanted, world.signal).then(
+  return PROOFS[type](validation, wanted, external.signal).then(
     (wrong) => (wrong ? problem('incorrectResponse', `${subject}: ${wrong}`) : undefined),
     (failure: Error) => problem(type === 'dns-01' ? 'dns' : 'connection', `${subject}: ${failure.message}`),
   );

@@ -69,22 +69,22 @@ type AcmeEndpoint = (typeof pkiAcmeStart | typeof pkiAcmeMessage)[number];
 function exchanging<E extends AcmeEndpoint>(
   answer: (exchange: Exchange, call: Context<E>) => Promise<Response>,
 ): Handler<E> {
-  const answered = async (call: Context<E>, world: ExternalContext): Promise<Response> => {
+  const answered = async (call: Context<E>, external: ExternalContext): Promise<Response> => {
     const { env, defaultLeaseTtlMs, maxLeaseTtlMs, request, mount } = call;
     // Both endpoints have these parameters.
-    const directory = await world.read((view) => directoryAt(view, call.fields as DirectoryParameters));
+    const directory = await external.read((view) => directoryAt(view, call.fields as DirectoryParameters));
     const url = directory.url + request.path.slice(mount.path.length + directory.path.length);
     const response = await answer(
-      { world, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url },
+      { world: external, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url },
       call,
     );
     return { ...response, headers: { link: `<${directory.url}directory>;rel="index"`, ...response.headers } };
   };
   return withExternalCall<E, Context<E>, Response>({
     prepare: async (call) => call,
-    async call(call, world) {
-      const response = await answered(call, world).catch(problemAnswer);
-      return { ...response, headers: { ...response.headers, 'replay-nonce': newNonce(world) } };
+    async call(call, external) {
+      const response = await answered(call, external).catch(problemAnswer);
+      return { ...response, headers: { ...response.headers, 'replay-nonce': newNonce(external) } };
     },
     handle: async (_, response) => response,
   });
