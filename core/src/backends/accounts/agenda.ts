@@ -1,17 +1,18 @@
-/** When the engine next attends to each of its tasks. An index by time spares the job a look at every role. */
+/** The agenda: when each background task of a mount is next due. It is indexed by time, so the job need not read every role. */
 
 import { EMPTY } from '../../base/bytes.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 
-/** The kind of duty, and the name of what it is about, such as a static role. That name may hold slashes. */
+/** Identifies a task: the kind of duty, then the name of its subject, such as a static role. That name may contain slashes. */
 export type Task = `${string}/${string}`;
 
+/** When a task is next due, and how its recent attempts went. */
 export type Plan = {
   /** ms since 1970. */
   readonly time: number;
-  /** Of the attempts since the last good one. */
+  /** The number of failed attempts since the last success. */
   readonly failures?: number;
   readonly error?: string;
 };
@@ -19,15 +20,15 @@ export type Plan = {
 export const AT_ONCE: Plan = { time: 0 };
 
 export const PLANS = 'plan/';
-/** No task has this name, which lacks a slash. */
+/** The key of the last claim. It cannot collide with a task, because task names contain a slash. */
 export const LAST_CLAIM: string = `${PLANS}last-claim`;
 export const DUE = 'due/';
 const TIME_DIGITS = 15;
 
-/** A local path. The mount's agenda is the primary's, so a performance secondary plans its searches here. */
+/** The local path under which a performance secondary schedules its searches. The mount's own agenda belongs to the primary. */
 export const SECONDARY_AGENDA = 'secondary/';
 
-/** The view in which this cluster plans its own tasks. */
+/** Returns the storage view in which this cluster schedules its own tasks. */
 export function agendaOf(view: Tx, isWritable: boolean): Tx;
 export function agendaOf(view: ReadTx, isWritable: boolean): ReadTx;
 export function agendaOf(view: ReadTx, isWritable: boolean): ReadTx {
@@ -38,7 +39,7 @@ export function getPlan(view: ReadTx, task: Task): Promise<Plan | undefined> {
   return getJson(view, PLANS + task);
 }
 
-/** Undefined takes the task off the agenda. */
+/** Schedules a task. An undefined plan removes it from the agenda. */
 export async function setPlan(view: Tx, task: Task, plan: Plan | undefined): Promise<void> {
   const before = await getPlan(view, task);
   if (before !== undefined) {

@@ -19,7 +19,7 @@ const ITEMS_PER_PAGE = 500;
 /** An account has up to 5,000 users. */
 const PAGES_MAX = 200;
 
-/** Every item of the list `field` of an IAM action. */
+/** Returns every item of the paginated list `field` of an IAM action. */
 export async function listAll(
   iam: AwsClient,
   action: string,
@@ -37,7 +37,7 @@ export async function listAll(
   throw new AwsFailure('refused', `${action} has more than ${PAGES_MAX} pages`);
 }
 
-/** Oldest first. */
+/** Lists a user's access keys, oldest first. */
 export async function listKeys(iam: AwsClient, UserName: string): Promise<readonly ListedKey[]> {
   return (await listAll(iam, 'ListAccessKeys', { UserName }, 'AccessKeyMetadata'))
     .map((key) => ({
@@ -47,7 +47,10 @@ export async function listKeys(iam: AwsClient, UserName: string): Promise<readon
     .sort((a, b) => a.createTime - b.createTime);
 }
 
-/** With `priorIds`, the keys that the user has, a lost attempt is repeated after its key is deleted. */
+/**
+ * Creates an access key. Given `priorIds`, the user's existing keys, an attempt whose response was lost is retried after its key
+ * is deleted.
+ */
 export async function createKey(
   iam: AwsClient,
   UserName: string,
@@ -62,12 +65,12 @@ export async function createKey(
   return keysIn(await iam('CreateAccessKey', { UserName }, deleteLost), 'AccessKey');
 }
 
-/** False when IAM does not know the key: it is gone already, or too new. */
+/** Deletes an access key. Returns false if IAM does not know it: it is already deleted, or too new. */
 export async function deleteKey(iam: AwsClient, UserName: string, AccessKeyId: string): Promise<boolean> {
   return (await iam('DeleteAccessKey', { UserName, AccessKeyId }).catch(unlessGone)) !== undefined;
 }
 
-/** Of a request that AWS has failed. */
+/** Returns the HTTP status to report for a request that failed at AWS. */
 export function awsStatus(failure: AwsFailure): number {
   return isAwsOutage(failure) ? OUTAGE_STATUS : 400;
 }
@@ -88,7 +91,7 @@ export function unlessGone(error: unknown): undefined {
   throw error;
 }
 
-/** For `catch`: puts `what` before the reason of an AwsFailure. */
+/** Returns a `catch` handler that prefixes the reason of an AwsFailure with `what`. */
 export function explained(what: string): (error: unknown) => never {
   return (error) => {
     throw error instanceof AwsFailure
@@ -97,7 +100,7 @@ export function explained(what: string): (error: unknown) => never {
   };
 }
 
-/** For `catch`: an AwsFailure becomes the refusal that `refusal` makes of its text. */
+/** Returns a `catch` handler that converts an AwsFailure to a Refusal, using `refusal`. */
 export function refusedAs(refusal: (reason: string, status: number) => Refusal): (error: unknown) => never {
   return (error) => {
     throw error instanceof AwsFailure ? refusal(error.message, awsStatus(error)) : error;

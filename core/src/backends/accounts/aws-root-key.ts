@@ -16,17 +16,17 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from './agenda.ts';
 
 export type RootKey = {
-  /** Both are empty for the server's own credentials. */
+  /** Both parts are empty if the server's own credentials are used. */
   readonly keys: AwsKeys;
   /** When it was stored, ms since 1970. */
   readonly time: number;
   /** A rotation may have created a key that is not stored, for `user` and at about `time`. */
   readonly pending?: { readonly user: string; readonly time: number };
-  /** Serves while AWS refuses `keys`. With `user` a rotation has replaced it, and it has yet to be deleted. */
+  /** The fallback while AWS rejects `keys`. If `user` is set, a rotation has replaced it, and it has yet to be deleted. */
   readonly previous?: { readonly keys: AwsKeys; readonly user?: string };
 };
 
-/** Also the name of its task. */
+/** The storage key of the root key, and the name of its task. */
 export const ROOT_KEY = 'root/key';
 
 export const NO_ROOT_KEY: RootKey = { keys: { accessKeyId: '', secretAccessKey: '' }, time: 0 };
@@ -39,7 +39,10 @@ export function hasOwnKey({ keys }: RootKey): boolean {
   return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
 }
 
-/** Typed clients send an empty text for a field that they leave out, and a rotated key has no other copy. */
+/**
+ * Applies a request's keys to `old`. Empty strings keep the old value: typed clients send them for omitted fields, and a rotated
+ * key has no other copy.
+ */
 export function changedKeys(
   {
     access_key,
@@ -53,7 +56,7 @@ export function changedKeys(
   };
 }
 
-/** Stores an operator's key, and gives the warnings. */
+/** Stores a key supplied by an operator, and returns any warnings. */
 export function setRootKey(
   view: Tx,
   { keys: before, previous }: RootKey,
@@ -67,8 +70,8 @@ export function setRootKey(
 }
 
 /**
- * A rotation may overtake a request, and AWS accepts a new key only after some seconds: both keys get their turn. `latest` reads
- * the stored key again.
+ * Returns an AWS client that tries both the current and the previous key: a rotation may overtake a request, and AWS accepts a
+ * new key only after some seconds. `latest` rereads the stored key.
  */
 export function withRootKey(
   external: Parameters<typeof awsClient>[0],
@@ -92,7 +95,7 @@ export function withRootKey(
   };
 }
 
-/** The put-back rule of the key together with the entry `settings`, which is also the API path of both. */
+/** Returns the put-back rule for the key together with the entry `settings`, which is also the API path of both. */
 export function rootKeyRows(settings: string, ofSettings: Restrictions): PutBack {
   return {
     kind: 'config',
@@ -103,7 +106,7 @@ export function rootKeyRows(settings: string, ofSettings: Restrictions): PutBack
   };
 }
 
-/** This cluster's key serves until AWS has accepted the lost one. */
+/** Plans the put-back of a root key. This cluster's key stays in use until AWS has accepted the lost one. */
 async function planRoot(at: Mending, rows: LostRows): Promise<PutBackPlan> {
   const { view, env } = at;
   const row = rows.get(ROOT_KEY);
@@ -125,7 +128,7 @@ async function planRoot(at: Mending, rows: LostRows): Promise<PutBackPlan> {
   };
 }
 
-/** The credentials that sign requests after a write, unless that write has brought them. */
+/** Names the credentials that will sign requests after a write, unless that write supplied them. */
 export function keptCredentials(secretKey: string | undefined, keys: AwsKeys): readonly string[] {
   if (secretKey) return [];
   return [keys.secretAccessKey === '' ? 'its own AWS credentials' : 'the stored access key'];

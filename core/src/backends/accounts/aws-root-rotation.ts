@@ -21,13 +21,13 @@ import { failure } from './failure.ts';
 import { mayLag } from './lag.ts';
 import { exclusively } from './locks.ts';
 
-/** IAM at the endpoint of the mount. */
+/** Creates an IAM client for the mount's endpoint. */
 type IamAs = (keys: AwsKeys) => AwsClient;
 
-/** What a rotation needs of the settings of a mount. */
+/** The mount settings that a rotation needs. */
 export type RotationSettings = {
   readonly iamAs: IamAs;
-  /** When a schedule rotates this key; absent or undefined for never. */
+  /** Returns when the schedule next rotates this key; absent or undefined for never. */
   readonly rotationTime?: (root: RootKey) => Promise<number | undefined>;
 };
 
@@ -38,23 +38,23 @@ const PAUSE_MS_MIN = 1000;
 const PAUSE_MS_MAX = 60_000;
 /** A request waits this long for AWS to accept the new key. The job takes over after that. */
 const REQUEST_PAUSES_MAX = 10;
-/** A key that AWS still refuses by then is given up for the previous one. */
+/** If AWS still rejects a new key after this time, the rotation reverts to the previous one. */
 const ACCEPTANCE_MS_MAX = 300_000;
-/** A request that has timed out is no longer carried out by then, and IAM lists its key. */
+/** After this time AWS no longer executes a request that timed out, and IAM lists any key that it created. */
 const PENDING_MS = 35_000;
-/** AWS refuses a signature from a clock that differs more. */
+/** AWS rejects signatures with a larger clock skew. */
 const CLOCK_SKEW_MS = 900_000;
 
-/** A warning while a rotation has yet to delete the previous key. */
-export function stillValid({ previous }: RootKey): readonly string[] {
+/** Returns a warning while a rotation has yet to delete the previous key. */
+export function previousKeyWarnings({ previous }: RootKey): readonly string[] {
   if (previous?.user === undefined) return [];
   return [
     `The previous access key ${previous.keys.accessKeyId} is still valid. It is deleted as soon as AWS accepts the new key and a DR secondary has it.`,
   ];
 }
 
-/** Finishes what a rotation has left, and rotates when the schedule says so. Gives the time at which it is due again. */
-export function attendRootKey(
+/** Completes an unfinished rotation, and rotates when the schedule is due. Returns when the task is next due. */
+export function maintainRootKey(
   external: ExternalContext,
   readSettings: ReadSettings,
 ): Promise<number | undefined> {
@@ -84,7 +84,7 @@ export function rotatingRootKey(readSettings: ReadSettings) {
         .catch(refusedAs(failure)),
     handle: async (_call, root: RootKey) => ({
       data: { access_key: root.keys.accessKeyId },
-      warnings: stillValid(root),
+      warnings: previousKeyWarnings(root),
     }),
   });
 }
@@ -94,7 +94,9 @@ async function rotate(external: ExternalContext, iamAs: IamAs): Promise<RootKey>
   if (!hasOwnKey(before))
     throw badRequest('Cannot call config/rotate-root when either access_key or secret_key is empty');
   if (before.previous !== undefined)
-    throw failure(['The last change of the access key is not finished.', ...stillValid(before)].join(' '));
+    throw failure(
+      ['The last change of the access key is not finished.', ...previousKeyWarnings(before)].join(' '),
+    );
   let root = await withNewKey(external, iamAs, before);
   for (let pauses = 0; pauses < REQUEST_PAUSES_MAX && (await external.areKeysReplicated()); pauses++) {
     try {
@@ -136,12 +138,12 @@ async function withNewKey(external: ExternalContext, iamAs: IamAs, root: RootKey
   return replace(external, intended, next, PAUSE_MS_MIN);
 }
 
-/** Ends as much of an unfinished change as it can now. */
+/** Completes as much of an unfinished change as is possible now. */
 async function settled(external: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time, pending, previous } = root;
   const iam = iamAs(keys);
   if (pending !== undefined) {
-    // A much later key is an operator's.
+    // A key created much later belongs to an operator.
     const lost = (await listKeys(iam, pending.user)).find(
       ({ id, createTime }) => id !== keys.accessKeyId && createTime < pending.time + CLOCK_SKEW_MS,
     );
@@ -191,12 +193,12 @@ function isAccepted(iam: AwsClient): Promise<boolean> {
   );
 }
 
-/** A refusal for want of permission also shows that AWS knows the key. */
+/** Checks that AWS knows the key. A permission error proves that too. */
 async function checkKnown(iam: AwsClient): Promise<void> {
   await iam('GetUser').catch((error: unknown) => hasAwsCode(error, 'AccessDenied') || Promise.reject(error));
 }
 
-/** An operator's write in between wins. The job comes by after `dueInMs`, in case this node stops. */
+/** Replaces the stored key, unless an operator has written one meanwhile. The job runs after `dueInMs`, in case this node stops. */
 function replace(
   external: ExternalContext,
   before: RootKey,

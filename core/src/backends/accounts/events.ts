@@ -25,7 +25,7 @@ export const LDAP_EVENTS = eventFamily('ldap', {
   'check-in': ['library/*/check-in', 'library/*/status'],
 });
 
-/** For `catch`: sends the events of a failure, and throws it again. */
+/** Returns a `catch` handler that sends the events for a failure and rethrows it. */
 export function reporting(
   { instance }: ExternalContext,
   ...events: readonly MountEvent[]

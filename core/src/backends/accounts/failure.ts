@@ -2,12 +2,12 @@
 import { messageOf } from '@holdfast/api/values';
 import { errorList, Refusal, withoutErrorList } from '../../base/refusal.ts';
 
-/** Vault answers with this status and form when an engine cannot do its work. */
+/** Builds the error that Vault returns when an engine's operation fails, with the same status and format. */
 export function failure(reason: string): Refusal {
   return new Refusal(500, errorList([reason]));
 }
 
-/** The bare text of any error. */
+/** Returns the bare message of any error. */
 export function reasonOf(error: unknown): string {
   return withoutErrorList(messageOf(error));
 }

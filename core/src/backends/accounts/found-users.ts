@@ -1,6 +1,7 @@
 /**
- * A user has one lease. When the search has given it one and its own is put back, its own replaces that of the search. Once
- * this cluster has begun to delete a user that it found, no lease of that user is put back or renewed.
+ * Keeps each dynamic user to one lease. If the lost-user search gave it a lease and its original lease is put back, the original
+ * replaces the search's. Once this cluster has begun to delete a user that it found, no lease of that user is put back or
+ * renewed.
  */
 
 import { badRequest } from '../../base/refusal.ts';
@@ -13,11 +14,11 @@ import { getFoundLeaseId, getUserState, noteFound, setUserState, type UserId } f
 /** What putting back a lease means for its user. */
 export type Takeover =
   | { readonly kind: 'deleted' }
-  /** The lost lease is that of another cluster's search, and the user has a lease here. */
+  /** The lost lease was created by another cluster's search, and the user already has a lease here. */
   | { readonly kind: 'redundant' }
   | { readonly kind: 'possible'; readonly apply: () => void };
 
-/** `view` is the storage of the lease's mount within `tx`. */
+/** Decides what putting back the lease `lost` means for its user. `view` is the storage of the lease's mount within `tx`. */
 export async function takeoverBy(
   lost: SecretLease,
   user: UserId,
@@ -25,7 +26,7 @@ export async function takeoverBy(
 ): Promise<Takeover> {
   const [state, foundId] = [await getUserState(view, user), await getFoundLeaseId(view, user)];
   const found = foundId === undefined ? undefined : await getJson<SecretLease>(tx, leaseKey(foundId));
-  // A revocation moves the end of its lease to the present.
+  // A revocation sets the lease's expiry to the current time.
   if ((found !== undefined && found.expireTime <= now) || (await isDeleted(view, user)))
     return { kind: 'deleted' };
   const isOfSearch = lost.tokenId === '' && !lost.renewable && !lost.unconfirmed;
@@ -33,7 +34,7 @@ export async function takeoverBy(
   return {
     kind: 'possible',
     apply() {
-      // It does not have the true end of the user, who may never have been created.
+      // An unconfirmed lease lacks the user's real expiry, and the user may never have been created.
       if (lost.unconfirmed) return;
       if (found !== undefined) deleteSecretLease(tx, found);
       if (isOfSearch) noteFound(view, user, lost.id);
@@ -42,7 +43,7 @@ export async function takeoverBy(
   };
 }
 
-/** Refusal 400 for the renewal of a user that was deleted through another lease. */
+/** Throws Refusal 400 on the renewal of a user that was deleted through another lease. */
 export async function refuseDeleted(view: ReadTx, user: UserId): Promise<void> {
   if (await isDeleted(view, user)) throw badRequest('the user of this lease has been deleted');
 }

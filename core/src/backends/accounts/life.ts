@@ -1,15 +1,15 @@
-/** How long a dynamic user lives. */
+/** The lifetime of a dynamic user. */
 import type { Context } from '../../model/logical/context.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../model/tokens/ttl.ts';
 
-/** Of a role. 0 leaves it to the mount. */
+/** A role's TTLs. 0 uses the mount's. */
 type Times = { readonly ttlMs: number; readonly maxTtlMs: number };
 
 type Call = Pick<Context, 'env' | 'caller' | 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>;
 
-/** Of a user that is made now. No renewal goes beyond `maxTime`. */
-export function lifeOf(
+/** Returns the lifetime of a user that is created now. No renewal extends it beyond `maxTime`. */
+export function lifetimeOf(
   { ttlMs, maxTtlMs }: Times,
   limits: TtlLimits,
   now: number,
@@ -19,17 +19,17 @@ export function lifeOf(
   return { ...granted, maxTime: now + Math.min(maxTtlMs || limits.maxTtlMs, limits.maxTtlMs) };
 }
 
-/** A user ends no later than the batch token that asked for it. */
-export function lifeFor({ env, caller, defaultLeaseTtlMs, maxLeaseTtlMs }: Call, role: Times) {
+/** Returns the lifetime for a request. A user expires no later than the batch token that requested it. */
+export function lifetimeFor({ env, caller, defaultLeaseTtlMs, maxLeaseTtlMs }: Call, role: Times) {
   const now = env.clock.now();
-  const life = lifeOf(role, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs }, now);
+  const life = lifetimeOf(role, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs }, now);
   const end = caller?.token.type === 'batch' ? caller.token.expireTime : undefined;
   return end === undefined || end > life.expireTime
     ? life
     : { ...life, expireTime: end, ttlMs: Math.max(1, end - now) };
 }
 
-/** For leases that no request stands behind: the mount's tuning, or else the limits that the engine has stored. */
+/** Returns the TTL limits for leases created outside a request: the mount's tuning, or else the limits that the engine has stored. */
 export function limitsOf({ config }: MountEntry, stored: TtlLimits): TtlLimits {
   return {
     defaultTtlMs: config.defaultLeaseTtlMs || stored.defaultTtlMs,

@@ -1,4 +1,4 @@
-/** Named locks of a mount, which keep two changes of one account apart. */
+/** Named per-mount locks that serialize changes to one account. */
 import type { Slot } from '../../base/memory.ts';
 import { SingleFlight } from '../../base/single-flight.ts';
 import type { ExternalContext } from '../../model/logical/external-call.ts';

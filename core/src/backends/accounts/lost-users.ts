@@ -1,6 +1,7 @@
 /**
- * Finds the users that a former primary made and this cluster has no lease of, by the marks in their names, and gives each a
- * lease. Applications are using them, so they end when their own leases would have ended, and no earlier.
+ * Finds dynamic users that a former primary created and for which this cluster has no lease, and gives each a lease. They are
+ * recognized by the mark (a keyed hash) in their names. Applications are using them, so they expire when their original leases
+ * would have, and no earlier.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -13,7 +14,7 @@ import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
 import { mountByUuid } from '../../model/mounts/table.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { MARK_LENGTH_MIN, markBeginnings, serialHasher } from './names/mark.ts';
+import { MARK_LENGTH_MIN, markPrefixes, serialHasher } from './names/mark.ts';
 import { AFTERMATH_MS, getSeed } from './seed.ts';
 import {
   getSeries,
@@ -28,12 +29,12 @@ import {
 } from './serials.ts';
 
 /** When a connection was last searched, and how many users all searches found. */
-export type Findings = { readonly time: number; readonly count: number };
+export type SearchStats = { readonly time: number; readonly count: number };
 
-/** A user as the other system lists it. */
+/** A user as the external system lists it. */
 type Listed = { readonly name: string };
 
-/** A user whose name has the beginning of a mark in it. */
+/** A candidate: a user whose name contains the prefix of a mark. */
 export type Suspect<Found> = { readonly id: UserId; readonly hash: Bytes; readonly found: Found };
 
 /** `user` becomes the `internal` of a lease below `creds/<role>`. */
@@ -42,16 +43,16 @@ export type LostUser = {
   readonly expireTime: number;
 };
 
-/** Undefined for a name that only begins like a mark. */
+/** Identifies a candidate as a lost user. Returns undefined if its name only resembles a mark. */
 export type Identify<Found> = (suspect: Suspect<Found>) => Promise<LostUser | undefined>;
 
 /** What an engine contributes to the search of one connection. */
 export type Finder<Found extends Listed> = {
-  /** Names the log and the metric. */
+  /** The engine's name in logs and metrics. */
   readonly engine: string;
   readonly connection: string;
   readonly list: () => Promise<readonly Found[]>;
-  /** `madeBy` is the latest time at which the former primary made or renewed the users, ms since 1970. */
+  /** `madeBy` is the latest time at which the former primary created or renewed the users, ms since 1970. */
   readonly identifier: (madeBy: number, pace: Pace) => Promise<Identify<Found>>;
 };
 
@@ -60,34 +61,37 @@ type Search<Found extends Listed> = Pick<Finder<Found>, 'engine' | 'connection'>
   readonly mount: MountEntry;
   readonly pace: Pace;
   readonly identify: Identify<Found>;
-  /** By every run of letters in their names that could begin a mark. */
+  /** The users, indexed by every substring of their names that could be the prefix of a mark. */
   readonly users: ReadonlyMap<string, Found>;
-  /** Since before `users` were listed. Such a user has no entry, like a lost one. */
+  /** Whether a user was revoked since before `users` were listed. Such a user has no entry, like a lost one. */
   readonly isRevoked: IsRevoked;
   adopted: number;
 };
 
-/** A search ends after so many serial numbers in a row without a user; a repeated one after one for each SERIAL_MS since. */
+/**
+ * A search stops after this many consecutive serial numbers without a user. A repeated search stops after one for each SERIAL_MS
+ * since the last.
+ */
 const GAP_MAX = 20_000;
 const SERIAL_MS = 10;
-/** Their new leases are one record. */
+/** The new leases of one step are written in one WAL entry. */
 const SERIALS_PER_STEP = 128;
 /** On a busy node a search takes several tasks, each well within the deadline. */
 const TASK_MS_MAX = 10_000;
-/** Below the last reservation: its block, and the requests that were under way. */
+/** How far below the last reservation a search starts: it covers the reserved block and the requests that were in flight. */
 const LOOK_BACK = 5000;
 const EPOCHS_MAX = 8;
-/** A first search that begins so soon after a promotion sees the users as they were at the promotion. */
+/** A first search that starts within this time of a promotion sees the users as they were at the promotion. */
 const PROMPT_MS = 10_000;
-/** The pause between two searches is as long as the failover is past, within these bounds. */
+/** The pause between two searches equals the time since the failover, within these bounds. */
 const PAUSE_MS_MIN = 5000;
 const PAUSE_MS_MAX = 3_600_000;
 
-export function getFindings(view: ReadTx, connection: string): Promise<Findings | undefined> {
+export function getSearchStats(view: ReadTx, connection: string): Promise<SearchStats | undefined> {
   return getJson(view, `findings/${connection}`);
 }
 
-/** Gives the time of the next search; undefined when none is needed. */
+/** Searches one connection for lost users. Returns the time of the next search, or undefined if none is needed. */
 export async function searchLost<Found extends Listed>(
   external: ExternalContext,
   mount: MountEntry,
@@ -101,7 +105,7 @@ export async function searchLost<Found extends Listed>(
   const users = await indexed(await list(), pace);
   const promotion = external.epochs().at(-1)?.time ?? 0;
   const listed = external.env.clock.now();
-  const isFirst = ((await external.read((view) => getFindings(view, connection)))?.time ?? 0) <= promotion;
+  const isFirst = ((await external.read((view) => getSearchStats(view, connection)))?.time ?? 0) <= promotion;
   const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
   const identify = await identifier(madeBy, pace);
   const search = { engine, connection, world: external, mount, pace, users, identify, isRevoked, adopted: 0 };
@@ -110,11 +114,11 @@ export async function searchLost<Found extends Listed>(
     if (!(await searchSeries(search, id, deadline))) return external.env.clock.now();
   }
   const now = external.env.clock.now();
-  await external.write((view) => addFindings(view, connection, now, 0));
+  await external.write((view) => addSearchStats(view, connection, now, 0));
   return now + Math.min(Math.max(now - promotion, PAUSE_MS_MIN), PAUSE_MS_MAX);
 }
 
-/** The past epochs that no search has seen after their aftermath, the longest unsearched first. */
+/** Returns the past epochs that have not been searched since their aftermath (AFTERMATH_MS) ended, least recently searched first. */
 async function openSeries(external: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
   const epochs = external.epochs().slice(-EPOCHS_MAX - 1);
   const open: (readonly [SeriesId, number])[] = [];
@@ -144,7 +148,7 @@ async function indexed<Found extends Listed>(
   return index;
 }
 
-/** False when the time ran out. */
+/** Searches the serial numbers of one epoch. Returns false if the time ran out. */
 async function searchSeries<Found extends Listed>(
   search: Search<Found>,
   series: SeriesId,
@@ -161,7 +165,7 @@ async function searchSeries<Found extends Listed>(
     const suspects: Suspect<Found>[] = [];
     for (const end = serial + SERIALS_PER_STEP; serial < end; serial++) {
       const hash = hashOf(serial);
-      const [ofRandom, ofUuid] = markBeginnings(hash);
+      const [ofRandom, ofUuid] = markPrefixes(hash);
       const found = users.get(ofRandom) ?? users.get(ofUuid);
       if (found !== undefined) suspects.push({ id: { ...series, serial }, hash, found });
     }
@@ -207,12 +211,12 @@ async function adoptUnknown<Found extends Listed>(
         tx,
         env,
         { ...origin, path: `${mount.path}creds/${user.role}`, internal: user },
-        // Many get the same end. A millisecond between them has the oldest dropped first.
+        // Many users get the same expiry. Spacing them by a millisecond drops the oldest first.
         expireTime + search.adopted + at,
       );
       noteFound(view, user, lease.id);
     }
-    await addFindings(view, connection, env.clock.now(), unleased.length);
+    await addSearchStats(view, connection, env.clock.now(), unleased.length);
     return unleased;
   });
   search.adopted += adopted.length;
@@ -226,7 +230,10 @@ async function adoptUnknown<Found extends Listed>(
   }
 }
 
-async function addFindings(view: Tx, connection: string, time: number, count: number): Promise<void> {
-  const before = await getFindings(view, connection);
-  putJson(view, `findings/${connection}`, { time, count: (before?.count ?? 0) + count } satisfies Findings);
+async function addSearchStats(view: Tx, connection: string, time: number, count: number): Promise<void> {
+  const before = await getSearchStats(view, connection);
+  putJson(view, `findings/${connection}`, {
+    time,
+    count: (before?.count ?? 0) + count,
+  } satisfies SearchStats);
 }

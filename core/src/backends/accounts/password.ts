@@ -21,9 +21,9 @@ import { currentEpoch, derivedEntropy, isMigrated } from './seed.ts';
 export type Password = Migrated & {
   /** '' while the engine knows none. */
   readonly current: string;
-  /** Stored before the other system is told: it may have either of the two. */
+  /** The new password, stored before it is sent to the external system, which may then have either one. */
   readonly pending?: string;
-  /** Of a rotation that was given up although the other system may have stored it, where an engine needs it. */
+  /** The password of an abandoned rotation, which the external system may have stored. Set only where an engine needs it. */
   readonly abandoned?: string;
   /** The one before the last rotation, where an engine needs it. */
   readonly previous?: string;
@@ -32,7 +32,7 @@ export type Password = Migrated & {
   /** When it was given or rotated, ms since 1970. */
   readonly time: number;
   readonly isRotated: boolean;
-  /** The last epoch in which it was known to be the one that the other system has. */
+  /** The last epoch in which it was known to match the external system's. */
   readonly epoch: string;
 };
 
@@ -53,14 +53,14 @@ export function deletePassword(view: Tx, owner: Task): void {
   view.delete(`password/${owner}`);
 }
 
-/** The other system may have another password than the stored one. */
+/** Whether the external system may have a different password from the stored one. */
 export function isInDoubt(external: Pick<ExternalContext, 'epochs'>, password: Password): boolean {
   return password.pending !== undefined || password.epoch !== currentEpoch(external);
 }
 
 /**
- * Ends the doubt about the password of a planned migration, without a login. A failed one would prove nothing about an account that
- * is bound to its own host, and count towards its lockout. The period of a password without a date begins now.
+ * Marks a password from a planned migration as trusted, without a login. A failed login would prove nothing about an account that
+ * is bound to its own host, and would count towards its lockout. The rotation period of an undated password starts now.
  */
 export async function trustMigrated(
   external: ExternalContext,
@@ -76,7 +76,7 @@ export function rotated(external: ExternalContext, { salt }: Password, current: 
   return { current, salt, time: external.env.clock.now(), isRotated: true, epoch: currentEpoch(external) };
 }
 
-/** An operator's write in between wins. */
+/** Replaces the stored password, unless an operator has written one meanwhile. */
 export function replacePassword(
   external: ExternalContext,
   owner: Task,
@@ -92,7 +92,10 @@ export function replacePassword(
   });
 }
 
-/** For the password after this one. The derivation is a stored format: both sides of a pair have to arrive at the same. */
+/**
+ * Returns the entropy for the next password. The derivation is a stored format: both clusters of a pair must compute the same
+ * result.
+ */
 export function derivedPasswordEntropy(
   crypto: Crypto,
   seed: Bytes,
@@ -102,7 +105,7 @@ export function derivedPasswordEntropy(
   return derivedEntropy(crypto, seed, JSON.stringify([owner, name, salt, current]));
 }
 
-/** `stored` with the salt for its next rotation, which leaves the chain that an old root key yields. */
+/** Returns `stored` with the salt for its next rotation, so that later passwords cannot be derived from an old root key. */
 export async function withActiveSalt(external: ExternalContext, stored: Password): Promise<Password> {
   // An unfinished rotation repeats its password.
   if (stored.pending !== undefined) return stored;
@@ -110,14 +113,14 @@ export async function withActiveSalt(external: ExternalContext, stored: Password
   return active !== undefined && newer.includes(active) ? withSalt(stored, active) : stored;
 }
 
-/** Where the next rotation of `stored` may have started, on any cluster of the set. */
+/** Returns the states from which the next rotation of `stored` may have started, on any cluster of the replication set. */
 export async function chainsOf(external: ExternalContext, stored: Password): Promise<readonly Password[]> {
   return [...(await saltsAfter(external, stored)).newer.map((salt) => withSalt(stored, salt)), stored];
 }
 
 /**
- * The passwords after up to `count` unrecorded rotations, nearest first. Only a restore loses rotations on both sides of a change of
- * the salt. Each guess is a failed login, so such chains are tried to a lesser depth.
+ * Yields the passwords after up to `count` unrecorded rotations, nearest first. Only a restore loses rotations on both sides of a
+ * salt change. Each wrong guess is a failed login, so such chains are tried to a lesser depth.
  */
 export async function* successorsOf(
   external: ExternalContext,
@@ -140,7 +143,7 @@ export async function* successorsOf(
   }
 }
 
-/** Vault's default for ''. `tx` is the whole store. */
+/** Loads a password policy; '' gives Vault's default. `tx` is the whole store. */
 export async function passwordPolicy(tx: ReadTx, name: string): Promise<PasswordPolicy> {
   if (name === '') {
     const charsets = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', '0123456789', '-'];

@@ -1,6 +1,6 @@
 /**
- * Lost documents that come with a password. The other system has the one that was set last, by either cluster, so the newer
- * one stays. The engine checks a password that comes back, as it does after every failover.
+ * Put-back of lost documents that have a password. The external system has the password that either cluster set last, so the
+ * newer one is kept. The engine verifies a password that is put back, as it does after every failover.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -25,11 +25,14 @@ type Holder = {
   readonly stored: string;
   readonly path: (name: string) => string;
   readonly rotationPath: (name: string) => string;
-  /** Prepares for the lost document, or deletes what there is. True when it names another user than the one here. */
+  /** Prepares for the lost document, or deletes the current one. Returns true if it names a different user from the current one. */
   readonly replace: (at: Mending, name: string, lost: Bytes | undefined) => Promise<boolean>;
 };
 
-/** Lost users and passwords derive from the lost seed. One that this cluster has made since is in use. */
+/**
+ * Adopts the lost seed, from which lost users and passwords derive. A seed that this cluster has generated since is in use, and
+ * is kept.
+ */
 export async function adoptSeed({ view, env, related }: Mending): Promise<void> {
   const seed = related.get(SEED);
   if (seed !== undefined && (await view.get(SEED)) === undefined) view.put(SEED, seed);

@@ -1,6 +1,6 @@
 /**
- * Recovery of what rotates credentials in another system. That system has the password that was set last, so a connection or a
- * static role returns as it was last stored. The agenda is left out, and the job plans every task anew.
+ * Recovery of items that rotate credentials in an external system. That system has the password that was set last, so a
+ * connection or a static role is recovered as it was last stored. The agenda is not recovered; the job reschedules every task.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -24,21 +24,24 @@ import { ensureSeed } from './seed.ts';
 const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
 
-export const carryPassword: Carry = (at, key, value) =>
+export const recoverPassword: Carry = (at, key, value) =>
   at.later.isKnown && !at.later.elsewhere.has(key)
     ? asLastStored(at, key, value)
     : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
 
-/** Passwords derive from the seed. With the same one, a namespace and its copy would compute each other's. */
-export const carrySeed: Carry = (at, key, value) =>
+/** Recovers the seed. Passwords derive from it, so a namespace and its copy must not share one: they could compute each other's. */
+export const recoverSeed: Carry = (at, key, value) =>
   namespacePath(at.mount.namespace) === namespacePath(at.past.mount.namespace)
     ? asInSnapshot(at, key, value)
     : ensureSeed(at.view, at.env.entropy);
 
-/** For a document that belongs with a password. One that was created later stays away. */
+/** Recovers the last version of a document that belongs with a password. One that was created after the snapshot is not recovered. */
 export const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
 
-/** For settings beside a password. The last password must not go to a former address or user, so they stay if `accountOf` has changed. */
+/**
+ * Recovers the settings that accompany a password. The last password must not be sent to a former address or user, so the last
+ * settings are kept if `accountOf` has changed.
+ */
 export function withLastAccount<T>(accountOf: (settings: T) => unknown): Carry {
   return ({ view, later }, key, value) => {
     if (value === undefined) return;
@@ -53,7 +56,10 @@ export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'caveat' | 'accounts'>> =
   accounts: async () => [],
 };
 
-/** Documents at `<stored><name>` with a password at `password/<task>/<name>`. Their put-back rule keeps the newer password. */
+/**
+ * Describes recoverable documents at `<stored><name>` with a password at `password/<task>/<name>`. Their put-back rule keeps the
+ * newer password.
+ */
 export function accountHolders(
   { kind, folder, stored, task }: Pick<Recoverable, 'kind' | 'folder'> & { stored: string; task: string },
   rules: readonly LostRule[],
@@ -77,7 +83,7 @@ export function accountHolders(
   };
 }
 
-/** The engine checks it, as after a failover. */
+/** Marks a stored password as unverified, so that the engine checks it as after a failover. */
 function inDoubt(stored: Bytes | undefined): Bytes | undefined {
   return stored && jsonEntry({ ...parseJsonEntry<Password>(stored), epoch: '' } satisfies Password);
 }

@@ -7,15 +7,15 @@ import { isFarFuture } from '../../base/steady-clock.ts';
 import type { ExternalContext } from '../../model/logical/external-call.ts';
 
 export type Schedule = {
-  /** 0 and '' where they are not in use. */
+  /** 0 and '' when unused. */
   readonly periodMs: number;
   readonly cron: string;
   readonly windowMs: number;
-  /** Dates before this time are none of its own, ms since 1970. */
+  /** Scheduled dates before this time are ignored, ms since 1970. */
   readonly since: number;
 };
 
-type Asked = {
+type ScheduleFields = {
   readonly rotation_period: number | undefined;
   readonly rotation_schedule: string | undefined;
   readonly rotation_window: number | undefined;
@@ -25,22 +25,25 @@ type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 
 const NEVER: Schedule = { periodMs: 0, cron: '', windowMs: 0, since: 0 };
 
-/** Vault's bounds. It asks for a long window only in the static roles of databases. */
+/** Vault's bounds. It requires a long window only for database static roles. */
 const PERIOD_MS_MIN = 5000;
 export const STATIC_WINDOW_MS_MIN = 3_600_000;
 const CRON_LENGTH_MAX = 512;
 
-/** A period replaces a schedule, and the other way round. Refusal 400 for a mistake. */
+/**
+ * Applies a request's fields to a schedule. A period replaces a cron schedule, and vice versa. Throws Refusal 400 for invalid
+ * values.
+ */
 export async function changedSchedule(
   at: Mount,
-  asked: Asked,
+  requested: ScheduleFields,
   old: Schedule = NEVER,
   windowMsMin = PERIOD_MS_MIN,
 ): Promise<Schedule> {
   const now = at.env.clock.now();
-  const periodMs = asked.rotation_period ?? (asked.rotation_schedule ? 0 : old.periodMs);
-  const cron = asked.rotation_schedule?.trim() ?? (asked.rotation_period ? '' : old.cron);
-  const windowMs = asked.rotation_window ?? (cron === '' ? 0 : old.windowMs);
+  const periodMs = requested.rotation_period ?? (requested.rotation_schedule ? 0 : old.periodMs);
+  const cron = requested.rotation_schedule?.trim() ?? (requested.rotation_period ? '' : old.cron);
+  const windowMs = requested.rotation_window ?? (cron === '' ? 0 : old.windowMs);
   if (periodMs !== 0 && cron !== '') {
     throw badRequest(
       'mutually exclusive fields rotation_period and rotation_schedule were both specified; only one of them can be provided',
@@ -58,14 +61,14 @@ export async function changedSchedule(
   return { periodMs, cron, windowMs, since: cron === old.cron ? old.since : now };
 }
 
-/** ms since 1970, in the past for a rotation that is due. Undefined is never. */
+/** Returns the time of the next rotation in ms since 1970: in the past if it is due, undefined for never. */
 export async function nextRotation(
   at: Mount,
   { periodMs, cron, windowMs, since }: Schedule,
   last: number,
 ): Promise<number | undefined> {
   const now = at.env.clock.now();
-  // After a wrong clock the age of the password is unknown. A period is then over, and a schedule keeps to its dates.
+  // After a clock error the password's age is unknown. A period then counts as elapsed, and a cron schedule keeps to its dates.
   const past = (time: number) => (isFarFuture(time, now) ? now - (periodMs || STATIC_WINDOW_MS_MIN) : time);
   if (cron === '') return periodMs === 0 ? undefined : past(last) + periodMs;
   return nextDate(at, cron, Math.max(past(last), past(since), windowMs === 0 ? 0 : now - windowMs));
@@ -75,7 +78,7 @@ export function seconds(ms: number): number {
   return Math.floor(ms / 1000);
 }
 
-/** By schedule: a stretch of time without a date, and the date at its end. Each read of a static password asks for it. */
+/** Caches, for each cron schedule, an interval without a date and the date that ends it. Every read of a static password needs it. */
 const GAPS: Slot<RecentlyUsed<{ readonly after: number; readonly date: number }>> = {
   create: () => new RecentlyUsed(1024),
 };
@@ -89,7 +92,7 @@ async function nextDate({ env, instance }: Mount, cron: string, after: number): 
   return date;
 }
 
-/** The first date after `after`. Refusal 400 for a mistake. */
+/** Returns the first scheduled date after `after`. Throws Refusal 400 for an invalid schedule. */
 export async function cronDate(env: ExternalContext['env'], cron: string, after: number): Promise<number> {
   const [, timezone, pattern = ''] = /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(cron) ?? [];
   // The library reads a text with a colon as a single date.

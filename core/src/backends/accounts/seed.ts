@@ -1,5 +1,5 @@
 /**
- * One secret of a mount, stored with its first connection. Names of users and rotated passwords derive from it, so a
+ * The seed: a per-mount secret, stored with its first connection. Names of users and rotated passwords derive from it, so a
  * promoted cluster can compute what the former primary did last (docs/decisions/0047-databases-through-a-failover.md).
  */
 
@@ -12,7 +12,7 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
 export const SEED = 'seed';
 
-/** For so long after a failover the engine reckons with a former primary that still acts. */
+/** For this long after a failover, the engine assumes that the former primary may still be acting. */
 export const AFTERMATH_MS = 7 * 24 * 3_600_000;
 
 /** The epoch of a credential from a snapshot of Vault or OpenBao. It stands for the first epoch of the converted data. */
@@ -49,16 +49,16 @@ export function currentEpoch({ epochs }: Pick<ExternalContext, 'epochs'>): strin
   return epochs().at(-1)?.id ?? '';
 }
 
-/** Whether no failover or restore has followed `epoch`, so that no rotation is lost. */
+/** Whether no failover or restore has followed `epoch`, so that no rotation can have been lost. */
 export function isLosslessSince({ epochs }: Pick<ExternalContext, 'epochs'>, epoch: string): boolean {
   const all = epochs();
-  // The restore that has brought converted data is listed behind its first epoch, and its ID ends in that one's.
+  // The restore that imported converted data is listed after its first epoch, and its ID ends with that epoch's ID.
   const arrival = all[1]?.id.endsWith(`@${all[0]?.id}`) ? 1 : 0;
   const at = epoch === SOURCE_EPOCH ? arrival : all.findIndex(({ id }) => id === epoch);
   return at >= 0 && all.slice(at + 1).every(({ isPlanned }) => isPlanned);
 }
 
-/** Whether a credential of this epoch is as a planned migration has brought it. */
+/** Whether a credential of this epoch is unchanged since a planned migration imported it. */
 export function isMigrated(external: Pick<ExternalContext, 'epochs'>, epoch: string): boolean {
   return epoch === SOURCE_EPOCH && isLosslessSince(external, epoch);
 }

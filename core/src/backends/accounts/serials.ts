@@ -18,15 +18,16 @@ export type UserId = SeriesId & { readonly serial: number };
 export type Series = {
   /** Every number that this cluster knows to be in use is below it. */
   readonly reserved: number;
-  /** Of a past epoch: when its users were last looked for, ms since 1970. */
+  /** For a past epoch: when its users were last searched for, ms since 1970. */
   readonly searchTime?: number;
-  /** The number at which a search that ran out of time goes on. */
+  /** The serial number at which an interrupted search resumes. */
   readonly resumeAt?: number;
 };
 
 /**
- * `leased` once a lease has the true end of the user. A put-back by an earlier version has left some database users with
- * two leases, so their renewals are noted for both. `createdAs` is the name that an external plugin has given an intended user.
+ * The state of a dynamic user; `leased` once a lease has the user's real expiry. A put-back by an earlier version left some
+ * database users with two leases, so their renewals are recorded for both. `createdAs` is the name that an external plugin gave
+ * an intended user.
  */
 export type UserState =
   | 'intended'
@@ -38,7 +39,7 @@ export type IsRevoked = (view: ReadTx, id: UserId) => Promise<boolean>;
 const BLOCK = 256;
 const KEYS_PER_READ = 1000;
 
-/** By the storage key of the series. */
+/** The next serial number of each series, by its storage key. */
 const NEXT_SERIALS: Slot<Map<string, number>> = { create: () => new Map() };
 
 export async function takeSerial(
@@ -78,7 +79,7 @@ export async function hasUsers(view: ReadTx, connection: string): Promise<boolea
   return (await view.scan(`user/${connection}/`, 1)).length > 0;
 }
 
-/** Notes who has an entry now. The result tells later whether one of these users has been revoked since. */
+/** Records which users have an entry now. The returned function reports whether one of them has been revoked since. */
 export async function watchRevocations(
   { read }: Pick<ExternalContext, 'read'>,
   series: readonly SeriesId[],
@@ -101,17 +102,23 @@ export async function connectionsWithUsers(view: ReadTx): Promise<readonly strin
   return (await view.list('user/')).map((folder) => folder.slice(0, -1));
 }
 
-/** Revocation statements may disable a user and leave it there. No search takes it for a lost one. */
+/**
+ * Records that a revoked user may remain: revocation statements may only disable it. The search then does not mistake it for a
+ * lost one.
+ */
 export function noteLeftBehind(view: Tx, id: UserId): void {
   putJson(view, `left-${userKey(id)}`, true);
 }
 
-/** The entry outlasts the user, so that its own lease cannot be put back after its deletion. */
+/**
+ * Records the lease that a search gave a user. The entry outlives the user, so that its original lease cannot be put back after
+ * its deletion.
+ */
 export function noteFound(view: Tx, id: UserId, leaseId: string): void {
   putJson(view, foundKey(id), leaseId);
 }
 
-/** Undefined unless a search has given the user a lease. */
+/** Returns the ID of the lease that a search gave the user, if any. */
 export function getFoundLeaseId(view: ReadTx, id: UserId): Promise<string | undefined> {
   return getJson(view, foundKey(id));
 }

@@ -1,15 +1,15 @@
-/** The rows that all backends with accounts in another system have in their key tables. `path` is the API path of a lost write. */
+/** Key table rows shared by all backends that manage accounts in an external system. `path` is the API path of a lost write. */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
 import type { PutBack } from '../../model/logical/lost-writes.ts';
 import { asLastStored } from '../../model/logical/recovery.ts';
 import { DUE, PLANS, SECONDARY_AGENDA } from './agenda.ts';
 import { ROOT_KEY } from './aws-root-key.ts';
-import { asLastConfigured, carryPassword, carrySeed } from './recovery.ts';
+import { asLastConfigured, recoverPassword, recoverSeed } from './recovery.ts';
 import { SEED } from './seed.ts';
 import { EPOCH_KEY } from './upkeep.ts';
 
-/** After a recovery the job plans every task anew. */
+/** The agenda's rows. After a recovery the job reschedules every task. */
 export function agendaRows(path: string): readonly KeyRow[] {
   return [
     { keys: PLANS, class: 'ephemeral', path },
@@ -20,10 +20,13 @@ export function agendaRows(path: string): readonly KeyRow[] {
 }
 
 export function seedRow(path: string): KeyRow {
-  return { keys: SEED, class: 'key-material', keyPath: path, path, carry: carrySeed };
+  return { keys: SEED, class: 'key-material', keyPath: path, path, carry: recoverSeed };
 }
 
-/** Dynamic users end with their leases, but their serial numbers are never used again. `kept` holds the credentials that revoke them. */
+/**
+ * The rows of dynamic users. They expire with their leases, but their serial numbers are never reused. `kept` holds the
+ * credentials that revoke them.
+ */
 export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
   return [
     { keys: 'series/', class: 'index', path: 'creds', isLocal: true, carry: asLastStored },
@@ -36,7 +39,7 @@ export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
 export function staticRoleRows(roles: string, rule: PutBack): readonly KeyRow[] {
   return [
     { keys: roles, class: 'grant', putBack: [rule], carry: asLastConfigured },
-    { keys: 'password/static/', class: 'credential', putBack: [rule], carry: carryPassword },
+    { keys: 'password/static/', class: 'credential', putBack: [rule], carry: recoverPassword },
   ];
 }
 

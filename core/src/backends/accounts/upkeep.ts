@@ -1,7 +1,7 @@
 /**
- * The job of an engine that manages accounts: works off the agenda of each mount. A new epoch puts every task on it, and so
- * does a clock that was set back. A performance secondary rotates nothing, and searches only for the users that its own DR
- * failovers have lost.
+ * The background job of an engine that manages accounts: it runs the due tasks on each mount's agenda. A new epoch, or a clock
+ * that was set back, schedules every task. A performance secondary rotates nothing, and searches only for the users that its own
+ * DR failovers have lost.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -18,20 +18,21 @@ import { AT_ONCE, agendaOf, dueTasks, getPlan, LAST_CLAIM, type Plan, setPlan, t
 import { reasonOf } from './failure.ts';
 import { currentEpoch } from './seed.ts';
 
+/** One kind of background task, such as rotating a static role. */
 export type Duty = {
-  /** Each entry below it has such a task, named by the rest of its key. */
+  /** Each entry under this prefix has one such task, named by the rest of its key. */
   readonly prefix: string;
   readonly runsOnSecondary?: true;
-  /** Gives the time at which it is due again. It is retried when it throws. */
+  /** Runs the task, and returns when it is next due. It is retried if it throws. */
   readonly run: (external: ExternalContext, name: string, mount: MountEntry) => Promise<number | undefined>;
 };
 
 export type Upkeep = {
-  /** Names the log and the metric. */
+  /** The engine's name in logs and metrics. */
   readonly engine: string;
   /** By the kind of task. */
   readonly duties: Readonly<Record<string, Duty>>;
-  /** Between two looks at the agenda of a mount. Absent: a second. */
+  /** The polling interval for a mount's agenda. Defaults to a second. */
   readonly intervalMs?: number;
   /** Runs at the start of each step. */
   readonly before?: (external: ExternalContext) => Promise<void>;
@@ -40,10 +41,10 @@ export type Upkeep = {
 type Duties = readonly (readonly [kind: string, duty: Duty])[];
 
 const INTERVAL_MS = 1000;
-/** Without a mount of this type. No rotation period is shorter. */
+/** The interval while no mount of this type exists. No rotation period is shorter. */
 const IDLE_INTERVAL_MS = 5000;
 const RUNNING_OF_MOUNT_MAX = 64;
-/** A task that began is due again after this time. If it still runs then, its claim is renewed. */
+/** A started task is due again after this time. If it is still running then, its claim is renewed. */
 const CLAIM_MS = 35_000;
 const RETRY_FIRST_MS = 2000;
 const RETRY_MS_MAX = 60_000;
@@ -53,7 +54,7 @@ export const EPOCH_KEY = 'planned-epoch';
 type Run = { readonly task: Task; claim: Plan };
 
 const RUNNING: Slot<Set<Run>> = { create: () => new Set() };
-/** The step of the clock after which the agenda was last planned anew. */
+/** The clock step after which the agenda was last rebuilt. */
 const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
 
 export function upkeepJob(upkeep: Upkeep): BackendJob {
@@ -74,8 +75,8 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
       });
       for (const run of due) {
         running.add(run);
-        // The job waits for no other system. A task whose outcome cannot be stored is due again when its claim ends.
-        spawn((job) => carryOut(upkeep, job, run).finally(() => running.delete(run)));
+        // The job never waits for an external system. A task whose outcome cannot be stored is due again when its claim expires.
+        spawn((job) => runTask(upkeep, job, run).finally(() => running.delete(run)));
       }
       return upkeep.intervalMs ?? INTERVAL_MS;
     },
@@ -126,7 +127,10 @@ async function claimDue(
   });
 }
 
-/** No handler plans a search there for a connection that arrives after the failover, so that is a reason to plan too. */
+/**
+ * Identifies the state for which a performance secondary last scheduled its tasks. It includes the connections, because no
+ * handler there schedules a search for one that arrives after the failover.
+ */
 async function occasionOfSecondary(external: ExternalContext, duties: Duties): Promise<string> {
   const names = (
     await external.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
@@ -158,7 +162,7 @@ async function planEverything(
   });
 }
 
-async function carryOut(
+async function runTask(
   { engine, duties }: Upkeep,
   { reach, mount, isWritable }: JobContext,
   run: Run,
@@ -175,7 +179,7 @@ async function carryOut(
       typeof outcome === 'string' ? retry(external, engine, mount.path + task, run.claim, outcome) : next;
     await external.write(async (view) => {
       const agenda = agendaOf(view, isWritable);
-      // A request that planned it anew meanwhile knows better.
+      // If a request rescheduled the task meanwhile, its plan wins.
       if ((await getPlan(agenda, task))?.time === run.claim.time) await setPlan(agenda, task, plan);
     });
   });

@@ -1,4 +1,4 @@
-/** What the readers of a password are told about its rotation. */
+/** Warnings about a password's rotation, returned to clients that read it. */
 
 import { Refusal } from '../../base/refusal.ts';
 import type { Context } from '../../model/logical/context.ts';
@@ -20,8 +20,8 @@ export function rotationWarning(reason: string): string {
 }
 
 /**
- * Undefined when the reader waits for a rotation that is due or in doubt. It does not wait for a system that is known to fail,
- * or for another cluster.
+ * Returns the warnings for a password read, or undefined if the reader must wait for a rotation that is due or in doubt. It does
+ * not wait for a system that is known to be failing, or for another cluster.
  */
 export async function warningsOfPassword(
   call: Pick<Context, 'tx' | 'view' | 'mount' | 'epochs'>,
@@ -35,7 +35,7 @@ export async function warningsOfPassword(
   return warnings.length === 0 && (leftMs <= 0 || isInDoubt(call, password)) ? undefined : warnings;
 }
 
-/** No refusal: Terraform may write the policy after the connection. */
+/** Warns about a missing password policy. It is not an error, because Terraform may write the policy after the connection. */
 export async function missingPolicyWarnings({
   tx,
   fields,

@@ -1,7 +1,7 @@
 /** The rows of a connection to a directory, in the key tables of the LDAP engine and the LDAP auth method. */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
-import { carryPassword, withLastAccount } from '../accounts/recovery.ts';
+import { recoverPassword, withLastAccount } from '../accounts/recovery.ts';
 import { agendaRows, seedRow } from '../accounts/storage-keys.ts';
 import { CONNECTIONS, type Connection, DIRECTORY, ROOT } from './connection.ts';
 import { connectionPutBack } from './put-back.ts';
@@ -34,7 +34,7 @@ export function connectionRows(rotationPath: string): readonly KeyRow[] {
       keyPath: 'config',
       describedAt: ['config'],
       putBack,
-      carry: carryPassword,
+      carry: recoverPassword,
     },
     seedRow('config'),
     ...agendaRows('config'),

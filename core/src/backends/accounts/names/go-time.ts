@@ -1,4 +1,4 @@
-/** A time in UTC by a layout of Go, which spells out Monday, 2 January 2006, 15:04:05. */
+/** Formats a time in UTC with a Go layout, whose reference time is Monday, 2 January 2006, 15:04:05. */
 
 const MONTHS = 'January February March April May June July August September October November December';
 const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday';

@@ -1,8 +1,8 @@
 /**
- * The random letters of a user's name are a keyed hash of its serial number. So a cluster that has the seed recognises the
- * users that another cluster made, without a record of them, and takes no user of anybody else for its own.
+ * The mark: the random characters of a dynamic user's name, which are a keyed hash of its serial number. A cluster that has the
+ * seed therefore recognizes the users that another cluster created, without a record of them, and never claims an unrelated user.
  *
- * The derivation is a stored format: a newer version has to recognise the users of an older one.
+ * The derivation is a stored format: a newer version must recognize the users of an older one.
  */
 import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
@@ -13,19 +13,19 @@ import { derivedEntropy } from '../seed.ts';
 import { render } from './template.ts';
 import { TemplateError } from './template-syntax.ts';
 
-/** The default template for MySQL leaves so many letters of a mark: 47 bits. */
+/** The default MySQL template keeps this many characters of a mark: 47 bits. */
 export const MARK_LENGTH_MIN = 8;
-/** Random letters behind these depend on the role too, and so tell roles with similar names apart. */
+/** Random characters beyond this length also depend on the role, which distinguishes roles with similar names. */
 const MARK_LENGTH = 12;
 const UUID_MARK_LENGTH = 16;
-const RANDOM_LETTERS_MAX = 256;
+const RANDOM_LENGTH_MAX = 256;
 
 export type Naming = {
   readonly template: string;
-  /** Of the serial number. */
+  /** The keyed hash of the serial number. */
   readonly hash: Bytes;
   readonly roleName: string;
-  /** Beside DisplayName and RoleName. */
+  /** Template variables in addition to DisplayName and RoleName. */
   readonly variables?: Readonly<Record<string, string>>;
 };
 
@@ -39,27 +39,27 @@ export function serialHasher(
   return (serial) => key.mac(utf8(`user/${connection}/${epoch}/${serial}`));
 }
 
-/** In lower case, how a mark begins: as `random` writes it, and as `uuid` does. */
-export function markBeginnings(hash: Bytes): readonly [string, string] {
+/** Returns the lowercased prefix of a mark in both forms: as `random` writes it, and as `uuid` does. */
+export function markPrefixes(hash: Bytes): readonly [string, string] {
   return [
-    lettersOf(hash).slice(0, MARK_LENGTH_MIN).toLowerCase(),
+    charactersOf(hash).slice(0, MARK_LENGTH_MIN).toLowerCase(),
     toHex(hash.subarray(16, 16 + MARK_LENGTH_MIN / 2)),
   ];
 }
 
-/** Callers choose their display names, and statements may put a name where no escape is sure. */
+/** Sanitizes a display name. Callers choose it, and statements may put a name where it cannot be escaped reliably. */
 export function plainDisplayName(displayName: string): string {
   return displayName.slice(0, 256).replace(/[^\w.@+-]/g, '-');
 }
 
-/** Refusal 400 for a template that fails. */
+/** Renders a user's name. Throws Refusal 400 if the template fails. */
 export function nameOf(
   { crypto, clock }: Env,
   { template, hash, roleName, variables }: Naming,
   displayName: string,
 ): string {
   const entropy = derivedEntropy(crypto, hash, roleName);
-  const letters = [...lettersOf(hash)];
+  const letters = [...charactersOf(hash)];
   const uuids = [uuidText(hash.subarray(16))];
   let drawn = 0;
   try {
@@ -69,8 +69,8 @@ export function nameOf(
       crypto,
       random(length) {
         drawn += length;
-        if (drawn > RANDOM_LETTERS_MAX)
-          throw new TemplateError(`it uses more than ${RANDOM_LETTERS_MAX} random characters`);
+        if (drawn > RANDOM_LENGTH_MAX)
+          throw new TemplateError(`it uses more than ${RANDOM_LENGTH_MAX} random characters`);
         const first = letters.splice(0, length).join('');
         return first + base62(entropy, length - first.length);
       },
@@ -83,37 +83,40 @@ export function nameOf(
   }
 }
 
-/** 0 unless `name` carries the mark. Otherwise the characters around the mark that are as this role would have them. */
-export function likeness(env: Env, naming: Naming, name: string): number {
-  // A database may have folded the name.
+/**
+ * Scores how well `name` fits a role: 0 unless it carries the mark, otherwise the number of characters around the mark that match
+ * the role's template.
+ */
+export function matchScore(env: Env, naming: Naming, name: string): number {
+  // A database may have lowercased the name.
   const fold = (text: string) => (name === name.toLowerCase() ? text.toLowerCase() : text);
   const expected = fold(nameOf(env, naming, ''));
-  const [ofRandom, ofUuid] = markBeginnings(naming.hash);
+  const [ofRandom, ofUuid] = markPrefixes(naming.hash);
   const beginning = name.toLowerCase().includes(ofRandom) ? ofRandom : ofUuid;
   const here = name.toLowerCase().indexOf(beginning);
   const there = expected.toLowerCase().indexOf(beginning);
   if (here < 0 || there < 0) return 0;
-  const kept = agreeing(expected.toLowerCase(), there, lettersOf(naming.hash).toLowerCase(), 0, 1);
+  const kept = agreeing(expected.toLowerCase(), there, charactersOf(naming.hash).toLowerCase(), 0, 1);
   const needed = beginning === ofUuid ? UUID_MARK_LENGTH : Math.min(kept, name.length - here);
   const ahead = agreeing(name, here, expected, there, 1);
   return ahead < needed ? 0 : ahead + agreeing(name, here - 1, expected, there - 1, -1);
 }
 
-/** Tries a template. Refusal 400 when it fails; a warning when its names carry no mark. */
+/** Test-renders a template. Throws Refusal 400 if it fails; returns a warning if its names carry no mark. */
 export function templateWarnings(
   env: Env,
   template: string,
   variables: Naming['variables'] = {},
 ): readonly string[] {
   const naming = { template, hash: env.crypto.sha256(utf8('sample')), roleName: 'readonly', variables };
-  return likeness(env, naming, nameOf(env, naming, 'token')) > 0
+  return matchScore(env, naming, nameOf(env, naming, 'token')) > 0
     ? []
     : [
         `The template keeps fewer than ${MARK_LENGTH_MIN} characters of "random". The engine cannot find such users after a failover that loses their leases.`,
       ];
 }
 
-function lettersOf(hash: Bytes): string {
+function charactersOf(hash: Bytes): string {
   return base62({ bytes: () => hash }, MARK_LENGTH);
 }
 

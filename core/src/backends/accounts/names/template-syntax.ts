@@ -22,7 +22,7 @@ export type Node =
       readonly no: readonly Node[];
     };
 
-/** In all actions together. It bounds the depth of every recursion here. */
+/** The maximum number of words in all actions together. It bounds the depth of every recursion here. */
 const WORDS_MAX = 2048;
 
 /** Plain text, or the words of an action. */
@@ -67,7 +67,7 @@ function piecesOf(source: string): Piece[] {
   return [...pieces, rest];
 }
 
-/** Takes pieces up to the next `else` or `end`. */
+/** Consumes pieces up to the next `else` or `end`. */
 function block(pieces: Piece[]): readonly Node[] {
   const nodes: Node[] = [];
   for (

@@ -5,11 +5,11 @@ import { goTime } from './go-time.ts';
 import { type Node, type Operand, parseTemplate, TemplateError, type Value } from './template-syntax.ts';
 
 export type TemplateInput = {
-  /** By their names without the dot. */
+  /** The variables, by name without the dot. */
   readonly variables: Readonly<Record<string, Value>>;
-  /** Beside those of Go and Vault. */
+  /** Functions in addition to those of Go and Vault. */
   readonly functions?: Functions;
-  /** Of the template and of each text that it produces. Absent: that of names. */
+  /** The maximum length of the template and of each string that it produces. Defaults to the limit for names. */
   readonly lengthMax?: number;
   readonly now: number;
   readonly crypto: Crypto;
@@ -17,13 +17,13 @@ export type TemplateInput = {
   readonly uuid: () => string;
 };
 
-/** Of every text on the way. No database takes a name of a tenth of it. */
+/** The maximum length of every intermediate string. No database accepts a name a tenth as long. */
 const TEXT_LENGTH_MAX = 2048;
-const HASH_LETTERS = 8;
+const HASH_LENGTH = 8;
 
 export type Functions = Readonly<Record<string, (...values: Value[]) => Value>>;
 
-/** Throws TemplateError. */
+/** Renders a template. Throws TemplateError. */
 export function render(source: string, input: TemplateInput): string {
   const functions = { ...GO_FUNCTIONS, ...vaultFunctions(() => input), ...input.functions };
   const { lengthMax = TEXT_LENGTH_MAX } = input;
@@ -50,7 +50,7 @@ export function render(source: string, input: TemplateInput): string {
   return bounded(parseTemplate(source, lengthMax).map(output).join(''), lengthMax);
 }
 
-/** Throws TemplateError for a mistake that needs no variable to show, in any branch. */
+/** Throws TemplateError for any error, in any branch, that can be detected without variables. */
 export function checkTemplate(source: string, lengthMax: number): void {
   const functions = { ...GO_FUNCTIONS, ...vaultFunctions(() => wrong('a check calls no function')) };
   function checkOperand(operand: Operand): void {
@@ -96,10 +96,10 @@ function vaultFunctions(input: () => TemplateInput): Functions {
     truncate: (length, text) => String(text).slice(0, lengthOf(length)),
     truncate_sha256(length, value) {
       const text = String(value);
-      const kept = lengthOf(length, HASH_LETTERS + 1) - HASH_LETTERS;
-      return text.length <= kept + HASH_LETTERS
+      const kept = lengthOf(length, HASH_LENGTH + 1) - HASH_LENGTH;
+      return text.length <= kept + HASH_LENGTH
         ? text
-        : text.slice(0, kept) + sha256(text.slice(kept)).slice(0, HASH_LETTERS);
+        : text.slice(0, kept) + sha256(text.slice(kept)).slice(0, HASH_LENGTH);
     },
     uppercase: (text) => String(text).toUpperCase(),
     lowercase: (text) => String(text).toLowerCase(),
@@ -119,7 +119,7 @@ function printf(format: Value, ...values: Value[]): string {
     (_all, flag: string, width: string, precision: string | undefined, verb: string) => {
       if (verb === '%') return verb;
       if (!/[sdvq]/.test(verb)) wrong(`printf supports %s, %d, %v and %q, but not %${verb}`);
-      // Its use is Active Directory's unicodePwd, in which Go's backslashes would change the password.
+      // %q is used for Active Directory's unicodePwd, where Go's backslash escapes would change the password.
       if (verb === 'q') return `"${values.shift() ?? ''}"`;
       const text = String(values.shift() ?? `%!${verb}(MISSING)`).slice(
         0,

@@ -1,4 +1,4 @@
-/** Logins of machines with a role id and a secret id. */
+/** The AppRole auth method: machines log in with a role ID and a secret ID. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';

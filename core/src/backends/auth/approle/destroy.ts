@@ -1,4 +1,4 @@
-/** Destroys a secret ID, by itself or by its accessor. One that works under another role is never taken for a lost one. */
+/** Destroys a secret ID, given by value or by accessor. One that is valid under another role is never treated as lost. */
 
 import type { Endpoint } from '@holdfast/api';
 import type { Env } from '../../../base/env.ts';
@@ -30,12 +30,12 @@ import {
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
 type Find = (ids: ReadTx, env: Env, role: Role, given: string) => Promise<FoundSecretId | undefined>;
 
-/** How a request names its secret ID. */
-type Naming = {
+/** How a request identifies its secret ID. */
+type Selector = {
   readonly find: Find;
-  /** Whether the answer depends on the other roles, when `role` lacks the secret ID. */
+  /** Whether the response depends on the other roles, when `role` lacks the secret ID. */
   readonly needsSearch: (call: Call, given: string, role: Role | undefined) => Promise<boolean>;
-  /** The answer then. `isUnused`: every role was searched, and none has it. */
+  /** Builds the response for an unknown secret ID. `isUnused`: every role was searched, and none has it. */
   readonly unknown: (
     call: Call,
     given: string,
@@ -50,7 +50,7 @@ const ROLES_PER_PAGE = 100;
 
 const OF_OTHER_ROLE = 'the secret ID belongs to another role or auth method, and was not destroyed';
 
-export const BY_SECRET_ID: Naming = {
+export const BY_SECRET_ID: Selector = {
   find: findSecretId,
   needsSearch: async (call, _text, role) => role !== undefined || mayLackWrites(call, call.mount),
   async unknown(call, text, role, isUnused) {
@@ -64,12 +64,12 @@ export const BY_SECRET_ID: Naming = {
     if (!isUnused) throw badRequest(OF_OTHER_ROLE);
     for (const one of new Set([text, lowerUuid(text)]))
       await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
-    // Vault and every release answer 204.
+    // Vault and every release return 204.
     return warned([nothingEnded('secret ID of this role')]);
   },
 };
 
-export const BY_ACCESSOR: Naming = {
+export const BY_ACCESSOR: Selector = {
   find: findByAccessor,
   needsSearch: async (call, accessor) => isUuid(accessor) && mayLackWrites(call, call.mount),
   async unknown(call, accessor, role, isUnused) {
@@ -81,9 +81,12 @@ export const BY_ACCESSOR: Naming = {
   },
 };
 
-/** The search runs between two transactions. Inside one, it would conflict with every write of a role until it ran alone. */
+/**
+ * Builds a destroy handler. The search runs between two transactions: inside one, it would conflict with every role write until
+ * it ran exclusively.
+ */
 export function destroying<E extends Endpoint>(
-  { find, needsSearch, unknown }: Naming,
+  { find, needsSearch, unknown }: Selector,
   givenIn: (call: Context<E>) => readonly [call: Call, given: string],
 ): Handler<E> {
   const remove = async (call: Call, given: string, role: Role | undefined): Promise<boolean> => {
@@ -113,12 +116,12 @@ export function destroying<E extends Endpoint>(
 
 async function searchFor(call: Call, given: string): Promise<Search> {
   const mounts = [call.mount];
-  // A custom secret ID may be guessable, and the answer must not confirm a guess about another mount.
+  // A custom secret ID may be guessable, and the response must not confirm a guess about another mount.
   if (isUuid(given)) for await (const other of siblingMounts(call)) mounts.push(other);
   return { given, mounts };
 }
 
-/** It searches every role, because a success must not leave the secret ID working. */
+/** Searches every role, because a successful response must not leave the secret ID valid. */
 async function isInAnyRole(
   { env, readAll }: ExternalContext,
   { given, mounts }: Search,

@@ -1,4 +1,4 @@
-/** Clearing away secret ids whose time is over or whose role is gone, in bounded steps. They are dead before. */
+/** Deletes, in bounded steps, secret IDs that have expired or whose role is deleted. They are already invalid by then. */
 
 import { Backlog } from '../../../base/backlog.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -56,7 +56,10 @@ export const secretIdExpiry: BackendJob = {
   },
 };
 
-/** The performance primary deletes a role without knowing the local secret IDs that it has here. A role that is only absent keeps them. */
+/**
+ * Cleans up local secret IDs of deleted roles: the performance primary deletes a role without knowing the ones it has here. A
+ * role that is merely absent keeps them.
+ */
 export const orphanedSecretIds: BackendJob = {
   what: 'cleanup of the local secret IDs of deleted roles',
   intervalMs: 60_000,
@@ -75,7 +78,7 @@ export const orphanedSecretIds: BackendJob = {
         if (orphaned.size === 0) break;
         await pace();
       }
-      // A filter may be taking the roles away. The mount's removal clears its local data then.
+      // A path filter may be removing the roles. The mount's removal then clears its local data.
       if (!includesMount(await heldMounts(tx), mount.uuid)) return;
       const discards = await isDiscarded(tx, item);
       for (const uuid of orphaned) {

@@ -1,9 +1,9 @@
 /**
  * auth/<mount>/login.
  *
- * Reads three entries of the mount: the way from the role id to the role, the role, the secret id. The login and the use
- * that it takes off the secret id are one record, so uses are counted exactly and a refused login takes none. On a performance
- * secondary that use is a shared write, so the primary serves such a login, unless the role has local secret IDs.
+ * Reads three entries of the mount: the role ID index, the role and the secret ID. The login and the decrement of the secret ID's
+ * use count are one WAL entry, so uses are counted exactly and a refused login consumes none. On a performance secondary the
+ * decrement is a shared write, so the primary serves such a login, unless the role has local secret IDs.
  */
 
 import { approleLogin } from '@holdfast/api/endpoints/approle';
@@ -30,7 +30,7 @@ const login = route(approleLogin, {
     checkAddress(request.remoteAddress, role.secretIdBoundCidrs, 'role');
 
     const { token } = role;
-    // Last, so that no secret id can call itself another role.
+    // `role_name` comes last, so that a secret ID's metadata cannot override it.
     const metadata = { ...secretId?.metadata, role_name: role.name };
     const ownRanges = (secretId?.tokenBoundCidrs ?? []).map(shortRange);
     return {
@@ -54,7 +54,7 @@ export const loginRoute = withSubject(withRole(login, roleOf), async ({ view, en
   subjectOfSecretIds(await roleOfId(view, env, fields.role_id ?? '')),
 );
 
-/** The secret id of the request, with this use taken off it. */
+/** Returns the request's secret ID, and consumes one use. */
 async function spend(call: Call, role: Role): Promise<SecretId> {
   const { fields, env, request } = call;
   const { secret_id: text = '' } = fields;
@@ -63,10 +63,10 @@ async function spend(call: Call, role: Role): Promise<SecretId> {
   const found = await findSecretId(ids, env, role, text);
   if (found === undefined) throw new WrongCredentials('invalid role or secret ID', true);
   const { cidrList } = found.secretId;
-  // The role may have become narrower than its secret ids.
+  // The role's CIDR ranges may have been narrowed since the secret ID was issued.
   checkWithin(cidrList, role.secretIdBoundCidrs);
   checkAddress(request.remoteAddress, cidrList, 'secret ID');
-  // Said here, so that a first login takes one round trip for the use and the entity together.
+  // Checked here, so that a first login needs one round trip for both the use and the entity.
   if (found.secretId.numUses > 0 && !role.localSecretIds && !(await isWritable(call.tx, call.mount)))
     throw new SharedWrite();
   spendSecretId(ids, env, role, found);

@@ -1,11 +1,11 @@
-/** The metadata of a secret id, in every form that Vault takes. */
+/** Parses the metadata of a secret ID, in every form that Vault accepts. */
 import { fromBase64Lines, tryText } from '../../../base/bytes.ts';
 import { tryParseJson } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 
 /**
- * A JSON object of texts, or `name=value,name=value`, either also in base64. Refusal 400 with Vault's text for
- * anything else.
+ * Parses a JSON object of strings, or `name=value,name=value`, either optionally in base64. Throws Refusal 400 with Vault's
+ * message for anything else.
  */
 export function parseMetadata(given: string): Readonly<Record<string, string>> {
   const trimmed = given.trim();

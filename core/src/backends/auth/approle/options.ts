@@ -1,4 +1,4 @@
-/** What a request may change of a role, and how a role shows it. */
+/** Validates the role options that a request may change, and formats them for reads. */
 import { isCidr, isWithin } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration, seconds } from '../../../base/time.ts';
@@ -21,7 +21,7 @@ export const NO_OPTIONS: RoleOptions = {
   oldNames: [],
 };
 
-/** A member that is undefined keeps what was there. */
+/** The options in a request. An undefined field keeps the stored value. */
 export type GivenOptions = GivenTokenFields & {
   readonly bind_secret_id?: boolean | undefined;
   readonly secret_id_bound_cidrs?: readonly string[] | undefined;
@@ -32,7 +32,7 @@ export type GivenOptions = GivenTokenFields & {
   readonly period?: number | undefined;
 };
 
-/** `before` with what was given. Refusal 400 with Vault's text for values that cannot be. */
+/** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */
 export function withOptions(before: RoleOptions, given: GivenOptions, maxLeaseTtlMs: number): RoleOptions {
   const { secret_id_num_uses: uses, secret_id_ttl: ttlMs, policies, period } = given;
   const cidrs = given.secret_id_bound_cidrs ?? given.bound_cidr_list;
@@ -65,13 +65,13 @@ export function checkPeriod(periodMs: number, maxLeaseTtlMs: number): void {
   throw badRequest(`period of "${period}" is greater than the backend's maximum lease TTL of "${max}"`);
 }
 
-/** Refusal 400 when one of `ranges` is none. `what` they are is part of Vault's text. */
+/** Throws Refusal 400 if one of `ranges` is not a CIDR range. `what` names them in Vault's message. */
 export function checkRanges(what: string, ranges: readonly string[]): void {
   const wrong = ranges.find((range) => !isCidr(range));
   if (wrong !== undefined) throw badRequest(`failed to validate ${what}: invalid CIDR address: ${wrong}`);
 }
 
-/** Refusal 400 when a range of a secret id reaches beyond those of its role. */
+/** Throws Refusal 400 unless a secret ID's CIDR ranges lie within its role's. */
 export function checkWithin(ranges: readonly string[], ofRole: readonly string[]): void {
   if (ofRole.length === 0 || ranges.every((range) => isWithin(range, ofRole))) return;
   const [outer, inner] = [ofRole, ranges].map((list) => JSON.stringify(list));
@@ -88,7 +88,7 @@ export function checkDuration(field: string, ms: number): void {
   );
 }
 
-/** Every option as a read of the role shows it, with the old names that are in use. */
+/** Returns every option as a role read shows it, including the deprecated names that are in use. */
 export function shownOptions(role: Role): Readonly<Record<string, unknown>> {
   const { token, oldNames } = role;
   return {

@@ -1,6 +1,6 @@
 /**
- * Lost roles, with their role ids, and lost secret ids. The way from a role id to its role is made anew: each cluster may have
- * made its own salt.
+ * Put-back of lost roles, with their role IDs, and of lost secret IDs. The role ID index is rebuilt, because each cluster may
+ * have generated its own salt.
  */
 
 import type { Slot } from '../../../base/memory.ts';
@@ -37,7 +37,7 @@ export const SECRET_ID: RegExp = /^secret-id\/([^/]+)\/id\/(.+)$/;
 const PERHAPS_DESTROYED =
   'a client destroyed a secret ID that this cluster could not record, and it may be this one';
 
-/** The names of roles by uuid, for the lost rows of one mount as one request has read them. */
+/** Caches role names by UUID, for the lost rows of one mount as one request has read them. */
 const ROLE_NAMES: Slot<{ names?: Promise<ReadonlyMap<string, string>> }> = { create: () => ({}) };
 
 export const rolePutBack: PutBack = {
@@ -64,7 +64,7 @@ export const secretIdPutBack: PutBack = {
 };
 
 async function replaceRole(at: Mending, here: Role | undefined, lost: Role | undefined): Promise<void> {
-  // Those that are left would work again.
+  // The secret IDs that are not yet cleared would become valid again.
   if (lost !== undefined && (await isClearingSecretIdsOf(secretIdsOf(at, lost), lost)))
     throw badRequest('this cluster is still removing the secret IDs of the deleted role; try again');
   if (here !== undefined && here.uuid !== lost?.uuid) await removeSecretIdsEverywhere(at, here);
@@ -72,7 +72,7 @@ async function replaceRole(at: Mending, here: Role | undefined, lost: Role | und
   else if (here !== undefined) await deleteRole(at.view, at.env, here);
 }
 
-/** Logins on both clusters count against the uses of a secret id. */
+/** Plans the put-back of a secret ID. Logins on both clusters count against its uses. */
 async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { view, env, untouched } = at;
   const [key, stored] = onlyRow(rows);
@@ -94,7 +94,7 @@ async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | 
     remove();
     await addSecretId(view, env, { uuid }, { hash, secretId });
   };
-  // What this cluster has destroyed or used up never comes back.
+  // A secret ID that this cluster has destroyed or used up is never put back.
   if (here === undefined && !untouched) return same;
   if (here === undefined) {
     const marks = [
@@ -128,7 +128,7 @@ async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | 
   };
 }
 
-/** Local secret ids stand apart from their role. */
+/** Local secret IDs are stored separately from their role. */
 function rolesOf({ tx, mount }: Mending) {
   return viewOf(tx, mountPrefix(mount));
 }

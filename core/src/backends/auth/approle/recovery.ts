@@ -1,4 +1,7 @@
-/** Roles and mounts from a snapshot. A secret ID returns only with its mount, and only if it was valid until the disable. */
+/**
+ * Recovery of roles and mounts from a snapshot. A secret ID is recovered only with its mount, and only if it was valid until the
+ * mount was disabled.
+ */
 
 import { uuid } from '../../../base/ids.ts';
 import { type Carry, documents, lastStored, type Recovery } from '../../../model/logical/recovery.ts';
@@ -23,8 +26,8 @@ const ROLE = documents<Role>('role', ROLES, 'role/', {
   },
 });
 
-/** Also indexes the role ID. One that passed to another role after this one was deleted stays with that role. */
-export const carryRole: Carry = async (at, key, value) => {
+/** Recovers a role and indexes its role ID. A role ID that passed to another role after this one was deleted stays with that role. */
+export const recoverRole: Carry = async (at, key, value) => {
   const { view, env, past, later } = at;
   const salt = await getJson<string>(past.view, SALT);
   if (value === undefined || salt === undefined) return;
@@ -38,7 +41,7 @@ export const carryRole: Carry = async (at, key, value) => {
   putJson(view, indexKey(roleId), role.name);
 };
 
-export const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, value) => {
+export const recoverSecretId: Carry = async ({ view, env, past, later, isCopy }, key, value) => {
   const [, role = '', hash = ''] = SECRET_ID.exec(key) ?? [];
   const removal = REMOVED_ROLES + role;
   const last = value && lastStored(later, key, value);

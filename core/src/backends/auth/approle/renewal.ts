@@ -1,4 +1,4 @@
-/** How long a token of a role lives on when it is renewed: as the role says now. */
+/** Token renewal for AppRole: the role's current TTLs apply. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { RenewedTimes } from '../../../model/logical/backend.ts';
@@ -6,7 +6,7 @@ import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { getRole } from './role.ts';
 
-/** `view` is the storage of the mount the login came through. Refusal 400 when the role is gone. */
+/** Returns the TTLs for a renewal. `view` is the storage of the login's mount. Throws Refusal 400 if the role is deleted. */
 export async function approleRenewal(view: ReadTx, token: TokenEntry): Promise<RenewedTimes> {
   const name = token.metadata['role_name'] ?? '';
   const role = await getRole(view, name);

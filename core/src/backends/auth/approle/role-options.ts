@@ -1,7 +1,4 @@
-/**
- * The options of a role, each at a path of its own below auth/<mount>/role/{role_name}: read, set, and set back to
- * what a new role has.
- */
+/** The per-option endpoints below auth/<mount>/role/{role_name}: read, set, and reset to the default. */
 import {
   approleBindSecretId,
   approleBoundCidrList,
@@ -30,7 +27,7 @@ type Call = Omit<Context, 'fields'> & { readonly fields: GivenOptions & { readon
 type Option = {
   readonly shown: (role: Role) => Json;
   readonly warnings?: readonly string[];
-  /** What a write sets. Refusal 400 when it says nothing of the option. */
+  /** Returns the options that a write sets. Throws Refusal 400 if the request omits the option. */
   readonly set: (call: Call) => GivenOptions;
   readonly cleared: GivenOptions;
 };
@@ -57,8 +54,8 @@ function handlersOf({ shown, warnings, set, cleared }: Option) {
   };
 }
 
-/** The members `names` of a whole role. */
-function members(...names: readonly string[]): Option['shown'] {
+/** Selects the fields `names` from a role's options. */
+function pickFields(...names: readonly string[]): Option['shown'] {
   return (role) =>
     Object.fromEntries(Object.entries(shownOptions(role)).filter(([name]) => names.includes(name)));
 }
@@ -71,10 +68,10 @@ type Single =
   | 'token_ttl'
   | 'token_max_ttl';
 
-/** An option with one name, which a write has to give. */
+/** Defines an option with a single field, which a write must include. */
 function single(name: Single, cleared: boolean | number) {
   return handlersOf({
-    shown: members(name),
+    shown: pickFields(name),
     set: ({ fields }) => {
       if (fields[name] === undefined) throw badRequest(`missing ${name}`);
       return { [name]: fields[name] };
@@ -83,7 +80,7 @@ function single(name: Single, cleared: boolean | number) {
   });
 }
 
-/** As in Vault a write may leave them out, and then changes nothing, but it may not empty them. */
+/** Defines a CIDR list option. As in Vault, a write may omit it, which changes nothing, but may not empty it. */
 function loginRanges(name: 'secret_id_bound_cidrs' | 'bound_cidr_list', warnings?: readonly string[]) {
   return handlersOf({
     shown: ({ secretIdBoundCidrs: ranges }) => ({ [name]: ranges.length === 0 ? null : ranges }),
@@ -124,7 +121,7 @@ export const roleOptionRoutes: readonly Route[] = [
   route(
     approlePolicies,
     handlersOf({
-      shown: members('token_policies', 'policies'),
+      shown: pickFields('token_policies', 'policies'),
       set: ({ fields: { token_policies: given, policies } }) => {
         if (given === undefined && policies === undefined) throw badRequest('missing token_policies');
         return { token_policies: given && sanitizePolicies(given, false), policies };
@@ -135,7 +132,7 @@ export const roleOptionRoutes: readonly Route[] = [
   route(
     approlePeriod,
     handlersOf({
-      shown: members('token_period', 'period'),
+      shown: pickFields('token_period', 'period'),
       set: ({ fields: { token_period: given, period }, maxLeaseTtlMs }) => {
         const asked = given ?? period;
         if (asked === undefined) throw badRequest('missing period');

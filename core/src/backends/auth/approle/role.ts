@@ -16,7 +16,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { roleName } from '../role-name.ts';
 import { formatOf, type TokenParameters } from '../token-parameters.ts';
 
-/** Old names of fields, shown again only to those who used them. */
+/** Deprecated field names, shown only for roles that were written with them. */
 export type OldName = 'policies' | 'period';
 
 export type RoleOptions = {
@@ -33,12 +33,12 @@ export type RoleOptions = {
 export type Role = RoleOptions & {
   /** In lower case. */
   readonly name: string;
-  /** Names the rows of its secret ids: a later role of the same name has others. */
+  /** Part of the keys of its secret IDs, so that a later role of the same name does not inherit them. */
   readonly uuid: string;
   readonly roleId: string;
   /** Key of the HMAC of its secret IDs, in base64: the text of a UUID, or 32 random bytes in a role of 0.4.0 and earlier. */
   readonly key: string;
-  /** Its secret ids stand below `local/`. */
+  /** Whether its secret IDs are stored under `local/`. */
   readonly localSecretIds: boolean;
 };
 
@@ -56,24 +56,24 @@ export function noSuchRole(given: string): string {
   return `role ${JSON.stringify(given)} does not exist`;
 }
 
-/** The role that logins name by `roleId`, or undefined. */
+/** Returns the role that has `roleId`, or undefined. */
 export async function roleOfId(view: ReadTx, env: Env, roleId: string): Promise<Role | undefined> {
   const salt = await getFrozenJson<string>(view, SALT);
   if (salt === undefined) return undefined;
   const nameOf = (id: string) => getFrozenJson<string>(view, ROLE_IDS + keyedHash(env, salt, id));
-  // An id that somebody chose stands as it was chosen.
+  // A custom ID is stored exactly as it was given.
   const name = (await nameOf(roleId)) ?? (await nameOf(lowerUuid(roleId)));
   return name === undefined ? undefined : getFrozenJson<Role>(view, ROLES + name);
 }
 
-/** What makes a role this one and no other. Its key is text with 128 random bits, because Vault can store no other kind. */
+/** Generates a new role's UUID and HMAC key. The key is text with 128 random bits, because Vault can store no other kind. */
 export function newIdentity(env: Env): Pick<Role, 'uuid' | 'key'> {
   return { uuid: uuid(env.entropy), key: toBase64(utf8(uuid(env.entropy))) };
 }
 
 /**
- * Stores `role`, and the way from its role id to it. Refusal 400 when anybody could log in by it, and for a role id
- * that another role has.
+ * Stores `role` and indexes its role ID. Throws Refusal 400 if the role has no login constraint, or if another role has the role
+ * ID.
  */
 export async function putRole(view: Tx, env: Env, role: Role, before: Role | undefined): Promise<void> {
   const { bindSecretId, secretIdBoundCidrs, token, roleId } = role;
@@ -111,7 +111,7 @@ export function keyedHash(env: Env, key: string, text: string): string {
   return toHex(env.crypto.macKey(bytes).mac(utf8(text)));
 }
 
-/** In base64. It must not change while there are roles. */
+/** Stores the salt, in base64. It must not change while roles exist. */
 export function putSalt(view: Tx, salt: string): void {
   putJson(view, SALT, salt);
 }

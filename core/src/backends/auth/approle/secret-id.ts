@@ -1,12 +1,13 @@
 /**
- * A secret id as it is stored: by a keyed hash, so that nobody can read it from the disk. Below the mount's storage, or
- * for a role with local secret ids below that of the same mount under `local/`:
+ * A secret id as it is stored: by a keyed hash, so that nobody can read it from the disk. Below the mount's storage, or for a
+ * role with local secret ids below that of the same mount under `local/`:
  *   secret-id/<uuid of the role>/id/<hash>             SecretId
  *   secret-id/<uuid of the role>/accessor/<accessor>   the hash
- *   secret-id-expires/<ms>/<uuid of the role>/<hash>   empty: the order in which they end
- *   removed-role/<uuid of the role>                    empty: a role that is gone, whose secret ids are to be cleared away
+ *   secret-id-expires/<ms>/<uuid of the role>/<hash>   empty: the expiry index
+ *   removed-role/<uuid of the role>                    empty: a deleted role whose secret IDs await cleanup
  *
- * A login reads by the hash alone. A secret id whose time is over, or whose role is gone, is dead before it is cleared.
+ * A login reads by the hash alone. A secret ID that has expired, or whose role is deleted, is invalid even before it is cleaned
+ * up.
  */
 
 import type { Migrated } from '../../../base/as-migrated.ts';
@@ -26,9 +27,9 @@ import { keyedHash, type Role } from './role.ts';
 
 export type SecretId = Migrated & {
   readonly accessor: string;
-  /** Logins that are left; 0 sets no limit. */
+  /** Remaining logins; 0 sets no limit. */
   readonly numUses: number;
-  /** As it was asked for, ms; 0 sets no limit. */
+  /** The requested TTL, ms; 0 sets no limit. */
   readonly ttlMs: number;
   /** ms since 1970. */
   readonly creationTime: number;
@@ -40,7 +41,7 @@ export type SecretId = Migrated & {
   readonly tokenBoundCidrs: readonly string[];
 };
 
-/** One secret id of a role: what it is, and under which hash it stands. */
+/** A secret ID and the hash under which it is stored. */
 export type FoundSecretId = { readonly hash: string; readonly secretId: SecretId };
 
 export const SECRET_IDS = 'secret-id/';
@@ -48,7 +49,7 @@ export const EXPIRES = 'secret-id-expires/';
 export const REMOVED_ROLES = 'removed-role/';
 const STORED_EXPIRES = new RegExp(`^(?:shared|local)/auth/[^/]+/${EXPIRES}`);
 
-/** The storage that the secret ids of `role` are in. */
+/** Returns the storage that holds the secret IDs of `role`. */
 export function secretIdsOf(
   { tx, view, mount }: { readonly tx: Tx; readonly view: Tx; readonly mount: MountEntry },
   role: Pick<Role, 'localSecretIds'>,
@@ -73,7 +74,7 @@ export async function findSecretId(
   text: string,
 ): Promise<FoundSecretId | undefined> {
   const find = (one: string) => findByHash(ids, env, role, keyedHash(env, role.key, one));
-  // One that somebody chose stands as it was chosen.
+  // A custom secret ID is stored exactly as it was given.
   return (await find(text)) ?? find(lowerUuid(text));
 }
 
@@ -117,7 +118,7 @@ export function listAccessors(
   return ids.list(accessorKey(role.uuid, ''), page);
 }
 
-/** Stores a new secret id. False when a live one has the same text. */
+/** Stores a new secret ID. Returns false if a valid one has the same value. */
 export async function addSecretId(
   ids: Tx,
   env: Env,
@@ -126,7 +127,7 @@ export async function addSecretId(
 ): Promise<boolean> {
   const { hash, secretId } = added;
   if ((await findByHash(ids, env, role, hash)) !== undefined) return false;
-  // One that is over may still be there, with rows that lead to it.
+  // An expired one may still be stored, with its index rows.
   await removeAt(ids, role.uuid, hash);
   putJson(ids, idKey(role.uuid, hash), secretId);
   putJson(ids, accessorKey(role.uuid, secretId.accessor), hash);
@@ -135,7 +136,7 @@ export async function addSecretId(
   return true;
 }
 
-/** Takes one login off a secret id that counts them; the last one ends it. */
+/** Consumes one use of a limited-use secret ID. The last use deletes it. */
 export function spendSecretId(ids: Tx, env: Env, role: Role, found: FoundSecretId): void {
   const { hash, secretId } = found;
   if (secretId.numUses === 0) return;
@@ -155,17 +156,17 @@ export function removeSecretId(ids: Tx, role: Pick<Role, 'uuid'>, { hash, secret
   if (expirationTime !== undefined) ids.delete(expiryKey(expirationTime, role.uuid, hash));
 }
 
-/** Names a secret ID that a client destroyed while it was lost, by what the request told of it. */
+/** Identifies a secret ID that a client destroyed while it was lost, by what the request said about it. */
 export function endedName(mount: MountEntry, by: 'hash' | 'accessor' | 'role', value: string): Ended {
   return { scope: firstUuid(mount), name: `${by}/${value.toLowerCase()}` };
 }
 
-/** Orders that the secret ids of a role be cleared away, which may be many. Without the role they are dead at once. */
+/** Schedules the cleanup of a role's secret IDs, which may be many. Without the role they are invalid immediately. */
 export function removeSecretIdsOf(ids: Tx, role: Pick<Role, 'uuid'>): void {
   ids.put(REMOVED_ROLES + role.uuid, EMPTY);
 }
 
-/** The same for a role that is being deleted, on every cluster that has secret IDs of it. */
+/** Like `removeSecretIdsOf`, for a role that is being deleted, on every cluster that has secret IDs of it. */
 export async function removeSecretIdsEverywhere(
   at: Parameters<typeof secretIdsOf>[0],
   role: Role,
@@ -192,7 +193,7 @@ export async function clearRemovedRole(ids: Tx, idsMax: number): Promise<void> {
   if (keys.length < idsMax) ids.delete(removed);
 }
 
-/** Returns the index rows behind `after` that are due by `now`. */
+/** Returns the index rows after `after` that are due by `now`. */
 export async function expiredSecretIds(
   ids: ReadTx,
   now: number,
@@ -205,7 +206,10 @@ export async function expiredSecretIds(
   return (await ids.scan(EXPIRES, limit, after)).filter(isDue);
 }
 
-/** Deletes such rows with their secret IDs, and returns their number. A custom secret ID that was registered again since stays. */
+/**
+ * Deletes the given expiry rows with their secret IDs, and returns their number. A custom secret ID that has been registered
+ * again since is kept.
+ */
 export async function clearExpired(ids: Tx, keys: readonly string[]): Promise<number> {
   await Promise.all(
     keys.map(async (key) => {

@@ -1,4 +1,4 @@
-/** The secret ids of a role: making, listing, showing and ending them, by themselves and by their accessors. */
+/** The endpoints that generate, list, look up and destroy a role's secret IDs, by value or by accessor. */
 
 import {
   approleCustomSecretId,
@@ -32,7 +32,7 @@ import {
   unknownAccessor,
 } from './secret-id.ts';
 
-type Asked = {
+type SecretIdFields = {
   readonly role_name: string;
   readonly metadata: string | undefined;
   readonly cidr_list: readonly string[] | undefined;
@@ -42,7 +42,7 @@ type Asked = {
 };
 
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
-type Making = Omit<Context, 'fields'> & { readonly fields: Asked };
+type CreateCall = Omit<Context, 'fields'> & { readonly fields: SecretIdFields };
 
 const destroy = destroying<typeof approleSecretIdDestroy>(BY_SECRET_ID, (call) => [
   call,
@@ -57,7 +57,7 @@ const destroyAccessor = destroying<typeof approleSecretIdAccessorDestroy>(BY_ACC
 export const secretIdRoutes: readonly Route[] = [
   withSubject(
     route(approleSecretId, {
-      update: (call) => make(call, uuid(call.env.entropy)),
+      update: (call) => createSecretId(call, uuid(call.env.entropy)),
       list: async (call) => {
         const { role, ids } = await roleOf(call, 400);
         return { data: { keys: await listAccessors(ids, role, pageOf(call.fields)) } };
@@ -67,7 +67,7 @@ export const secretIdRoutes: readonly Route[] = [
   ),
   withSubject(
     route(approleCustomSecretId, {
-      update: (call) => make(call, required('secret_id', call.fields.secret_id)),
+      update: (call) => createSecretId(call, required('secret_id', call.fields.secret_id)),
     }),
     subject,
   ),
@@ -90,7 +90,7 @@ export const secretIdRoutes: readonly Route[] = [
         // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
         const { role, ids } = await roleOf(call, 500);
         const found = await findByAccessor(ids, call.env, role, accessor);
-        // Not a refusal but an answer, as in Vault: clients look for the text in its data.
+        // A response rather than an error, as in Vault: clients look for the text in its data.
         return found === undefined
           ? { status: 404, data: { error: unknownAccessor(accessor) } }
           : { data: shown(found.secretId) };
@@ -117,7 +117,7 @@ function required(field: string, given: string | undefined): string {
   return given;
 }
 
-/** The role of the path and the storage of its secret ids. Refusal with `status` when there is no such role. */
+/** Returns the role in the path and the storage of its secret IDs. Throws Refusal with `status` if there is no such role. */
 async function roleOf(
   call: Call,
   status: 400 | 404 | 500,
@@ -130,12 +130,12 @@ async function roleOf(
   return { role, ids: secretIdsOf(call, role) };
 }
 
-async function make(call: Making, text: string): Promise<Response> {
+async function createSecretId(call: CreateCall, text: string): Promise<Response> {
   const { env, maxLeaseTtlMs } = call;
   const { role, ids } = await roleOf(call, 404);
   if (!role.bindSecretId) throw badRequest('bind_secret_id is not set on the role');
   const now = env.clock.now();
-  const wanted = wantedOf(call.fields, role);
+  const wanted = requestedSettings(call.fields, role);
   const ttlMs = Math.min(wanted.ttlMs, maxLeaseTtlMs);
   const secretId: SecretId = {
     ...wanted,
@@ -158,9 +158,9 @@ async function make(call: Making, text: string): Promise<Response> {
   };
 }
 
-/** What is asked for, within the limits of the role. Refusal 400 beyond them. */
-function wantedOf(
-  fields: Asked,
+/** Returns the requested settings of a secret ID. Throws Refusal 400 if they exceed the role's limits. */
+function requestedSettings(
+  fields: SecretIdFields,
   role: Role,
 ): Pick<SecretId, 'numUses' | 'ttlMs' | 'metadata' | 'cidrList' | 'tokenBoundCidrs'> {
   const { cidr_list: cidrList = [], token_bound_cidrs: tokenBoundCidrs = [] } = fields;
@@ -180,9 +180,9 @@ function wantedOf(
   return { numUses, ttlMs, metadata: parseMetadata(fields.metadata ?? ''), cidrList, tokenBoundCidrs };
 }
 
-/** Whether `asked` is more than `limit`; 0 stands for no limit on both sides. */
-function exceeds(asked: number, limit: number): boolean {
-  return limit > 0 && (asked === 0 || asked > limit);
+/** Whether `requested` exceeds `limit`; 0 means unlimited for both. */
+function exceeds(requested: number, limit: number): boolean {
+  return limit > 0 && (requested === 0 || requested > limit);
 }
 
 function shown(secretId: SecretId): Json {

@@ -3,12 +3,12 @@
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { ifKnown, readByOthers } from '../../../model/logical/recovery.ts';
 import { rolePutBack, secretIdPutBack } from './put-back.ts';
-import { carryRole, carrySecretId } from './recovery.ts';
+import { recoverRole, recoverSecretId } from './recovery.ts';
 import { ROLE_IDS, ROLES, SALT } from './role.ts';
 import { EXPIRES, REMOVED_ROLES, SECRET_IDS } from './secret-id.ts';
 
 export const approleKeys: KeyTable = keyTable([
-  { keys: ROLES, class: 'grant', putBack: [rolePutBack], carry: carryRole },
+  { keys: ROLES, class: 'grant', putBack: [rolePutBack], carry: recoverRole },
   { keys: ROLE_IDS, class: 'index', path: 'role', carry: readByOthers },
   { keys: SALT, class: 'index', path: 'role' },
   {
@@ -16,7 +16,7 @@ export const approleKeys: KeyTable = keyTable([
     names: /^[^/]+\/id\//,
     class: 'credential',
     putBack: [secretIdPutBack],
-    carry: ifKnown(carrySecretId),
+    carry: ifKnown(recoverSecretId),
     revokes: true,
   },
   { keys: SECRET_IDS, names: /^[^/]+\/accessor\//, class: 'index', path: 'role', carry: 'omit' },

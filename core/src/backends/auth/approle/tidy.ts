@@ -8,7 +8,7 @@ import { localPrefix } from '../../../model/mounts/mount.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { clearExpired, clearRemovedRole, expiredSecretIds } from './secret-id.ts';
 
-/** What the request does itself; the job of the active node (expiry.ts) does the rest. */
+/** The number that the request deletes itself; the active node's job (expiry.ts) deletes the rest. */
 const SECRET_IDS_INLINE_MAX = 100;
 
 export const tidyRoute = route(approleTidySecretId, {

@@ -19,7 +19,7 @@ export type AccessEntry = Migrated & {
   /** Secret. Empty when the instance may not log in again. */
   readonly nonce: string;
   readonly isSingleLogin: boolean;
-  /** Of the newest identity document that has logged in. */
+  /** The `pendingTime` of the newest identity document that has logged in. */
   readonly pendingTime: string;
   /** ms since 1970. An entry counts until a tidy removes it, also after it has expired. */
   readonly creationTime: number;

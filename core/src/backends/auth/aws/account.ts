@@ -1,6 +1,6 @@
 /**
- * Lookups in one AWS account. Names are unique only within an account, so each lookup uses credentials of that very account,
- * and each answer must name it again (CVE-2025-11621).
+ * Lookups in one AWS account. Names are unique only within an account, so each lookup uses credentials of that account, and each
+ * response must name it too (CVE-2025-11621).
  */
 
 import { partitionNamed } from '@holdfast/api/aws-partitions';
@@ -20,7 +20,7 @@ import { type Arn, accountPrefix, parseArn } from './arn.ts';
 import { accessOf, type ClientConfig, getClientConfig } from './client-config.ts';
 import { getStsRole, type StsRole } from './sts-roles.ts';
 
-/** How the mount reaches an account. */
+/** An AWS account, and the credentials with which the mount accesses it. */
 export type Account = {
   readonly id: string;
   readonly config: ClientConfig;
@@ -59,7 +59,7 @@ export async function accountIn(view: ReadTx, id: string): Promise<Account> {
   return { id, config: await getClientConfig(view), root: await getRootKey(view), stsRole };
 }
 
-/** `work`, with a failure of AWS as a refusal behind `what`. */
+/** Awaits `work`, and converts an AWS failure to a Refusal prefixed with `what`. */
 export function explained<T>(what: string, work: Promise<T>): Promise<T> {
   return work.catch((failure: unknown) => {
     if (!(failure instanceof AwsFailure || failure instanceof Fault)) throw failure;
@@ -70,7 +70,7 @@ export function explained<T>(what: string, work: Promise<T>): Promise<T> {
   });
 }
 
-/** The unique ID, and the ARN with its path. Of a session, those of its role. */
+/** Returns a principal's unique ID, and its ARN with the path. For a session, those of its role. */
 export async function describePrincipal(
   external: Asking,
   account: Account,
@@ -94,7 +94,7 @@ export async function rolesOfProfile(
   return itemsAt(profile, 'Roles', 'member').map((role) => textAt(role, 'Arn'));
 }
 
-/** Throws unless the instance is running. `startTime` is ms since 1970, where it is known. */
+/** Looks up an EC2 instance, and throws unless it is running. `startTime` is ms since 1970, if known. */
 export async function runningInstance(
   external: Asking,
   account: Account,

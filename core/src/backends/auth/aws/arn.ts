@@ -6,14 +6,14 @@ export type Arn = {
   readonly type: 'user' | 'role' | 'assumed-role' | 'instance-profile';
   /** Without the path. */
   readonly name: string;
-  /** Of an assumed role, whose caller chooses it. Empty otherwise. */
+  /** The session name of an assumed role, chosen by the caller. Empty otherwise. */
   readonly session: string;
 };
 
 const TYPES = ['user', 'role', 'assumed-role', 'instance-profile'] as const;
 const NAME = /^[\w+=,.@-]{1,128}$/;
 
-/** A text says why it is not the ARN of a principal. */
+/** Parses the ARN of a principal, or returns a string that says why it is not one. */
 export function parseArn(text: string): Arn | string {
   const parts = text.split(':');
   const [scheme, partition = '', service, , accountId = '', resource = ''] = parts;
@@ -33,12 +33,12 @@ export function parseArn(text: string): Arn | string {
   return { partition, accountId, type, name, session };
 }
 
-/** Without path and session: all sessions of a role have the same one. */
+/** Returns the ARN without path and session, which is the same for all sessions of a role. */
 export function canonicalArn(arn: Arn): string {
   return `${accountPrefix(arn)}${arn.type === 'assumed-role' ? 'role' : arn.type}/${arn.name}`;
 }
 
-/** What the ARNs of all principals of the account begin with. */
+/** Returns the prefix shared by the ARNs of all principals of the account. */
 export function accountPrefix({ partition, accountId }: Arn): string {
   return `arn:${partition}:iam::${accountId}:`;
 }
@@ -47,7 +47,7 @@ export function isWildcard(pattern: string): boolean {
   return pattern.endsWith('*');
 }
 
-/** Only a "*" at the end is a wildcard. */
+/** Whether `arn` matches one of the patterns. Only a trailing "*" is a wildcard. */
 export function matchesArn(patterns: readonly string[], arn: string): boolean {
   return patterns.some((pattern) =>
     isWildcard(pattern) ? arn.startsWith(pattern.slice(0, -1)) : pattern === arn,

@@ -1,5 +1,5 @@
 /**
- * Asks STS who has signed a request. The whole answer must be one GetCallerIdentityResponse: a lenient XML parser would also
+ * Asks STS who has signed a request. The whole response must be one GetCallerIdentityResponse: a lenient XML parser would also
  * find one inside text that the caller had STS repeat (CVE-2020-16250).
  */
 
@@ -18,7 +18,7 @@ export type Principal = Arn & {
   readonly arn: string;
   /** `arn` lacks the path: the tokens that Vault issued keep no more. */
   readonly isCanonical?: boolean;
-  /** Of the user, or of the role of a session. */
+  /** The unique ID of the user, or of a session's role. */
   readonly uniqueId: string;
 };
 
@@ -31,13 +31,13 @@ const RESPONSE = new RegExp(
     '</GetCallerIdentityResponse>\\s*$',
 );
 
-/** Throws Fault or AwsFailure with a reason that the client may see. */
+/** Sends the signed request to STS and returns its signer. Throws Fault or AwsFailure with a reason that the client may see. */
 export async function callerIdentity(
   external: Asking,
-  question: OutboundRequest,
+  request: OutboundRequest,
   retriesMax: number,
 ): Promise<Principal> {
-  const reply = await withAwsRetries(external, retriesMax, () => askSts(external, question));
+  const reply = await withAwsRetries(external, retriesMax, () => callSts(external, request));
   const isXml = /^(?:text|application)\/xml\s*(?:;|$)/i.test(reply.headers['content-type'] ?? '');
   const result = (isXml && RESPONSE.exec(latin(reply.body))?.[1]) || '';
   const [arn, userId, accountId] = ['Arn', 'UserId', 'Account'].map((name) => onlyElement(result, name));
@@ -50,9 +50,9 @@ export async function callerIdentity(
   return { ...parsed, arn, uniqueId };
 }
 
-/** Keys that STS refuses are the caller's, so that is final. */
-async function askSts(external: Asking, question: OutboundRequest): Promise<HttpReply> {
-  const reply = await answerOnce(external, { ...question, replyBytesMax: REPLY_BYTES_MAX }).catch(
+/** Calls STS once. Keys that STS rejects are the caller's, so a rejection is final. */
+async function callSts(external: Asking, request: OutboundRequest): Promise<HttpReply> {
+  const reply = await answerOnce(external, { ...request, replyBytesMax: REPLY_BYTES_MAX }).catch(
     (failure: unknown) => {
       throw failure instanceof Unreachable ? new AwsFailure('unreached', failure.message) : failure;
     },
@@ -70,7 +70,7 @@ function onlyElement(xml: string, name: string): string | undefined {
   return others.length === 0 ? only?.[1] : undefined;
 }
 
-/** Only the first line of an error of STS: the rest repeats the request, and another server's page is not for clients. */
+/** Returns only the first line of an STS error: the rest repeats the request, and clients must not see another server's page. */
 function errorIn({ body }: HttpReply): string {
   const xml = latin(body);
   const code = xml.includes('<ErrorResponse') ? /<Code>([\w.]{1,64})<\/Code>/.exec(xml)?.[1] : undefined;

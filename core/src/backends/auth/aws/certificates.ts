@@ -1,4 +1,4 @@
-/** auth/<mount>/config/certificate: signers of instance identity documents, beside those that are built in. */
+/** auth/<mount>/config/certificate: signers of instance identity documents, in addition to the built-in ones. */
 import { awsAuthCertificate, awsAuthCertificates } from '@holdfast/api/endpoints/aws-auth';
 import { isCertificate, pemBlocks } from '@holdfast/api/pem';
 import { EMPTY, fromBase64, toBase64 } from '../../../base/bytes.ts';
@@ -24,7 +24,7 @@ export const CERTIFICATES = 'config/certificate/';
 
 const CERTIFICATE_LENGTH_MAX = 32 * 1024;
 
-/** SubjectPublicKeyInfo in base64. */
+/** Returns the registered keys for a document type, as SubjectPublicKeyInfo in base64. */
 export async function registeredKeys(view: ReadTx, type: DocumentType): Promise<readonly string[]> {
   const keys: string[] = [];
   for (const name of await view.list(CERTIFICATES)) {

@@ -16,7 +16,7 @@ import {
   NO_ROOT_KEY,
   setRootKey,
 } from '../../accounts/aws-root-key.ts';
-import { stillValid } from '../../accounts/aws-root-rotation.ts';
+import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
 
 export type ClientConfig = {
   readonly ec2Endpoint: string;
@@ -57,7 +57,7 @@ const ABSENT_SETTINGS = {
   disable_automated_rotation: false,
 } as const;
 
-/** The defaults while none is stored. */
+/** Returns the client configuration, or the defaults if none is stored. */
 export async function getClientConfig(view: ReadTx): Promise<ClientConfig> {
   return (await getJson<ClientConfig>(view, CLIENT_CONFIG)) ?? DEFAULTS;
 }
@@ -71,7 +71,7 @@ export function accessOf(config: ClientConfig, service: AwsService, region: stri
   };
 }
 
-/** `x-amz-date` as `X-Amz-Date`. */
+/** Converts a header name to its canonical case: `x-amz-date` to `X-Amz-Date`. */
 export function shownHeader(name: string): string {
   return name.replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase());
 }
@@ -100,7 +100,7 @@ async function read({ view }: Call): Promise<Response> {
       max_retries: config.retriesMax,
       ...ABSENT_SETTINGS,
     },
-    warnings: stillValid(root),
+    warnings: previousKeyWarnings(root),
   };
 }
 

@@ -62,12 +62,12 @@ export const denyListRoutes: readonly Route[] = [
   })),
 ];
 
-/** No tag is so long that it is cut here. */
+/** Returns the storage name of a tag. No valid tag is long enough to be truncated here. */
 function nameOf(tag: string): string {
   return toBase64Url(utf8(tag).subarray(0, TAG_LENGTH_MAX + 1)) || '-';
 }
 
-/** A tag as it is, or in base64. `echo TAG | base64` adds a line end. */
+/** Accepts a tag verbatim or in base64. `echo TAG | base64` adds a newline. */
 export function tagIn(given: string): string {
   const bytes = fromBase64Lines(given);
   return bytes === undefined ? given : latin(bytes).trim();

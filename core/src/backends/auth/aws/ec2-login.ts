@@ -1,4 +1,7 @@
-/** The EC2 login: AWS has signed the identity of an instance, EC2 says that it runs, and its nonce says that it is the same client. */
+/**
+ * The EC2 login: AWS has signed the instance's identity, EC2 confirms that it is running, and the nonce proves that it is the
+ * same client.
+ */
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
@@ -16,9 +19,9 @@ import { checkCurrent, roleForLogin } from './login-role.ts';
 import type { Role } from './role.ts';
 import { isWithinRole, type RoleTag, verifiedTag } from './role-tag.ts';
 
-export type Ec2Question = {
+export type Ec2LoginInput = {
   readonly type: 'ec2';
-  /** Empty for the AMI ID. */
+  /** Empty to use the AMI ID as the role name. */
   readonly roleName: string;
   readonly remoteAddress: string;
   readonly signed: SignedDocument;
@@ -35,10 +38,10 @@ export type Ec2Login = {
   readonly leaseMaxMs: number;
 };
 
-export type Ec2Finding = Pick<Ec2Login, 'type' | 'roleName' | 'document'> & {
+export type Ec2LoginResult = Pick<Ec2Login, 'type' | 'roleName' | 'document'> & {
   readonly role: Role;
   readonly account: Account;
-  /** Of the instance, under the key that the role names. */
+  /** The value of the instance's tag with the key that the role names. */
   readonly tagValue: string | undefined;
 };
 
@@ -46,18 +49,18 @@ type Call = Pick<Context, 'view' | 'env' | 'maxLeaseTtlMs'>;
 
 const NONCE_LENGTH_MAX = 128;
 
-export async function verifyEc2(question: Ec2Question, external: ExternalContext): Promise<Ec2Finding> {
-  const document = await verifiedDocument(external, question.signed);
-  const roleName = question.roleName || document.imageId;
+export async function verifyEc2(input: Ec2LoginInput, external: ExternalContext): Promise<Ec2LoginResult> {
+  const document = await verifiedDocument(external, input.signed);
+  const roleName = input.roleName || document.imageId;
   const { role, account } = await external.read(async (view) => ({
-    role: await roleForLogin(view, 'ec2', roleName, question.remoteAddress),
+    role: await roleForLogin(view, 'ec2', roleName, input.remoteAddress),
     account: await accountIn(view, document.accountId),
   }));
   const { tags } = await admittedInstance(external, account, { roleName, document }, role);
   return { type: 'ec2', roleName, document, role, account, tagValue: tags.get(role.tagKey) };
 }
 
-/** Refusal 400 unless the instance runs and satisfies the role. */
+/** Looks up the instance. Throws Refusal 400 unless it is running and satisfies the role. */
 export async function admittedInstance(
   external: Asking,
   account: Account,
@@ -72,7 +75,7 @@ export async function admittedInstance(
   return instance;
 }
 
-/** The lesser of the role's and the tag's. 0 sets no limit. */
+/** Returns the lesser of the role's and the tag's maximum TTL. 0 sets no limit. */
 export function maxTtlOf({ token }: Role, { tagMaxTtlMs }: Ec2Login): number {
   return token.maxTtlMs && tagMaxTtlMs
     ? Math.min(token.maxTtlMs, tagMaxTtlMs)
@@ -84,16 +87,16 @@ export function entryExpiry({ token }: Role, { tagMaxTtlMs, leaseMaxMs }: Ec2Log
   return now + Math.max(token.maxTtlMs, tagMaxTtlMs, leaseMaxMs);
 }
 
-/** The token and the access list entry are one transaction, so only one of two first logins succeeds. */
+/** Grants the login. The token and the access list entry are one transaction, so only one of two first logins succeeds. */
 export async function grantEc2(
   call: Call,
-  finding: Ec2Finding,
+  result: Ec2LoginResult,
   givenNonce: string | undefined,
 ): Promise<Grant> {
   const { view, env } = call;
-  const { roleName, document, role, account } = finding;
+  const { roleName, document, role, account } = result;
   await checkCurrent(view, roleName, role, account);
-  const tag = role.tagKey === '' ? undefined : await tagOf(call, finding);
+  const tag = role.tagKey === '' ? undefined : await tagOf(call, result);
   const login: Ec2Login = {
     type: 'ec2',
     roleName,
@@ -148,7 +151,7 @@ export async function grantEc2(
 
 async function tagOf(
   { view, env }: Call,
-  { roleName, document, role, tagValue }: Ec2Finding,
+  { roleName, document, role, tagValue }: Ec2LoginResult,
 ): Promise<RoleTag> {
   if (!tagValue) throw badRequest(`missing tag with key "${role.tagKey}" on the instance`);
   const tag = await verifiedTag(view, env, tagValue);

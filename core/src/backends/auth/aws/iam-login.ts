@@ -1,4 +1,4 @@
-/** The IAM login: STS says who has signed a request, and the role says whether that principal may log in. */
+/** The IAM login: STS identifies the signer of a request, and the role decides whether that principal may log in. */
 import type { OutboundRequest } from '../../../base/outside.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
@@ -12,11 +12,11 @@ import { checkCurrent, checkUnchanged, roleForLogin } from './login-role.ts';
 import { checkPrincipal } from './principal-bounds.ts';
 import type { Role } from './role.ts';
 import { INFERRED_TYPE } from './role-fields.ts';
-import { type SignedFields, stsQuestion } from './signed-request.ts';
+import { type SignedFields, stsRequest } from './signed-request.ts';
 
-export type IamQuestion = {
+export type IamLoginInput = {
   readonly type: 'iam';
-  /** Empty for the name of the principal. */
+  /** Empty to use the principal's name as the role name. */
   readonly roleName: string;
   readonly remoteAddress: string;
   readonly config: ClientConfig;
@@ -26,36 +26,36 @@ export type IamQuestion = {
 /** What a token keeps for its renewals. */
 export type IamLogin = { readonly type: 'iam'; readonly roleName: string; readonly principal: Principal };
 
-export type IamFinding = IamLogin & { readonly role: Role; readonly account: Account };
+export type IamLoginResult = IamLogin & { readonly role: Role; readonly account: Account };
 
 type Call = Pick<Context, 'view' | 'request'>;
 
-export async function askIam(
+export async function prepareIam(
   { view, request }: Call,
   roleName: string,
   signed: SignedFields,
-): Promise<IamQuestion> {
+): Promise<IamLoginInput> {
   const { remoteAddress } = request;
   const config = await getClientConfig(view);
-  return { type: 'iam', roleName, remoteAddress, config, request: stsQuestion(signed, config) };
+  return { type: 'iam', roleName, remoteAddress, config, request: stsRequest(signed, config) };
 }
 
-export async function verifyIam(question: IamQuestion, external: ExternalContext): Promise<IamFinding> {
+export async function verifyIam(input: IamLoginInput, external: ExternalContext): Promise<IamLoginResult> {
   const principal = await explained(
     'error making upstream request',
-    callerIdentity(external, question.request, question.config.retriesMax),
+    callerIdentity(external, input.request, input.config.retriesMax),
   );
-  const roleName = question.roleName || principal.name;
+  const roleName = input.roleName || principal.name;
   const { role, account } = await external.read(async (view) => ({
-    role: await roleForLogin(view, 'iam', roleName, question.remoteAddress),
+    role: await roleForLogin(view, 'iam', roleName, input.remoteAddress),
     account: await accountIn(view, principal.accountId),
   }));
-  checkUnchanged(question.config, account.config);
+  checkUnchanged(input.config, account.config);
   await checkPrincipal(external, account, principal, roleName, role);
   return { type: 'iam', roleName, principal, role, account };
 }
 
-export async function grantIam({ view }: Call, { role, account, ...login }: IamFinding): Promise<Grant> {
+export async function grantIam({ view }: Call, { role, account, ...login }: IamLoginResult): Promise<Grant> {
   const { principal, roleName } = login;
   await checkCurrent(view, roleName, role, account);
   const { arn, uniqueId, name, session } = principal;

@@ -25,7 +25,7 @@ const AVAILABLE: { readonly [type in AuthType]: readonly string[] } = {
   ec2: [...DEFAULT.metadata, 'ami_id', 'instance_id', 'region'],
 };
 
-/** @param names the name of the alias for each choice of the configuration. */
+/** Builds the entity alias of a login. `names` gives the alias name for each configurable choice. */
 export async function aliasOf(
   view: ReadTx,
   type: AuthType,

@@ -24,9 +24,9 @@ export type SignedDocument =
   | { readonly type: 'pkcs7'; readonly pkcs7: string }
   | { readonly type: 'identity'; readonly identity: string; readonly signature: string };
 
-/** AWS's have less than 2 KiB. */
+/** AWS's documents are smaller than 2 KiB. */
 const FIELD_LENGTH_MAX = 16 * 1024;
-/** What a SubjectPublicKeyInfo has at most beside the modulus. */
+/** The maximum size of a SubjectPublicKeyInfo without its modulus. */
 const RSA_FRAME_BYTES_MAX = 48;
 
 const UNVERIFIED: { readonly [type in DocumentType]: string } = {
@@ -34,7 +34,7 @@ const UNVERIFIED: { readonly [type in DocumentType]: string } = {
   identity: 'instance identity verification using SHA256 RSA signature is unsuccessful',
 };
 
-/** Refusal 400 unless AWS, or the owner of a registered certificate, has signed it. */
+/** Verifies and parses a document. Throws Refusal 400 unless AWS, or the owner of a registered certificate, has signed it. */
 export async function verifiedDocument(
   external: ExternalContext,
   given: SignedDocument,

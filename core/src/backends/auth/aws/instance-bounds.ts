@@ -5,7 +5,7 @@ import { type Account, type Instance, rolesOfProfile } from './account.ts';
 import { matchesArn } from './arn.ts';
 import type { InstanceBounds } from './role.ts';
 
-/** Each with the wording of Vault's error. */
+/** The constraints that need an exact match, each with the wording of Vault's error. */
 const EXACT = [
   ['bound_account_id', 'accountId', 'account ID', 'does not belong to role'],
   ['bound_region', 'region', 'Region', 'does not satisfy the constraint on role'],

@@ -1,4 +1,4 @@
-/** The role that a login asks for. */
+/** Loads and rechecks the role that a login names. */
 
 import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -7,7 +7,7 @@ import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Account, accountIn } from './account.ts';
 import { type AuthType, getRole, type Role } from './role.ts';
 
-/** Refusal 400 unless it is there and takes this type of login, and 403 for an address that it excludes. */
+/** Returns the role. Throws Refusal 400 unless it exists and accepts this type of login, and 403 for an address that it excludes. */
 export async function roleForLogin(
   view: ReadTx,
   type: AuthType,
@@ -27,7 +27,7 @@ export function checkUnchanged(checked: unknown, now: unknown): void {
     throw new Refusal(503, 'role or configuration were changed during the login; try again');
 }
 
-/** The same for all that is stored. A rotation of the access key does not count. */
+/** Like `checkUnchanged`, for the stored role and account. A rotation of the access key is not a change. */
 export async function checkCurrent(view: ReadTx, name: string, role: Role, account: Account): Promise<void> {
   const { config, stsRole } = await accountIn(view, account.id);
   checkUnchanged([role, account.config, account.stsRole], [await getRole(view, name), config, stsRole]);

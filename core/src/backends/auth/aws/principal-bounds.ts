@@ -1,4 +1,4 @@
-/** Whether a role admits an IAM principal. Logins and renewals ask the same. */
+/** Whether a role admits an IAM principal. Logins and renewals use the same check. */
 import { badRequest, Fault } from '../../../base/refusal.ts';
 import { pooledCache } from '../../../model/logical/instance.ts';
 import type { Asking } from '../jose/answer.ts';
@@ -12,7 +12,7 @@ import type { Role } from './role.ts';
 const roleArnsOf = pooledCache<string>(10_000);
 
 /** Whether the role admits the principal without a call to AWS. */
-export function isAdmittedAtOnce(role: Role, principal: Principal): boolean {
+export function isAdmittedLocally(role: Role, principal: Principal): boolean {
   return role.inferredRegion === '' && isNamed(role, principal);
 }
 
@@ -63,8 +63,8 @@ function isNamed(
 }
 
 /**
- * For wildcards in the path or name of a role, and for those that leave the account open. The lookup succeeds only in an
- * account that the mount has credentials for, so "*" does not admit all of AWS.
+ * Matches after an IAM lookup, which is needed for wildcards in the path or name of a role, and for those that leave the account
+ * open. The lookup succeeds only in an account that the mount has credentials for, so "*" does not admit all of AWS.
  */
 async function matchesAfterLookup(
   external: Asking,

@@ -1,4 +1,4 @@
-/** What a failover may lose of an AWS auth method. A lost nonce or denied tag lets in whoever the former primary kept out. */
+/** Put-back rules of the AWS auth method. A lost nonce or denied tag would admit clients that the former primary refused. */
 
 import {
   always,
@@ -19,7 +19,7 @@ import { CLIENT_CONFIG } from './client-config.ts';
 const OTHER_NONCE =
   'the instance has logged in to this cluster with another nonce: one of the two logins may not have been its own';
 
-/** A first configuration restricts too, because it may set the server ID. */
+/** Even a first configuration counts as a restriction, because it may set the server ID. */
 export const clientPutBack: PutBack = rootKeyRows(CLIENT_CONFIG, always);
 
 export const accessListPutBack: PutBack = {
@@ -36,7 +36,7 @@ async function planAccessEntry(at: Mending, rows: LostRows): Promise<PutBackPlan
   const here = await getAccessEntry(at.view, key.slice(ACCESS_LIST.length));
   if (stored === undefined || here === undefined) return plan;
   const lost = parseJsonEntry<AccessEntry>(stored);
-  // Two empty nonces are the one permitted login, made twice.
+  // Two empty nonces mean that the single permitted login happened twice.
   const isSameClient =
     lost.nonce === here.nonce && (lost.nonce !== '' || lost.creationTime === here.creationTime);
   if (!isSameClient) return plan.state === 'conflict' ? { ...plan, danger: OTHER_NONCE } : plan;

@@ -1,4 +1,4 @@
-/** Roles and mounts from a snapshot. Without the latest nonces and denied tags a role would accept replayed logins. */
+/** Recovery of roles and mounts from a snapshot. Without the latest nonces and denied tags a role would accept replayed logins. */
 
 import { uuid } from '../../../base/ids.ts';
 import {
@@ -16,7 +16,7 @@ import type { StsRole } from './sts-roles.ts';
 
 const DENIALS = /^(?:roletag-denylist|identity-accesslist)\//;
 
-/** Creating a role anew revokes all of its role tags. */
+/** Recreating a role revokes all of its role tags. */
 const TAG_KEY: CredentialFields<Role> = { credentials: ['hmacKey'], companions: ['id'] };
 
 const ROLE = documents<Role>('role', ROLES, ROLES, {
@@ -28,18 +28,18 @@ const ROLE = documents<Role>('role', ROLES, ROLES, {
   },
 });
 
-export const carryRole: Carry = (at, key, value) =>
+export const recoverRole: Carry = (at, key, value) =>
   hasAllWrites(at.later, DENIALS) ? keepingReplaced(TAG_KEY)(at, key, value) : undefined;
 
-const carryKnownClient = withLastAccount<ClientConfig>(
+const recoverKnownClient = withLastAccount<ClientConfig>(
   ({ retriesMax: _retries, allowedHeaders: _headers, ...account }) => account,
 );
 
-/** A configuration that was created later returns too: it may require a server ID. */
-export const carryClient: Carry = (at, key, value) =>
-  (value ? carryKnownClient : asLastStored)(at, key, value);
+/** Recovers the client configuration, even one created after the snapshot: it may require a server ID. */
+export const recoverClient: Carry = (at, key, value) =>
+  (value ? recoverKnownClient : asLastStored)(at, key, value);
 
-export const carryStsRole: Carry = keepingReplaced<StsRole>({
+export const recoverStsRole: Carry = keepingReplaced<StsRole>({
   credentials: ['externalId'],
   companions: ['arn'],
 });

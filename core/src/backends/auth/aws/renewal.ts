@@ -8,14 +8,14 @@ import { getAccessEntry, putAccessEntry } from './access-list.ts';
 import { accountIn } from './account.ts';
 import { admittedInstance, type Ec2Login, entryExpiry, maxTtlOf } from './ec2-login.ts';
 import type { IamLogin } from './iam-login.ts';
-import { checkPrincipal, isAdmittedAtOnce } from './principal-bounds.ts';
+import { checkPrincipal, isAdmittedLocally } from './principal-bounds.ts';
 import { getRole, type Role } from './role.ts';
 
 const FAILED = 'failed to renew entry';
 
 export const awsRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
   const { login, role } = await loginOf(view, token);
-  if (login.type === 'iam' && isAdmittedAtOnce(role, login.principal)) return undefined;
+  if (login.type === 'iam' && isAdmittedLocally(role, login.principal)) return undefined;
   const account = await accountIn(view, (login.type === 'iam' ? login.principal : login.document).accountId);
   return async (ofTokens) => {
     const external = { ...ofTokens, instance };
@@ -48,7 +48,7 @@ export const awsRenewal: NonNullable<Backend['renewedTimes']> = async (view, tok
 };
 
 async function loginOf(view: ReadTx, token: TokenEntry): Promise<{ login: IamLogin | Ec2Login; role: Role }> {
-  // The grant of this backend has stored it.
+  // This backend's login stored it.
   const login = token.internal as IamLogin | Ec2Login | undefined;
   const role = login && (await getRole(view, login.roleName));
   if (login === undefined || role?.authType !== login.type)

@@ -1,4 +1,4 @@
-/** What a write makes of a role. A role never has a constraint that its logins would not check. */
+/** Applies a write's fields to a role. A role never has a constraint that its logins would not check. */
 import type { Fields } from '@holdfast/api';
 import type { awsAuthRole } from '@holdfast/api/endpoints/aws-auth';
 import { isAwsRegion } from '../../../base/aws.ts';
@@ -17,7 +17,7 @@ export const INFERRED_TYPE = 'ec2_instance';
 /** EC2's limit. */
 const TAG_KEY_LENGTH_MAX = 127;
 
-/** `before` with what was given, and with the unique IDs of `before`. Refusal 400 with Vault's text. */
+/** Returns `before` updated with the given fields, keeping its unique IDs. Throws Refusal 400 with Vault's message. */
 export function roleAfter(
   before: Role | undefined,
   given: RoleFields,

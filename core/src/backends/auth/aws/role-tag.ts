@@ -34,7 +34,10 @@ const NONCE_BYTES = 8;
 const TAG =
   /^(v1:[^:]+:r=([^:]+):d=(true|false):m=(true|false)(?::p=([^:]*))?(?::i=([^:]+))?(?::t=([^:]+))?):([^:]+)$/;
 
-/** Refusal 400 unless the role that it names has signed it. Each tag has one spelling, so that the deny list can hold it. */
+/**
+ * Parses and verifies a tag. Throws Refusal 400 unless the role that it names has signed it. Each tag has one spelling, so that
+ * the deny list can match it.
+ */
 export async function verifiedTag(
   view: ReadTx,
   env: Env,

@@ -27,10 +27,10 @@ export type Role = InstanceBounds & {
   readonly id: string;
   readonly authType: AuthType;
   readonly boundPrincipalArns: readonly string[];
-  /** The unique IDs that those without a wildcard had when they were written, if `resolvesIds`. */
+  /** If `resolvesIds`, the unique IDs that the ARNs without a wildcard had when they were written. */
   readonly boundPrincipalIds: readonly string[];
   readonly resolvesIds: boolean;
-  /** Where the instance of an IAM login is looked up. Empty when none is inferred. */
+  /** The region in which the instance of an IAM login is looked up. Empty when none is inferred. */
   readonly inferredRegion: string;
   /** Empty when the role has no role tags. */
   readonly tagKey: string;
@@ -44,7 +44,7 @@ export type Role = InstanceBounds & {
 
 export const ROLES = 'role/';
 
-/** Any text may be asked for. */
+/** Returns the role, or undefined. `name` may be any string. */
 export async function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
   return isIdentifier(name) ? getJson<Role>(view, ROLES + name.toLowerCase()) : undefined;
 }

@@ -5,7 +5,7 @@ import { awsClient } from '../../../model/logical/aws-client.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
-import { attendRootKey, type RotationSettings, rotatingRootKey } from '../../accounts/aws-root-rotation.ts';
+import { maintainRootKey, type RotationSettings, rotatingRootKey } from '../../accounts/aws-root-rotation.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { accessOf, getClientConfig } from './client-config.ts';
 
@@ -13,12 +13,12 @@ export const rotateRootRoute = route(awsAuthRotateRoot, { update: rotatingRootKe
 
 export const rotationJob: BackendJob = upkeepJob({
   engine: 'aws',
-  duties: { root: { prefix: 'root/', run: (external) => attendRootKey(external, rotationSettings) } },
+  duties: { root: { prefix: 'root/', run: (external) => maintainRootKey(external, rotationSettings) } },
 });
 
 async function rotationSettings(external: ExternalContext): Promise<RotationSettings> {
   const config = await external.read(getClientConfig);
-  // The region of STS tells the partition. A configured endpoint is signed for IAM's own region.
+  // The STS region determines the partition. A configured endpoint is signed for IAM's own region.
   const region = config.stsRegion && partitionOfRegion(config.stsRegion).iamRegion;
   return { iamAs: (keys) => awsClient(external, { ...accessOf(config, 'iam', region), keys }) };
 }

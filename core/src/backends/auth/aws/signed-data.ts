@@ -25,7 +25,10 @@ const HASHES: ReadonlyMap<string, HashAlgorithm> = new Map<string, HashAlgorithm
   ['2.16.840.1.101.3.4.2.3', 'sha2-512'],
 ]);
 
-/** Undefined when it is malformed, or its content is not the signed one. Certificates inside it are ignored. */
+/**
+ * Parses a SignedData. Returns undefined if it is malformed, or its content is not what was signed. Embedded certificates are
+ * ignored.
+ */
 export function readSignedData(crypto: Crypto, ber: Bytes): SignedData | undefined {
   const [type, wrapped] = partsOf(berElement(latin(ber)));
   const [, , contentInfo, ...rest] = partsOf(partsOf(wrapped)[0]);

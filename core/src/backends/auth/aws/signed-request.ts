@@ -1,7 +1,7 @@
 /**
- * The sts:GetCallerIdentity request that a client has signed. Anybody may send one, and the answer decides who they are. So the
- * client chooses neither the server nor the action nor the format of the answer (CVE-2020-16250): every parameter and header
- * that is forwarded is on a list, and none appears twice.
+ * Validates the sts:GetCallerIdentity request that a client has signed. Anyone may send one, and the response decides who they
+ * are. So the client chooses neither the server, the action nor the response format (CVE-2020-16250): every forwarded parameter
+ * and header is on an allowlist, and none appears twice.
  */
 
 import { partitionOfRegion } from '@holdfast/api/aws-partitions';
@@ -31,7 +31,7 @@ const GLOBAL_STS = 'sts.amazonaws.com';
 const FIELD_LENGTH_MAX = 32 * 1024;
 const HEADERS_MAX = 64;
 
-/** What AWS's SDKs send. */
+/** The headers that AWS's SDKs send. */
 const USUAL_HEADERS: ReadonlySet<string> = new Set([
   ...[
     'accept',
@@ -62,7 +62,7 @@ const USUAL_HEADERS: ReadonlySet<string> = new Set([
   ].map((name) => `x-amz-${name}`),
 ]);
 
-/** They concern the connection, so no configuration allows them. */
+/** Hop-by-hop headers, which no configuration can allow. */
 const CONNECTION_HEADER = /^(?:connection|expect|keep-alive|proxy-.*|te|trailer|transfer-encoding|upgrade)$/;
 
 const PRESIGNED_PARAMETER =
@@ -77,8 +77,8 @@ const SIGNED_URL = /^https?:\/\/([\w.:[\]-]+)\/?(?:\?([\w%&=+/.~*:;,-]*))?$/;
 const AUTHORIZATION =
   /^AWS4-HMAC-SHA256 +Credential=([^\s,]+), *SignedHeaders=([^\s,]+), *Signature=[\da-f]{64}$/;
 
-/** The request to send to STS. Refusal 400 for anything but a plain GetCallerIdentity for this server. */
-export function stsQuestion(given: SignedFields, config: ClientConfig): OutboundRequest {
+/** Builds the request to send to STS. Throws Refusal 400 for anything but a plain GetCallerIdentity for this server. */
+export function stsRequest(given: SignedFields, config: ClientConfig): OutboundRequest {
   const { method } = given;
   if (method !== 'GET' && method !== 'POST')
     throw badRequest("invalid iam_http_request_method; currently only 'GET' and 'POST' are supported");
@@ -140,7 +140,7 @@ function isOfAction(name: string): boolean {
   return name === 'Action' || name === 'Version';
 }
 
-/** Undefined for a form that servers may read in different ways: with a repeated or escaped name, or a bare ";". */
+/** Parses a form. Returns undefined if servers may read it in different ways: with a repeated or escaped name, or a bare ";". */
 function pairsOf(form: string): Pairs | undefined {
   const pairs = new Map<string, string>();
   const seen = new Set<string>();
@@ -153,7 +153,7 @@ function pairsOf(form: string): Pairs | undefined {
   return pairs;
 }
 
-/** By name in lower case. */
+/** Parses the headers, with lowercased names. */
 function headersOf(given: unknown): Pairs {
   const object = typeof given === 'string' ? parsedHeaders(given) : given;
   if (!isObject(object) || Object.keys(object).length > HEADERS_MAX)
@@ -180,7 +180,7 @@ function parsedHeaders(base64: string): unknown {
   }
 }
 
-/** A request has its signature in one place: of two, STS might verify the one that was not checked here. */
+/** Extracts the signature. Only one is allowed: of two, STS might verify the one that was not checked here. */
 function signatureOf(headers: Pairs, parameters: Pairs): Signature {
   const isPresigned = [...parameters.keys()].some((name) => PRESIGNED_PARAMETER.test(name));
   const authorization = headers.get('authorization');
@@ -203,7 +203,7 @@ function checkServerId(expected: string, headers: Pairs, { signedHeaders }: Sign
   if (!signedHeaders.includes(SERVER_ID.toLowerCase())) throw refusal("vault header wasn't signed");
 }
 
-/** Without a slash at its end. */
+/** Returns the STS endpoint, without a trailing slash. */
 function endpointFor({ usesClientRegion, stsEndpoint }: ClientConfig, region: string): string {
   if (usesClientRegion) {
     if (region === 'aws-global') return `https://${GLOBAL_STS}`;
@@ -224,7 +224,7 @@ function isStsHost(given: string, endpoint: string): boolean {
   return REGION.test(region) && [partitionOfRegion(region).domain, ...DUAL_STACK_DOMAINS].includes(domain);
 }
 
-/** Other headers that the signature does not cover are dropped. */
+/** Selects the headers to forward. Other headers that the signature does not cover are dropped. */
 function forwardedHeaders(
   headers: Pairs,
   { signedHeaders }: Signature,
@@ -238,7 +238,7 @@ function forwardedHeaders(
     const changesFormat = (name === 'accept' || name === 'content-type') && /json|cbor/i.test(value);
     if (changesFormat || CONNECTION_HEADER.test(name) || !(isConfigured || USUAL_HEADERS.has(name)))
       throw badRequest(`invalid request header: ${shownHeader(name)}`);
-    // The edge counts the body itself.
+    // The HTTP client computes the body length itself.
     return name !== 'content-length';
   });
   return Object.fromEntries(forwarded);

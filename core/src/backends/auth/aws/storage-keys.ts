@@ -10,20 +10,20 @@ import { CLIENT_CONFIG } from './client-config.ts';
 import { DENY_LIST, tagIn } from './deny-list.ts';
 import { IDENTITY_CONFIG } from './identity-config.ts';
 import { accessListPutBack, clientPutBack } from './put-back.ts';
-import { carryClient, carryRole, carryStsRole } from './recovery.ts';
+import { recoverClient, recoverRole, recoverStsRole } from './recovery.ts';
 import { ROLES } from './role.ts';
 import { STS_ROLES } from './sts-roles.ts';
 import { ACCESS_TIDY, DENY_TIDY } from './tidy.ts';
 
 export const awsAuthKeys: KeyTable = keyTable([
-  { keys: ROLES, class: 'grant', path: ROLES, carry: carryRole },
-  { keys: CLIENT_CONFIG, class: 'setting', putBack: [clientPutBack], carry: carryClient },
+  { keys: ROLES, class: 'grant', path: ROLES, carry: recoverRole },
+  { keys: CLIENT_CONFIG, class: 'setting', putBack: [clientPutBack], carry: recoverClient },
   rootKeyRow(CLIENT_CONFIG, clientPutBack),
   { keys: IDENTITY_CONFIG, class: 'setting', path: IDENTITY_CONFIG, restrictions: 'none' },
   { keys: ACCESS_TIDY.settings, class: 'setting', path: ACCESS_TIDY.settings, restrictions: 'none' },
   { keys: DENY_TIDY.settings, class: 'setting', path: DENY_TIDY.settings, restrictions: 'none' },
   { keys: CERTIFICATES, class: 'grant', kind: 'certificate', path: CERTIFICATES, carry: asLastConfigured },
-  { keys: STS_ROLES, class: 'grant', kind: 'sts-role', path: STS_ROLES, carry: carryStsRole },
+  { keys: STS_ROLES, class: 'grant', kind: 'sts-role', path: STS_ROLES, carry: recoverStsRole },
   { keys: DENY_LIST, class: 'revocation', kind: 'denied-role-tag', path: (name) => DENY_LIST + tagIn(name) },
   { keys: ACCESS_LIST, class: 'revocation', isLocal: true, putBack: [accessListPutBack], carry: asLeft },
   ...agendaRows('config/rotate-root'),

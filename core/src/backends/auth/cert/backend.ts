@@ -1,9 +1,9 @@
-/** Logins with a certificate of TLS. */
+/** The TLS certificate auth method. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { newerListsJob } from './newer-lists.ts';
+import { crlRefreshJob } from './crl-refresh.ts';
 import { certRecovery } from './recovery.ts';
 import { certRenewal, certRenewalCheck } from './renewal.ts';
 import { certRoutes } from './routes.ts';
@@ -20,6 +20,6 @@ export const certBackend: Backend = {
   roleOfToken: ({ metadata }) => metadata['cert_name'],
   renewedTimes: certRenewal,
   renewalCheck: certRenewalCheck,
-  jobs: [newerListsJob],
+  jobs: [crlRefreshJob],
   recovery: certRecovery,
 };

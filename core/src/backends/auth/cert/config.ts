@@ -9,18 +9,18 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 export type Config = {
   readonly disableBinding: boolean;
   readonly aliasMetadata: boolean;
-  /** Sizes as they were given, 0 where nobody said anything. */
+  /** The configured cache sizes, 0 where unset. `verdicts` is that of the OCSP status cache. */
   readonly verdicts: number;
   readonly roles: number;
 };
 
 export const CONFIG = 'config';
-const NOTHING_SAID: Config = { disableBinding: false, aliasMetadata: false, verdicts: 0, roles: 0 };
-const VERDICTS_MAX = 100_000;
+const DEFAULT_CONFIG: Config = { disableBinding: false, aliasMetadata: false, verdicts: 0, roles: 0 };
+const OCSP_CACHE_SIZE_MAX = 100_000;
 const ROLES_MAX = 10_000;
 
 export async function getConfig(view: ReadTx): Promise<Config> {
-  return (await getFrozenJson<Config>(view, CONFIG)) ?? NOTHING_SAID;
+  return (await getFrozenJson<Config>(view, CONFIG)) ?? DEFAULT_CONFIG;
 }
 
 export const configRoute = route(certConfig, {
@@ -38,8 +38,8 @@ export const configRoute = route(certConfig, {
   update: async ({ view, fields }) => {
     const before = await getConfig(view);
     const { ocsp_cache_size: verdicts, role_cache_size: roles } = fields;
-    if (verdicts !== undefined && (verdicts < 2 || verdicts > VERDICTS_MAX)) {
-      throw badRequest(`invalid ocsp cache size, must be >= 2 and <= ${VERDICTS_MAX}`);
+    if (verdicts !== undefined && (verdicts < 2 || verdicts > OCSP_CACHE_SIZE_MAX)) {
+      throw badRequest(`invalid ocsp cache size, must be >= 2 and <= ${OCSP_CACHE_SIZE_MAX}`);
     }
     if (roles !== undefined && (roles < -1 || roles > ROLES_MAX)) {
       throw badRequest(`invalid role cache size, must be <= ${ROLES_MAX} or -1 to disable role caching`);

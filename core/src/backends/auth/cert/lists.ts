@@ -1,6 +1,6 @@
 /**
- * Revocation lists as they are stored, in the mount's own storage: `crl/<name>` says where a list is from, and
- * `serials/<group>/<name>` has its serial numbers of one group, each an INTEGER in DER.
+ * CRLs as they are stored in the mount's own storage: `crl/<name>` records where a CRL came from, and `serials/<group>/<name>`
+ * holds one group of its serial numbers, each a DER INTEGER.
  */
 
 import { hasDamagedBlock, isCertificate, pemBlocks, pemText, pkcs7Pem, rawBlocks } from '@holdfast/api/pem';
@@ -29,11 +29,11 @@ import type { DerivedKind, ReadTx, Tx } from '../../../storage/barrier/store.ts'
 import { type Asking, answerOf } from '../jose/answer.ts';
 
 export type Origin = {
-  /** Undefined for a list that came as text. */
+  /** Undefined for a CRL that was uploaded as text. */
   readonly url?: string;
-  /** ms since 1970, as the list says. */
+  /** The CRL's nextUpdate, ms since 1970. */
   readonly nextUpdate?: number;
-  /** Of its serial numbers. */
+  /** The groups in which its serial numbers are stored. */
   readonly groups: readonly string[];
 };
 
@@ -49,7 +49,7 @@ export function getOrigin(view: ReadTx, name: string): Promise<Origin | undefine
   return getJson<Origin>(view, LISTS + name);
 }
 
-/** Its serial numbers as people write them, but for what is above `max`. */
+/** Returns up to `max` serial numbers of a CRL, in decimal. */
 export async function serialsOf(view: ReadTx, name: string, max: number): Promise<readonly string[]> {
   const found: string[] = [];
   for (const group of (await getOrigin(view, name))?.groups ?? []) {
@@ -61,7 +61,10 @@ export async function serialsOf(view: ReadTx, name: string, max: number): Promis
   return found;
 }
 
-/** From serial numbers as `serialsOf` gives them. Some CAs have issued negative ones. Refusal 400 for other texts. */
+/**
+ * Groups serial numbers given in the form that `serialsOf` returns. Some CAs have issued negative ones. Throws Refusal 400 for
+ * other strings.
+ */
 export async function groupedSerials(decimals: readonly string[], pace: Pace): Promise<Serials> {
   const groups = new Map<string, BinaryWriter>();
   for (const digits of decimals) {
@@ -74,16 +77,15 @@ export async function groupedSerials(decimals: readonly string[], pace: Pace): P
   return new Map([...groups].map(([group, writer]) => [group, writer.finish()]));
 }
 
-/** Most bytes of serial numbers that one transaction stores: a larger one holds up all other requests. */
+/** The maximum bytes of serial numbers that one transaction stores: a larger one would block all other requests. */
 const STORED_BYTES_MAX = 128 * 1024;
 
 /** A transaction over the storage of the mount. */
 export type Write = <T>(work: (view: Tx) => Promise<T>) => Promise<T>;
 
 /**
- * Stores a list in place of the one before, group by group: meanwhile each certificate is looked for in the old list or in the
- * new one. It counts as out of date until it is whole. When it is deleted or comes from elsewhere meanwhile, nothing more of it
- * is stored.
+ * Replaces a CRL group by group; meanwhile each certificate is checked against either the old CRL or the new one. It counts as
+ * outdated until it is complete. If it is deleted or its source changes meanwhile, no more of it is stored.
  */
 export async function putList(
   write: Write,
@@ -93,7 +95,7 @@ export async function putList(
 ): Promise<void> {
   const groups = [...serials.keys()];
   const from = url === undefined ? {} : { url };
-  /** Whether the list is still this one. */
+  /** Runs `work` if the stored CRL is still this one, and returns whether it is. */
   const change = (work: (view: Tx, now: Origin) => void) =>
     write(async (view) => {
       const now = await getOrigin(view, name);
@@ -140,17 +142,17 @@ export function deleteList(view: Tx, name: string, { groups }: Origin): void {
   for (const group of groups) view.delete(serialsKey(group, name));
 }
 
-/** The low 32 bits of each serial number of a group, in all lists. They rule out a certificate without a read of each list. */
+/** The low 32 bits of each serial number of a group, across all CRLs. They rule out a certificate without reading each CRL. */
 const ENDINGS: DerivedKind<Int32Array> = {
   name: 'cert-serials',
   bytesOf: ({ byteLength }) => ARRAY_BYTES + byteLength,
   replacesEntries: true,
 };
 
-/** Memory of a typed array beside its elements, about. */
+/** The approximate memory overhead of a typed array. */
 const ARRAY_BYTES = 200;
 
-/** Whether one of `wanted` stands in any list. */
+/** Whether any CRL lists one of the serial numbers `wanted`. */
 export async function isListed(
   tx: ReadTx,
   instance: MountInstance,
@@ -164,7 +166,7 @@ export async function isListed(
     if (!endings.includes(Number(BigInt.asIntN(32, one)))) continue;
     for await (const serials of serialsOfGroup(await instance.view(tx), group)) {
       for (const serial of eachSerial(serials)) {
-        // Their last bytes tell most of them apart, which is much faster than making numbers.
+        // Comparing the last byte rules out most of them, and is much faster than parsing the integer.
         if (Number(one & 0xffn) === serial.at(-1) && readInteger(serial) === one) return true;
       }
     }
@@ -190,7 +192,7 @@ async function endingsIn(view: ReadTx, group: string): Promise<Int32Array> {
   return Int32Array.from(endings);
 }
 
-/** All CRLs in DER, PEM, PKCS#7 or base64, as one list. Undefined when there is none, or when one is damaged. */
+/** Parses all CRLs in DER, PEM, PKCS#7 or base64 into one list. Returns undefined if there is none, or if one is malformed. */
 export async function listIn(given: Bytes, pace: Pace): Promise<RevocationList | undefined> {
   const lists: RevocationList[] = [];
   for await (const der of documentsIn(given, pace)) {
@@ -202,7 +204,7 @@ export async function listIn(given: Bytes, pace: Pace): Promise<RevocationList |
   return lists.length > 1 ? mergeCrls(lists, pace) : lists[0];
 }
 
-/** Undefined stands for a damaged one. Certificates beside the CRLs are passed over. */
+/** Yields each CRL in DER, or undefined for a malformed one. Certificates among the CRLs are skipped. */
 async function* documentsIn(given: Bytes, pace: Pace): AsyncGenerator<Bytes | undefined> {
   if (given[0] === SEQUENCE) return yield* documentsInDer(given);
   const text = pemText(given);
@@ -223,15 +225,15 @@ function* documentsInDer(der: Bytes): Generator<Bytes | undefined> {
   else for (const block of pemBlocks(bundle)) if (!isCertificate(block)) yield fromBase64(block.base64);
 }
 
-/** Letters that are decoded at once; their lines end anywhere. */
-const SLICE_LETTERS = 65_536;
+/** The number of characters decoded at a time. Line breaks may fall anywhere. */
+const SLICE_LENGTH = 65_536;
 
 async function decoded(letters: string, pace: Pace): Promise<Bytes | undefined> {
   const parts: Bytes[] = [];
   let rest = '';
-  for (let at = 0; at < letters.length; at += SLICE_LETTERS) {
-    const slice = rest + letters.slice(at, at + SLICE_LETTERS).replaceAll(/\s/g, '');
-    const whole = at + SLICE_LETTERS < letters.length ? slice.length - (slice.length % 4) : slice.length;
+  for (let at = 0; at < letters.length; at += SLICE_LENGTH) {
+    const slice = rest + letters.slice(at, at + SLICE_LENGTH).replaceAll(/\s/g, '');
+    const whole = at + SLICE_LENGTH < letters.length ? slice.length - (slice.length % 4) : slice.length;
     const part = fromBase64(slice.slice(0, whole));
     if (part === undefined) return undefined;
     parts.push(part);
@@ -241,12 +243,12 @@ async function decoded(letters: string, pace: Pace): Promise<Bytes | undefined> 
   return concat(...parts);
 }
 
-/** The largest authorities publish lists of up to 20 MB; what one holds has to fit into one log record. */
+/** The largest CAs publish CRLs of up to 20 MB. The contents of one must fit into one WAL entry. */
 const LIST_BYTES_MAX: number = 24 * 1024 * 1024;
-/** Longest wait for a list, ms. */
+/** The timeout for fetching a CRL, ms. */
 const LIST_MS_MAX = 25_000;
 
-/** The list at `url`. Throws Fault with why there is none. */
+/** Fetches the CRL at `url`. Throws Fault with the reason on failure. */
 export async function fetchedList(external: Asking, url: string): Promise<RevocationList> {
   const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
   const { status, body } = await answerOf(external, question, LIST_MS_MAX);

@@ -1,8 +1,8 @@
 /**
  * auth/<mount>/login.
  *
- * The handshake proved that the client has the key of its certificate; whose certificate it is, and whether it is good, is
- * found out beforehand. Role and revocation lists have the last word within the transaction of the login.
+ * The TLS handshake proved that the client holds its certificate's key. The chain and its revocation status are verified before
+ * the login's transaction, and the role and the CRLs are checked again inside it.
  */
 
 import { certLogin } from '@holdfast/api/endpoints/cert';
@@ -24,34 +24,34 @@ import {
   type Presented,
   presented,
 } from './matching.ts';
-import { memoryOf, verdictsMax } from './memory.ts';
+import { loginCacheOf, ocspCacheSize } from './memory.ts';
 import { isRevoked } from './responders.ts';
 import { getRole } from './role.ts';
 import { candidateRoles } from './role-index.ts';
 
 type Call = Context<typeof certLogin>;
 
-type Question = {
+type LoginInput = {
   readonly shown: Presented;
   readonly roles: readonly NamedRole[];
   readonly config: Config;
 };
 
 export const loginRoute = withRole(
-  route(certLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
+  route(certLogin, { update: withExternalCall({ prepare: prepareLogin, call: verifyCertificate, handle }) }),
   roleOf,
 );
 
-/** For quotas. It asks no responder, so a revoked certificate has a role too. */
+/** Returns the role name for quotas. It queries no OCSP responder, so a revoked certificate has a role too. */
 async function roleOf(call: RoleCall<typeof certLogin>): Promise<string> {
   const { fields, instance, env } = call;
   if (fields.name) return fields.name;
-  const { shown, roles, config } = await ask(call);
+  const { shown, roles, config } = await prepareLogin(call);
   const judge = { reasonOf, isRevoked: async () => false };
-  return (await matchingRole(env, shown, roles, judge, memoryOf(instance), config)).name;
+  return (await matchingRole(env, shown, roles, judge, loginCacheOf(instance), config)).name;
 }
 
-async function ask(call: RoleCall<typeof certLogin>): Promise<Question> {
+async function prepareLogin(call: RoleCall<typeof certLogin>): Promise<LoginInput> {
   const { view, fields, request } = call;
   const shown = presented(request);
   const roles: NamedRole[] = [];
@@ -62,14 +62,17 @@ async function ask(call: RoleCall<typeof certLogin>): Promise<Question> {
   return { shown, roles, config: await getConfig(view) };
 }
 
-async function reach({ shown, roles, config }: Question, external: ExternalContext): Promise<Match> {
-  const memory = memoryOf(external.instance);
+async function verifyCertificate(
+  { shown, roles, config }: LoginInput,
+  external: ExternalContext,
+): Promise<Match> {
+  const memory = loginCacheOf(external.instance);
   const judge = {
     reasonOf,
     isRevoked: async (chain: Match['chain'], { ocsp }: Match['role']) => {
       const serials = chain.map(({ serial }) => serial);
       if (await external.readAll((tx) => isListed(tx, external.instance, serials))) return true;
-      return ocsp.enabled && isRevoked(external, chain, ocsp, memory, verdictsMax(config));
+      return ocsp.enabled && isRevoked(external, chain, ocsp, memory, ocspCacheSize(config));
     },
   };
   return matchingRole(external.env, shown, roles, judge, memory, config);
@@ -95,7 +98,7 @@ async function handle(
   checkBoundCidrs(role.token, request.remoteAddress);
   const metadata = metadataOf(name, role, certificate);
   const alias = aliasName(role, certificate);
-  // Vault's words, and what is the matter.
+  // Vault's message, followed by the cause.
   if (alias === undefined)
     throw badRequest(
       'missing name in alias: the certificate has no common name, and no URI, DNS or email SAN',

@@ -1,4 +1,4 @@
-/** Which role lets a certificate in. */
+/** Finds the role that accepts a client certificate. */
 
 import { matchesAny } from '@holdfast/api/glob';
 import { equalConstantTime, toHex } from '../../../base/bytes.ts';
@@ -16,7 +16,7 @@ import {
 import { isSignedByAllowingSha1 } from '../../../base/x509/signature.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { Config } from './config.ts';
-import { type Memory, rememberedCertificates } from './memory.ts';
+import { type LoginCache, rememberedCertificates } from './memory.ts';
 import { certificatesIn, type Role } from './role.ts';
 
 export type NamedRole = { readonly name: string; readonly role: Role };
@@ -28,17 +28,18 @@ export type Presented = {
   readonly appended: readonly Certificate[];
 };
 
-/** A role, and the chain that it let in. */
+/** A role, and the chain that it accepted. */
 export type Match = NamedRole & { readonly chain: Chain };
 
-export type Judge = {
-  /** Whether somebody revoked the first certificate of the chain, or one above it. Throws Fault when it cannot be said. */
+/** How matching checks a chain for revocation. */
+export type RevocationChecker = {
+  /** Whether the chain's first certificate, or one above it, is revoked. Throws Fault if that cannot be determined. */
   readonly isRevoked: (chain: Chain, role: Role) => Promise<boolean>;
-  /** Why no answer came, for a Fault; undefined for everything else. */
+  /** Returns the reason for a Fault, and undefined for any other error. */
   readonly reasonOf: (failure: unknown) => string | undefined;
 };
 
-/** What a client showed in the handshake, or to a proxy. Refusal 400 when it showed nothing. */
+/** Returns the certificates that a client presented in the handshake, or to a proxy. Throws Refusal 400 if there are none. */
 export function presented({
   clientCertificates: certificates,
   appendedCertificates = [],
@@ -55,13 +56,16 @@ function noMatch(): Refusal {
   return badRequest('invalid certificate or no client certificate supplied');
 }
 
-/** The first role that fits. Refusal 400 with Vault's texts when there is none, or 500 when an outage leaves that open. */
+/**
+ * Returns the first matching role. Throws Refusal 400 with Vault's messages if there is none, or 500 if an outage prevents a
+ * decision.
+ */
 export async function matchingRole(
   env: Env,
   { certificate, others, appended }: Presented,
   roles: readonly NamedRole[],
-  judge: Judge,
-  memory: Memory,
+  checker: RevocationChecker,
+  memory: LoginCache,
   config: Config,
 ): Promise<Match> {
   const read = roles.map((one) => ({
@@ -92,9 +96,9 @@ export async function matchingRole(
       return false;
     }
     try {
-      return !(await judge.isRevoked(chain, role));
+      return !(await checker.isRevoked(chain, role));
     } catch (failure) {
-      const reason = judge.reasonOf(failure);
+      const reason = checker.reasonOf(failure);
       if (reason === undefined) throw failure;
       reasons.add(reason);
       status = statusForFailure(failure, status);
@@ -105,7 +109,7 @@ export async function matchingRole(
   for (const { name, role, certificates } of isSound ? read : []) {
     const [pinned, ...rest] = certificates;
     if (pinned === undefined || pinned.isAuthority || !isSameCertificate(pinned, certificate)) continue;
-    // Its issuer is known when the role names it: that one signs what responders say.
+    // Its issuer, which signs OCSP responses, is known if the role names it.
     const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
     const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
     if (await lets(role, chain, certificates)) return { name, role, chain };
@@ -170,8 +174,8 @@ function hasExtensions({ requiredExtensions }: Role, { extensions }: Certificate
 }
 
 /**
- * The name of the alias: the common name, or else an alternative name, as with SPIFFE. A name that the role has checked goes
- * before the others, so that an unchecked one cannot choose the entity.
+ * Returns the alias name: the common name, or else an alternative name, as with SPIFFE. A name that the role has checked takes
+ * precedence, so that an unchecked one cannot choose the entity.
  */
 export function aliasName(
   { allowed }: Role,
@@ -195,7 +199,7 @@ export function aliasName(
 
 const COLON_HEX = /..(?=.)/g;
 
-/** What tokens, and aliases if that is wished, know of a certificate. */
+/** Returns the certificate's metadata for the token and, if configured, the alias. */
 export function metadataOf(
   name: string,
   { metadataExtensions }: Role,

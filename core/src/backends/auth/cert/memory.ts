@@ -7,37 +7,37 @@ import { type MountInstance, pooledCache } from '../../../model/logical/instance
 import type { Config } from './config.ts';
 import { certificatesIn } from './role.ts';
 
-export type Memory = {
-  /** By their PEM. */
+export type LoginCache = {
+  /** Parsed certificates, by their PEM. */
   readonly certificates: Map<string, readonly Certificate[]>;
   readonly paths: ValidPaths;
-  /** Answers of OCSP responders by what was asked. */
+  /** OCSP statuses, by request. */
   readonly verdicts: Map<string, RevocationStatus & { readonly askedAt: number }>;
-  /** Certificates that a responder called revoked, until one calls them good. */
+  /** Certificates that a responder reported as revoked, until one reports them as good. */
   readonly revoked: Map<string, true>;
-  /** When a server outside gave no answer, by its address; on the monotonic clock. */
+  /** When each external server last failed to respond, by URL, on the monotonic clock. */
   readonly failures: Map<string, number>;
 };
 
-const MEMORY: Slot<Omit<Memory, 'paths'>> = {
+const MEMORY: Slot<Omit<LoginCache, 'paths'>> = {
   create: () => ({ certificates: new Map(), verdicts: new Map(), revoked: new Map(), failures: new Map() }),
 };
 
-/** For all mounts together: some 3,000 clients. */
+/** The size of the certificate path cache for all mounts together: some 3,000 clients. */
 const PATHS_BYTES_MAX: number = 2 * 1024 * 1024;
 
 const pathsOf = pooledCache<number>(PATHS_BYTES_MAX);
 
-/** Addresses and lists that are remembered; more than a mount has. */
+/** The maximum number of cached URLs and CRLs; more than a mount has. */
 export const OTHERS_MAX = 1024;
-const VERDICTS_DEFAULT = 100;
+const OCSP_CACHE_SIZE_DEFAULT = 100;
 const ROLES_DEFAULT = 200;
 
-export function memoryOf(instance: MountInstance): Memory {
+export function loginCacheOf(instance: MountInstance): LoginCache {
   return { paths: pathsOf(instance), ...instance.memory(MEMORY) };
 }
 
-/** Puts `value` last and takes away the oldest above `max`. */
+/** Inserts `value` as the newest entry, and evicts the oldest beyond `max`. */
 export function remember<T>(entries: Map<string, T>, key: string, value: T, max: number): void {
   entries.delete(key);
   entries.set(key, value);
@@ -47,13 +47,13 @@ export function remember<T>(entries: Map<string, T>, key: string, value: T, max:
   }
 }
 
-export function verdictsMax({ verdicts }: Config): number {
-  return verdicts || VERDICTS_DEFAULT;
+export function ocspCacheSize({ verdicts }: Config): number {
+  return verdicts || OCSP_CACHE_SIZE_DEFAULT;
 }
 
-/** `certificatesIn`, read once while there is room. */
+/** A cached `certificatesIn`. */
 export function rememberedCertificates(
-  { certificates }: Memory,
+  { certificates }: LoginCache,
   pem: string,
   { roles }: Config,
 ): readonly Certificate[] {

@@ -9,7 +9,7 @@ import type { AllowedNames } from './role.ts';
 
 export type NameIndex = {
   readonly roles: ReadonlyMap<string, number[]>;
-  /** Of the prefixes and suffixes among the keys. */
+  /** The lengths of the prefixes and suffixes among the keys. */
   readonly lengths: readonly number[];
 };
 
@@ -19,7 +19,7 @@ const EVERY_NAME = '<';
 /** A client chooses the names, and they are looked up before its certificate is verified. Let's Encrypt allows 100. */
 const NAMES_MAX = 128;
 
-/** Files each role under the keys that the fewest roles share. */
+/** Indexes each role under the keys that the fewest roles share. */
 export function nameIndexOf(allowed: ReadonlyMap<number, AllowedNames>): NameIndex {
   const choices = [...allowed].map(([role, names]) => [role, keyChoices(names)] as const);
   const uses = new Map<string, number>();
@@ -37,7 +37,7 @@ export function nameIndexOf(allowed: ReadonlyMap<number, AllowedNames>): NameInd
   return { roles, lengths: [...new Set(affixes.map((key) => key.length - 1))] };
 }
 
-/** Each role once. Undefined when the certificate has too many names to look up. */
+/** Returns the roles that may allow the certificate's names, or undefined if it has too many names to look up. */
 export function mayAllow(
   { roles, lengths }: NameIndex,
   { subjectNames, alternativeNames }: Certificate,

@@ -1,4 +1,4 @@
-/** Roles and mounts from a snapshot. Without the latest CRLs a role would accept revoked certificates. */
+/** Recovery of roles and mounts from a snapshot. Without the latest CRLs a role would accept revoked certificates. */
 
 import {
   asLastStored,
@@ -15,21 +15,21 @@ import { ROLES, type Role } from './role.ts';
 
 const DENIALS = /^(?:crl|serials)\//;
 
-/** Under the constraints of the former certificate, a new CA might admit everybody it has signed. */
+/** Under the former certificate's constraints, a new CA might admit every certificate that it has signed. */
 const TRUSTED: CredentialFields<Role> = {
   credentials: ['certificate'],
   companions: ['allowed', 'requiredExtensions', 'ocsp'],
 };
 
-/** A group that its list no longer names could never be deleted. */
-export const carryGroup: Carry = async (at, key, value) => {
+/** Recovers a group of serial numbers, unless its CRL no longer names it: such a group could never be deleted. */
+export const recoverGroup: Carry = async (at, key, value) => {
   const [, group = '', ...name] = key.split('/');
   const list = LISTS + name.join('/');
   const origin = lastStored(at.later, list, await at.past.view.get(list));
   if (origin && parseJsonEntry<Origin>(origin).groups.includes(group)) await asLastStored(at, key, value);
 };
 
-export const carryRole: Carry = (at, key, value) =>
+export const recoverRole: Carry = (at, key, value) =>
   hasAllWrites(at.later, DENIALS) ? keepingReplaced(TRUSTED)(at, key, value) : undefined;
 
 export const certRecovery: Recovery = {

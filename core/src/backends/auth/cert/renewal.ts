@@ -1,4 +1,4 @@
-/** Tokens are renewed while their role trusts the certificate, and for those who show it again. */
+/** A token is renewed while its role trusts the certificate, and only for a client that presents it again. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
@@ -6,15 +6,15 @@ import { reasonOf } from '../jose/answer.ts';
 import { checkPolicies } from '../role-renewal.ts';
 import { getConfig } from './config.ts';
 import { isListed } from './lists.ts';
-import { type Judge, matchingRole, metadataOf, presented } from './matching.ts';
-import { memoryOf, verdictsMax } from './memory.ts';
+import { matchingRole, metadataOf, presented, type RevocationChecker } from './matching.ts';
+import { loginCacheOf, ocspCacheSize } from './memory.ts';
 import { isRevoked } from './responders.ts';
 import { getRole } from './role.ts';
 
-/** What tells a certificate from all others that the role trusts: a number is given once by an authority. */
+/** The metadata that identifies a certificate among all that the role trusts: a CA issues each serial number once. */
 const IDENTITY = ['serial_number', 'common_name', 'subject_key_id', 'authority_key_id'] as const;
 
-/** A renewal asks the responders as a login does: otherwise a revoked certificate keeps a periodic token for ever. */
+/** Queries the OCSP responders as a login does: otherwise a revoked certificate could renew a periodic token forever. */
 export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
   view,
   token,
@@ -25,16 +25,16 @@ export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
   const config = await getConfig(view);
   if (!role?.ocsp.enabled || config.disableBinding) return undefined;
   return async (external) => {
-    const memory = memoryOf(instance);
-    const judge: Judge = {
+    const memory = loginCacheOf(instance);
+    const judge: RevocationChecker = {
       reasonOf,
-      isRevoked: (chain) => isRevoked(external, chain, role.ocsp, memory, verdictsMax(config)),
+      isRevoked: (chain) => isRevoked(external, chain, role.ocsp, memory, ocspCacheSize(config)),
     };
     await matchingRole(env, presented(request), [{ name, role }], judge, memory, config);
   };
 };
 
-/** Role and revocation lists have the last word within the transaction of the renewal. */
+/** Checks the role and the CRLs again inside the renewal's transaction. */
 export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
   view,
   token,
@@ -47,8 +47,8 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
   checkPolicies(role.token.policies, token);
   const config = await getConfig(view);
   if (!config.disableBinding) {
-    const memory = memoryOf(instance);
-    const judge: Judge = {
+    const memory = loginCacheOf(instance);
+    const judge: RevocationChecker = {
       reasonOf,
       isRevoked: (chain) =>
         isListed(

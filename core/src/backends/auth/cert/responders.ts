@@ -22,7 +22,7 @@ import {
 } from '../../../base/x509/ocsp.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { answerOnce } from '../jose/answer.ts';
-import { type Memory, OTHERS_MAX, remember } from './memory.ts';
+import { type LoginCache, OTHERS_MAX, remember } from './memory.ts';
 import { type OcspRules, unwrapped } from './role.ts';
 
 /** All attempts at one responder, ms. */
@@ -53,7 +53,7 @@ function knownVerdict(
   env: Env,
   key: string,
   { ageMsMax }: OcspRules,
-  { verdicts }: Memory,
+  { verdicts }: LoginCache,
 ): RevocationStatus | undefined {
   const now = env.clock.now();
   const found = verdicts.get(key);
@@ -67,7 +67,7 @@ export async function isRevoked(
   external: ExternalContext,
   [certificate, issuer]: Chain,
   rules: OcspRules,
-  memory: Memory,
+  memory: LoginCache,
   verdictsMax: number,
 ): Promise<boolean> {
   if (certificate === undefined) return false;
@@ -143,7 +143,7 @@ async function answerFrom(
   url: string,
   subject: Subject,
   rules: OcspRules,
-  { failures }: Memory,
+  { failures }: LoginCache,
 ): Promise<Answer> {
   const { clock, timers } = external.env;
   const began = clock.monotonic();

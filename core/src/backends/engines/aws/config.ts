@@ -9,7 +9,7 @@ import { type Response, warnedWith200 } from '../../../model/logical/request.ts'
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
 import { changedKeys, keptCredentials, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
-import { stillValid } from '../../accounts/aws-root-rotation.ts';
+import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
 import { changedSchedule, seconds } from '../../accounts/schedule.ts';
 import { findAccount, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
 import { checkSize } from './entry.ts';
@@ -109,7 +109,7 @@ async function read({ view }: Call): Promise<Response> {
       username_template: templateOf(settings),
     },
     warnings: [
-      ...stillValid(root),
+      ...previousKeyWarnings(root),
       ...(error ? [`The rotation of the access key is failing: ${error}`] : []),
     ],
   };

@@ -3,7 +3,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { failure } from '../../accounts/failure.ts';
-import { likeness, type Naming, nameOf, templateWarnings } from '../../accounts/names/mark.ts';
+import { matchScore, type Naming, nameOf, templateWarnings } from '../../accounts/names/mark.ts';
 import type { Settings } from './account.ts';
 
 export type Namer = {
@@ -54,7 +54,7 @@ export function userName(env: Env, namer: Namer, displayName: string): { name: s
 
 /** 0 unless `name` carries the mark; higher for the role that made it. */
 export function markOf(env: Env, namer: Namer, name: string): number {
-  return likeness(env, namingOf(namer, 'IAM', PART_LENGTH_MIN), name);
+  return matchScore(env, namingOf(namer, 'IAM', PART_LENGTH_MIN), name);
 }
 
 export function allowedInNames(text: string): string {

@@ -2,7 +2,7 @@
 import { awsRotateRoot } from '@holdfast/api/endpoints/aws';
 import { route } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
-import { attendRootKey, type RotationSettings, rotatingRootKey } from '../../accounts/aws-root-rotation.ts';
+import { maintainRootKey, type RotationSettings, rotatingRootKey } from '../../accounts/aws-root-rotation.ts';
 import { nextRotation } from '../../accounts/schedule.ts';
 import { getAccount, type Settings } from './account.ts';
 import { iamAs } from './clients.ts';
@@ -12,7 +12,7 @@ export function isScheduled({ schedule, isScheduleDisabled }: Settings): boolean
 }
 
 export function attendRoot(external: ExternalContext): Promise<number | undefined> {
-  return attendRootKey(external, rotationSettings);
+  return maintainRootKey(external, rotationSettings);
 }
 
 export const rotateRootRoute = route(awsRotateRoot, { update: rotatingRootKey(rotationSettings) });

@@ -12,8 +12,8 @@ import {
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { generatePassword } from '../../../model/policy/password-policy.ts';
 import { failure } from '../../accounts/failure.ts';
-import { lifeFor } from '../../accounts/life.ts';
-import { likeness, nameOf, plainDisplayName, serialHasher } from '../../accounts/names/mark.ts';
+import { lifetimeFor } from '../../accounts/life.ts';
+import { matchScore, nameOf, plainDisplayName, serialHasher } from '../../accounts/names/mark.ts';
 import { passwordPolicy } from '../../accounts/password.ts';
 import { getSeed } from '../../accounts/seed.ts';
 import { setUserState, takeSerial } from '../../accounts/serials.ts';
@@ -43,7 +43,7 @@ async function ask(call: Call) {
   if (role === undefined) throw badRequest(`unknown role: ${fields.name}`);
   const connection = await connectionFor(view, role);
   checkFit(role, connection);
-  const life = lifeFor(call, role);
+  const life = lifetimeFor(call, role);
   const password = generatePassword(
     env.entropy,
     await passwordPolicy(call.tx, passwordPolicyOf(role, connection)),
@@ -57,7 +57,7 @@ async function ask(call: Call) {
     isChosen || role.credential.type === 'client_certificate' ? nameOf(env, naming, ofCaller) : undefined;
   if (rendered === '') throw badRequest('the username template produces an empty name');
   const name = (isChosen && rendered) || '';
-  const isUnique = isChosen && likeness(env, naming, name) > 0;
+  const isUnique = isChosen && matchScore(env, naming, name) > 0;
   const hosts = dialectOf(connection)?.hostsIn?.(role.creation);
   const user: User = {
     ...id,

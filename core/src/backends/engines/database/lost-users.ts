@@ -5,9 +5,9 @@ import type { Pace } from '../../../base/pace.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
-import { lifeOf, limitsOf } from '../../accounts/life.ts';
+import { lifetimeOf, limitsOf } from '../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../accounts/lost-users.ts';
-import { likeness } from '../../accounts/names/mark.ts';
+import { matchScore } from '../../accounts/names/mark.ts';
 import { asRoot } from './account.ts';
 import type { Connection } from './connection.ts';
 import type { DatabaseUser } from './dialects/dialect.ts';
@@ -85,13 +85,17 @@ async function likeliestRole(
 ) {
   const candidates = [];
   for (const role of roles) {
-    const score = likeness(env, { template: templateOf(role, connection), hash, roleName: role.name }, name);
+    const score = matchScore(
+      env,
+      { template: templateOf(role, connection), hash, roleName: role.name },
+      name,
+    );
     if (score > 0)
       candidates.push({
         role,
         score,
         isKnown: role !== roles.at(-1),
-        life: lifeOf(role, limits, madeBy),
+        life: lifetimeOf(role, limits, madeBy),
       });
     await pace();
   }

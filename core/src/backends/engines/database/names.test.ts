@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../../base/testing/env.ts';
 import { generatePassword } from '../../../model/policy/password-policy.ts';
-import { likeness, nameOf, serialHasher, templateWarnings } from '../../accounts/names/mark.ts';
+import { matchScore, nameOf, serialHasher, templateWarnings } from '../../accounts/names/mark.ts';
 import { derivedEntropy } from '../../accounts/seed.ts';
 import { PLUGINS } from './plugins.ts';
 
@@ -50,10 +50,11 @@ test('a name carries the mark of its own serial number only, whatever the displa
     for (const displayName of ['', 'root', 'k'.repeat(200)]) {
       const name = nameOf(env, naming(template), displayName);
       assert.ok(
-        likeness(env, naming(template), name) > 0 && likeness(env, naming(template), name.toLowerCase()) > 0,
+        matchScore(env, naming(template), name) > 0 &&
+          matchScore(env, naming(template), name.toLowerCase()) > 0,
         name,
       );
-      assert.equal(likeness(env, naming(template, 1), name), 0);
+      assert.equal(matchScore(env, naming(template, 1), name), 0);
     }
   }
   assert.match(String(templateWarnings(env, '{{.RoleName}}{{random 7}}')), /cannot find such users/);

@@ -14,7 +14,7 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { AT_ONCE, agendaOf, getPlan, setPlan } from '../../accounts/agenda.ts';
-import { getFindings } from '../../accounts/lost-users.ts';
+import { getSearchStats } from '../../accounts/lost-users.ts';
 import { getPassword } from '../../accounts/password.ts';
 import { nextRotation } from '../../accounts/schedule.ts';
 import { asRoot, rootAccount } from './account.ts';
@@ -93,7 +93,7 @@ async function status(
     password?.current && !isScheduleDisabled
       ? await nextRotation({ env, instance }, schedule, password.time)
       : undefined;
-  const findings = await getFindings(view, name);
+  const findings = await getSearchStats(view, name);
   return {
     data: {
       ...checked,

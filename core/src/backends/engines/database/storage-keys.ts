@@ -2,7 +2,7 @@
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { asLastStored } from '../../../model/logical/recovery.ts';
-import { asLastConfigured, carryPassword } from '../../accounts/recovery.ts';
+import { asLastConfigured, recoverPassword } from '../../accounts/recovery.ts';
 import { agendaRows, dynamicUserRows, seedRow, staticRoleRows } from '../../accounts/storage-keys.ts';
 import { CONNECTIONS, RETIRED } from './connection.ts';
 import { KEPT } from './kept.ts';
@@ -18,7 +18,7 @@ export const databaseKeys: KeyTable = keyTable([
     keyPath: 'config/',
     describedAt: ['config/{name}'],
     putBack: [connectionPutBack],
-    carry: carryPassword,
+    carry: recoverPassword,
   },
   { keys: RETIRED, class: 'index', path: 'config' },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },

@@ -10,9 +10,9 @@ import {
 } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { failure } from '../../../accounts/failure.ts';
-import { lifeFor } from '../../../accounts/life.ts';
+import { lifetimeFor } from '../../../accounts/life.ts';
 import { exclusively } from '../../../accounts/locks.ts';
-import { likeness, nameOf, serialHasher } from '../../../accounts/names/mark.ts';
+import { matchScore, nameOf, serialHasher } from '../../../accounts/names/mark.ts';
 import { getSeed } from '../../../accounts/seed.ts';
 import { setUserState, takeSerial } from '../../../accounts/serials.ts';
 import { DIRECTORY } from '../../../directory/connection.ts';
@@ -34,7 +34,7 @@ async function ask(call: Call) {
   const role = await getRole(view, nameIn(call));
   if (role === undefined) throw notFound();
   const root = await needRoot(view);
-  const life = lifeFor(call, role);
+  const life = lifetimeFor(call, role);
   const password = newPassword(env.entropy, await policyOf(call.tx, root.connection));
   const id = await takeSerial(call, DIRECTORY);
   const hash = serialHasher(env.crypto, await getSeed(view), id.connection, id.epoch)(id.serial);
@@ -53,7 +53,7 @@ async function ask(call: Call) {
   const user: User = {
     ...{ ...id, ...values, kind: 'user', deletion: role.deletion },
     password: role.deletion.includes('.Password') ? password : '',
-    isUnique: likeness(env, naming, name) > 0,
+    isUnique: matchScore(env, naming, name) > 0,
   };
   const creation = changesOf(env, 'creation_ldif', role.creation, values);
   const rollback = role.rollback === '' ? [] : changesOf(env, 'rollback_ldif', role.rollback, values);

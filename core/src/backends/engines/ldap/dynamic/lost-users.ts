@@ -12,9 +12,9 @@ import type { Env } from '../../../../base/env.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { TtlLimits } from '../../../../model/tokens/ttl.ts';
-import { lifeOf, limitsOf } from '../../../accounts/life.ts';
+import { lifetimeOf, limitsOf } from '../../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../../accounts/lost-users.ts';
-import { likeness } from '../../../accounts/names/mark.ts';
+import { matchScore } from '../../../accounts/names/mark.ts';
 import type { Duty } from '../../../accounts/upkeep.ts';
 import { CONNECTIONS, DIRECTORY, getRoot, type Root } from '../../../directory/connection.ts';
 import { inFilter, parseDn } from '../../../directory/names.ts';
@@ -120,8 +120,8 @@ function identify(
   const [best] = found.roles
     .map((role) => ({
       role,
-      score: likeness(env, { template: templateOf(role), hash, roleName: role.name }, found.name),
-      expireTime: lifeOf(role, limits, madeBy).expireTime,
+      score: matchScore(env, { template: templateOf(role), hash, roleName: role.name }, found.name),
+      expireTime: lifetimeOf(role, limits, madeBy).expireTime,
     }))
     .filter(({ score }) => score > 0)
     .sort((a, b) => b.score - a.score || b.expireTime - a.expireTime);

@@ -23,7 +23,7 @@ import type { Json, Response } from '../../../../model/logical/request.ts';
 import { lostWarning, mayLackWrites } from '../../../../replication/lost-items.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { getPlan } from '../../../accounts/agenda.ts';
-import { lifeFor } from '../../../accounts/life.ts';
+import { lifetimeFor } from '../../../accounts/life.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { isManaged } from '../managed.ts';
 import { nameIn } from '../names.ts';
@@ -104,7 +104,7 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
   for (const { name, place, account } of shelf) {
     if (!isReady(call, account)) continue;
     const ttlMs = asked > 0 && set.ttlMs > 0 ? Math.min(asked, set.ttlMs) : asked || set.ttlMs;
-    const life = lifeFor(call, { ttlMs, maxTtlMs: set.maxTtlMs });
+    const life = lifetimeFor(call, { ttlMs, maxTtlMs: set.maxTtlMs });
     const maxTtlMs = life.maxTime - env.clock.now();
     const loan: Loan = { ...borrowerOf(call), id: base62(env.entropy, 20), maxTime: life.maxTime, maxTtlMs };
     await storeAccount(view, env, place, { kind: 'lent', name, loan });

@@ -1,4 +1,4 @@
-/** Revocation lists that came from an address are fetched again when they are out of date. Until then the old one goes on. */
+/** Refreshes CRLs that came from a URL when they are out of date. The old CRL stays in force until then. */
 
 import type { Slot } from '../../../base/memory.ts';
 import { redactedUrl } from '../../../base/outside.ts';
@@ -15,7 +15,7 @@ type Outdated = { readonly name: string; readonly url: string };
 const FETCHING: Slot<Set<string>> = { create: () => new Set() };
 
 /** Each list is fetched in a task of its own: a server that does not respond delays only its own list. */
-export const newerListsJob: BackendJob = {
+export const crlRefreshJob: BackendJob = {
   what: 'CRL refresh',
   // As in Vault.
   intervalMs: 60_000,
