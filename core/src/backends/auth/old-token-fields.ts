@@ -1,4 +1,4 @@
-/** The names that token_* fields had once: still taken, and shown again to those who use them. */
+/** The deprecated names of the token_* fields. They are still accepted, and shown for roles that were written with them. */
 import { badRequest } from '../../base/refusal.ts';
 import { seconds } from '../../base/time.ts';
 import { sanitizePolicies } from '../../model/tokens/policies.ts';
@@ -20,12 +20,12 @@ const OLD: readonly OldTokenField[] = ['policies', 'num_uses', 'ttl', 'max_ttl',
 const TYPES: ReadonlySet<string> = new Set(['', 'default', 'service', 'batch']);
 
 /**
- * `before` with what was given by new and old names; the new ones win. Policies are in order and in lower case. Refusal 400
- * with Vault's text for values that cannot be.
+ * Returns `before` updated with the fields given under current or deprecated names; current ones win. Policies are sorted and
+ * lowercased. Throws Refusal 400 with Vault's message for invalid values.
  */
 export function tokenAfter(before: TokenParameters, given: Given): TokenParameters {
   const { token_type: type = '' } = given;
-  // The others that there are leave the decision to the mount, as "default" does.
+  // The other valid types leave the decision to the mount, as "default" does.
   if (!TYPES.has(type)) throw badRequest(`invalid 'token_type' value "${type}"`);
   const policies = given.token_policies ?? given.policies;
   return withTokenFields(before, {
@@ -39,14 +39,14 @@ export function tokenAfter(before: TokenParameters, given: Given): TokenParamete
   });
 }
 
-/** Which old names are in use from now on: one that was given, or one that was and whose new name was not. */
+/** Returns the deprecated names in use after a write: those given, and those already in use whose current name was not given. */
 export function oldNamesAfter(before: readonly OldTokenField[], given: Given): readonly OldTokenField[] {
   return OLD.filter(
     (name) => given[name] !== undefined || (before.includes(name) && given[`token_${name}`] === undefined),
   );
 }
 
-/** Old names with what is in force, without what is empty. */
+/** Returns the deprecated names with their current values, omitting empty ones. */
 export function shownOldNames(
   names: readonly OldTokenField[],
   parameters: TokenParameters,

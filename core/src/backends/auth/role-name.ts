@@ -2,12 +2,15 @@
 import { isIdentifier } from '../../base/identifier.ts';
 import { errorList, Refusal } from '../../base/refusal.ts';
 
-/** Vault's answer for a path that it does not have, and for one below a role that is not there. */
+/** Vault's error for an unknown path, and for a path below a role that does not exist. */
 export function unsupportedPath(): Refusal {
   return new Refusal(404, errorList(['unsupported path']));
 }
 
-/** The name in lower case. Refusal 404 for one that cannot be: letters, digits and "_", inside also "." and "-". */
+/**
+ * Returns the name in lower case. Throws Refusal 404 unless it consists of letters, digits and "_", with "." and "-" allowed
+ * inside.
+ */
 export function roleName(given: string): string {
   if (/^\s|\s$/.test(given)) {
     const { errors } = unsupportedPath();

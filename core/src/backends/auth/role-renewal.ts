@@ -1,4 +1,4 @@
-/** How long a token of a role lives on when it is renewed: as the role says now. */
+/** Token renewal for role-based auth methods: the role's current TTLs apply. */
 
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend } from '../../model/logical/backend.ts';
@@ -9,7 +9,10 @@ import type { TokenParameters } from './token-parameters.ts';
 
 type RoleOf = (view: Tx, name: string) => Promise<{ readonly token: TokenParameters } | undefined>;
 
-/** For methods whose tokens have the name of their role as metadata `role`. Refusal 400 when the role is gone. */
+/**
+ * Builds the renewal for methods whose tokens have their role's name in the metadata `role`. It throws Refusal 400 if the role is
+ * deleted.
+ */
 export function renewalByRole(roleOf: RoleOf): NonNullable<Backend['renewedTimes']> {
   return async (view, { metadata }) => {
     const name = metadata['role'] ?? '';
@@ -22,14 +25,14 @@ export function renewalByRole(roleOf: RoleOf): NonNullable<Backend['renewedTimes
   };
 }
 
-/** Refusal 400 when a user or role has other policies by now than the token (in Vault 500, after which clients try again). */
+/** Throws Refusal 400 if a user's or role's policies now differ from the token's. Vault returns 500, which clients retry. */
 export function checkPolicies(policies: readonly string[], token: TokenEntry): void {
   if (compared(policies) !== compared(token.policies)) {
     throw badRequest('failed to renew entry: policies have changed, not renewing');
   }
 }
 
-/** `default` comes and goes without a word of the role's. */
+/** `default` is ignored, because it is added or omitted regardless of the role's list. */
 function compared(policies: readonly string[]): string {
   return sanitizePolicies(policies, false)
     .filter((policy) => policy !== 'default')

@@ -26,7 +26,7 @@ export type TokenParameters = {
   readonly aliasCustomMetadata?: Grant['metadata'];
 };
 
-/** What a request may give; a member that is undefined keeps what was there. */
+/** The token fields of a request. An undefined field keeps the stored value. */
 export type GivenTokenFields = {
   readonly token_ttl?: number | undefined;
   readonly token_max_ttl?: number | undefined;
@@ -62,7 +62,7 @@ const TYPES: ReadonlyMap<string, Grant['type']> = new Map<string, Grant['type']>
   ['default-batch', 'default-batch'],
 ]);
 
-/** `before` with what was given. Refusal 400 with Vault's text for values that cannot be. */
+/** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */
 export function withTokenFields(before: TokenParameters, given: GivenTokenFields): TokenParameters {
   const type = given.token_type === undefined ? before.type : TYPES.get(given.token_type);
   if (type === undefined) throw badRequest(`invalid 'token_type' value "${given.token_type}"`);
@@ -112,7 +112,7 @@ function check(parameters: TokenParameters): void {
   }
 }
 
-/** As reads of a user or role show them; durations in seconds. */
+/** Formats the parameters for a read of a user or role, with durations in seconds. */
 export function shownTokenFields(parameters: TokenParameters): Readonly<Record<string, unknown>> {
   return {
     ...(parameters.aliasCustomMetadata && { alias_metadata: parameters.aliasCustomMetadata }),

@@ -15,7 +15,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { awsStatus, keysIn } from '../../accounts/aws-iam.ts';
 import { getRootKey, type RootKey, withRootKey } from '../../accounts/aws-root-key.ts';
 import { mayLag } from '../../accounts/lag.ts';
-import type { Asking } from '../jose/answer.ts';
+import type { FetchContext } from '../jose/fetch.ts';
 import { type Arn, accountPrefix, parseArn } from './arn.ts';
 import { accessOf, type ClientConfig, getClientConfig } from './client-config.ts';
 import { getStsRole, type StsRole } from './sts-roles.ts';
@@ -72,7 +72,7 @@ export function explained<T>(what: string, work: Promise<T>): Promise<T> {
 
 /** Returns a principal's unique ID, and its ARN with the path. For a session, those of its role. */
 export async function describePrincipal(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   arn: Arn,
 ): Promise<{ readonly id: string; readonly arn: string }> {
@@ -84,7 +84,7 @@ export async function describePrincipal(
 
 /** The ARNs of the IAM roles in an instance profile. */
 export async function rolesOfProfile(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   profileArn: string,
 ): Promise<readonly string[]> {
@@ -96,7 +96,7 @@ export async function rolesOfProfile(
 
 /** Looks up an EC2 instance, and throws unless it is running. `startTime` is ms since 1970, if known. */
 export async function runningInstance(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   region: string,
   id: string,
@@ -128,7 +128,7 @@ export async function runningInstance(
   };
 }
 
-async function lookUp(external: Asking, account: Account, arn: Arn): Promise<unknown> {
+async function lookUp(external: FetchContext, account: Account, arn: Arn): Promise<unknown> {
   const kind = LOOKUPS[arn.type];
   const iam = await clientIn(external, account, 'iam', partitionNamed(arn.partition).iamRegion);
   const found = fieldOf(await iam(`Get${kind}`, { [`${kind}Name`]: arn.name }), kind);
@@ -137,7 +137,7 @@ async function lookUp(external: Asking, account: Account, arn: Arn): Promise<unk
 }
 
 async function clientIn(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   service: AwsService,
   region: string,
@@ -163,7 +163,7 @@ async function clientIn(
 }
 
 function ownClient(
-  external: Asking,
+  external: FetchContext,
   { config, root }: Account,
   service: AwsService,
   region: string,
@@ -171,7 +171,7 @@ function ownClient(
   return withRootKey(external, root, accessOf(config, service, region), async () => root);
 }
 
-async function newSession(external: Asking, account: Account, region: string): Promise<Session> {
+async function newSession(external: FetchContext, account: Account, region: string): Promise<Session> {
   const { stsRole } = account;
   const sts = ownClient(external, account, 'sts', region);
   const until = external.env.clock.monotonic() + SESSION_REUSE_MS;

@@ -10,7 +10,7 @@ import type { HttpReply, OutboundRequest } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { latin } from '../../../base/x509/values.ts';
 import { withAwsRetries } from '../../../model/logical/aws-client.ts';
-import { type Asking, answerOnce } from '../jose/answer.ts';
+import { type FetchContext, fetchOnce } from '../jose/fetch.ts';
 import { type Arn, parseArn } from './arn.ts';
 
 export type Principal = Arn & {
@@ -33,7 +33,7 @@ const RESPONSE = new RegExp(
 
 /** Sends the signed request to STS and returns its signer. Throws Fault or AwsFailure with a reason that the client may see. */
 export async function callerIdentity(
-  external: Asking,
+  external: FetchContext,
   request: OutboundRequest,
   retriesMax: number,
 ): Promise<Principal> {
@@ -51,8 +51,8 @@ export async function callerIdentity(
 }
 
 /** Calls STS once. Keys that STS rejects are the caller's, so a rejection is final. */
-async function callSts(external: Asking, request: OutboundRequest): Promise<HttpReply> {
-  const reply = await answerOnce(external, { ...request, replyBytesMax: REPLY_BYTES_MAX }).catch(
+async function callSts(external: FetchContext, request: OutboundRequest): Promise<HttpReply> {
+  const reply = await fetchOnce(external, { ...request, replyBytesMax: REPLY_BYTES_MAX }).catch(
     (failure: unknown) => {
       throw failure instanceof Unreachable ? new AwsFailure('unreached', failure.message) : failure;
     },

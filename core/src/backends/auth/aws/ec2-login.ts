@@ -8,7 +8,7 @@ import { goDuration } from '../../../base/time.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
-import type { Asking } from '../jose/answer.ts';
+import type { FetchContext } from '../jose/fetch.ts';
 import { checkReauthentication, getAccessEntry, putAccessEntry } from './access-list.ts';
 import { type Account, accountIn, explained, type Instance, runningInstance } from './account.ts';
 import { getDeniedTag } from './deny-list.ts';
@@ -62,7 +62,7 @@ export async function verifyEc2(input: Ec2LoginInput, external: ExternalContext)
 
 /** Looks up the instance. Throws Refusal 400 unless it is running and satisfies the role. */
 export async function admittedInstance(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   { roleName, document: { region, instanceId, pendingTime } }: Pick<Ec2Login, 'roleName' | 'document'>,
   role: Role,

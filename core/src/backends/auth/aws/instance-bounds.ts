@@ -1,6 +1,6 @@
 /** Whether an instance satisfies the constraints of a role. */
 import { Fault } from '../../../base/refusal.ts';
-import type { Asking } from '../jose/answer.ts';
+import type { FetchContext } from '../jose/fetch.ts';
 import { type Account, type Instance, rolesOfProfile } from './account.ts';
 import { matchesArn } from './arn.ts';
 import type { InstanceBounds } from './role.ts';
@@ -17,7 +17,7 @@ const EXACT = [
 
 /** Throws Fault with the first constraint that fails, or AwsFailure. */
 export async function checkInstance(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   instance: Instance,
   name: string,

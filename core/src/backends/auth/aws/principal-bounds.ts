@@ -1,7 +1,7 @@
 /** Whether a role admits an IAM principal. Logins and renewals use the same check. */
 import { badRequest, Fault } from '../../../base/refusal.ts';
 import { pooledCache } from '../../../model/logical/instance.ts';
-import type { Asking } from '../jose/answer.ts';
+import type { FetchContext } from '../jose/fetch.ts';
 import { type Account, describePrincipal, explained, runningInstance } from './account.ts';
 import { accountPrefix, canonicalArn, isWildcard, matchesArn } from './arn.ts';
 import type { Principal } from './caller-identity.ts';
@@ -18,7 +18,7 @@ export function isAdmittedLocally(role: Role, principal: Principal): boolean {
 
 /** Refusal 400 unless the role admits the principal. */
 export async function checkPrincipal(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   principal: Principal,
   name: string,
@@ -67,7 +67,7 @@ function isNamed(
  * open. The lookup succeeds only in an account that the mount has credentials for, so "*" does not admit all of AWS.
  */
 async function matchesAfterLookup(
-  external: Asking,
+  external: FetchContext,
   account: Account,
   principal: Principal,
   role: Role,
@@ -90,7 +90,7 @@ async function matchesAfterLookup(
   return matchesArn(candidates, arn);
 }
 
-async function fullArn(external: Asking, account: Account, principal: Principal): Promise<string> {
+async function fullArn(external: FetchContext, account: Account, principal: Principal): Promise<string> {
   const { id, arn } = await describePrincipal(external, account, principal);
   if (id !== principal.uniqueId) throw new Fault('the principal was deleted, and another one has its name');
   return arn;

@@ -6,7 +6,7 @@ import { Fault } from '../../../base/refusal.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import type { JobContext } from '../../../model/logical/instance.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { reasonOf } from '../jose/answer.ts';
+import { reasonOf } from '../jose/fetch.ts';
 import { fetchedList, getOrigin, LISTS, putList, type Write } from './lists.ts';
 
 type Outdated = { readonly name: string; readonly url: string };

@@ -26,7 +26,7 @@ import type { MountInstance } from '../../../model/logical/instance.ts';
 import { derive } from '../../../storage/barrier/derive.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { DerivedKind, ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { type Asking, answerOf } from '../jose/answer.ts';
+import { type FetchContext, fetchWithRetries } from '../jose/fetch.ts';
 
 export type Origin = {
   /** Undefined for a CRL that was uploaded as text. */
@@ -249,9 +249,9 @@ const LIST_BYTES_MAX: number = 24 * 1024 * 1024;
 const LIST_MS_MAX = 25_000;
 
 /** Fetches the CRL at `url`. Throws Fault with the reason on failure. */
-export async function fetchedList(external: Asking, url: string): Promise<RevocationList> {
+export async function fetchedList(external: FetchContext, url: string): Promise<RevocationList> {
   const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
-  const { status, body } = await answerOf(external, question, LIST_MS_MAX);
+  const { status, body } = await fetchWithRetries(external, question, LIST_MS_MAX);
   if (status !== 200)
     throw statusFault(status, `unexpected response code ${status} fetching CRL from ${redactedUrl(url)}`);
   const list = await listIn(body, paceOf(external.env));

@@ -11,7 +11,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { reasonOf } from '../jose/answer.ts';
+import { reasonOf } from '../jose/fetch.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Config, getConfig } from './config.ts';
 import { isListed } from './lists.ts';

@@ -2,7 +2,7 @@
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
-import { reasonOf } from '../jose/answer.ts';
+import { reasonOf } from '../jose/fetch.ts';
 import { checkPolicies } from '../role-renewal.ts';
 import { getConfig } from './config.ts';
 import { isListed } from './lists.ts';

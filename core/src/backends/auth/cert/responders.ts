@@ -1,9 +1,9 @@
 /**
- * Asks the OCSP responders of a certificate whether it was revoked.
+ * Queries a certificate's OCSP responders for its revocation status.
  *
- * A responder that says nothing is asked again for a bounded time. Where logins go on without an answer, one that said nothing
- * lately gets one short attempt, so that it does not hold them up. A useless answer concerns one certificate.
- * `ocsp_fail_open` covers only the lack of an answer: no "revoked" is passed over, whether it is doubtful or was said earlier.
+ * An unresponsive responder is retried for a bounded time. Where logins may proceed without a status, a responder that failed
+ * recently gets one short attempt, so that it does not delay them. An unusable response affects only one certificate.
+ * `ocsp_fail_open` covers only a missing response: a "revoked" is never ignored, even if it is doubtful or was returned earlier.
  */
 import { certificatesPem } from '@holdfast/api/pem';
 import { isTransientStatus } from '@holdfast/api/retry';
@@ -21,35 +21,35 @@ import {
   readOcspStatus,
 } from '../../../base/x509/ocsp.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
-import { answerOnce } from '../jose/answer.ts';
+import { fetchOnce } from '../jose/fetch.ts';
 import { type LoginCache, OTHERS_MAX, remember } from './memory.ts';
 import { type OcspRules, unwrapped } from './role.ts';
 
-/** All attempts at one responder, ms. */
+/** The time limit for all attempts at one responder, ms. */
 const RESPONDER_MS_MAX = 10_000;
-/** Longest wait for one answer, ms. */
-const ANSWER_MS_MAX = 5000;
-/** Between the first two attempts, ms; twice as long after each. */
+/** The timeout for one response, ms. */
+const RESPONSE_MS_MAX = 5000;
+/** The pause between the first two attempts, ms. It doubles after each. */
 const PAUSE_MS = 100;
-/** So long a verdict is remembered at most, ms. */
-const VERDICT_MS_MAX = 24 * 60 * 60_000;
+/** The longest time for which a status is cached, ms. */
+const STATUS_CACHE_MS_MAX = 24 * 60 * 60_000;
 const FAILURE_MS = 60_000;
 /** Revoked certificates that a mount remembers: some 1 MB. */
 const REVOKED_MAX = 10_000;
-/** For a responder that has failed within FAILURE_MS, ms. */
+/** The timeout for a responder that has failed within FAILURE_MS, ms. */
 const PROBE_MS_MAX = 1000;
 
 type Subject = { readonly certificate: Certificate; readonly issuer: Certificate };
 
-/** A text or an Outage says why there is no status. */
-type Answer = RevocationStatus | DoubtfulStatus | Outage | string;
+/** The result of a query. A string or an Outage says why there is no status. */
+type QueryResult = RevocationStatus | DoubtfulStatus | Outage | string;
 
 function keyOf(env: Pick<Env, 'crypto'>, subject: Subject): string {
   return toHex(env.crypto.sha256(concat(...Object.values(certificateId(env, subject)))));
 }
 
-/** What a responder said lately of the certificate, without asking anybody. */
-function knownVerdict(
+/** Returns the certificate's cached status, without querying a responder. */
+function cachedStatus(
   env: Env,
   key: string,
   { ageMsMax }: OcspRules,
@@ -57,12 +57,19 @@ function knownVerdict(
 ): RevocationStatus | undefined {
   const now = env.clock.now();
   const found = verdicts.get(key);
-  if (found === undefined || (found.nextUpdate ?? 0) < now || Math.abs(now - found.askedAt) > VERDICT_MS_MAX)
+  if (
+    found === undefined ||
+    (found.nextUpdate ?? 0) < now ||
+    Math.abs(now - found.askedAt) > STATUS_CACHE_MS_MAX
+  )
     return undefined;
   return ageMsMax > 0 && now - found.thisUpdate > ageMsMax ? undefined : found;
 }
 
-/** Whether a responder says so. Throws Fault for a doubtful answer, and when there is none and the role wants one. */
+/**
+ * Whether a responder reports the certificate as revoked. Throws Fault for a doubtful response, and if there is none and the role
+ * requires one.
+ */
 export async function isRevoked(
   external: ExternalContext,
   [certificate, issuer]: Chain,
@@ -78,17 +85,17 @@ export async function isRevoked(
   }
   const subject = { certificate, issuer };
   const id = keyOf(external.env, subject);
-  // One responder's "good" does not stand for those of another role.
+  // One responder's "good" is not valid for the responders of another role.
   const key = [id, rules.askAll, ...servers].join(' ');
-  const known = knownVerdict(external.env, key, rules, memory);
+  const known = cachedStatus(external.env, key, rules, memory);
   if (known?.status === 'revoked') return true;
   if (known !== undefined && !memory.revoked.has(id)) return false;
-  const answers = await answersFrom(servers, rules, (url) =>
-    answerFrom(external, url, subject, rules, memory),
+  const answers = await queryResponders(servers, rules, (url) =>
+    queryResponder(external, url, subject, rules, memory),
   );
   const final = answers.filter(isFinal);
-  const answer = final.find(({ status }) => status !== 'good') ?? final[0];
-  if (answer === undefined) {
+  const result = final.find(({ status }) => status !== 'good') ?? final[0];
+  if (result === undefined) {
     const reason =
       answers.find((one) => one instanceof Outage) ??
       answers.find((one) => typeof one === 'string') ??
@@ -97,12 +104,12 @@ export async function isRevoked(
       (rules.failOpen && memory.revoked.has(id)) || withoutStatus(external.env, certificate, rules, reason)
     );
   }
-  if (answer.status === 'doubtful') throw new Fault(answer.reason);
-  if (answer.status === 'good') memory.revoked.delete(id);
+  if (result.status === 'doubtful') throw new Fault(result.reason);
+  if (result.status === 'good') memory.revoked.delete(id);
   else remember(memory.revoked, id, true, REVOKED_MAX);
-  if (answer.nextUpdate === undefined) memory.verdicts.delete(key);
-  else remember(memory.verdicts, key, { ...answer, askedAt: external.env.clock.now() }, verdictsMax);
-  return answer.status === 'revoked';
+  if (result.nextUpdate === undefined) memory.verdicts.delete(key);
+  else remember(memory.verdicts, key, { ...result, askedAt: external.env.clock.now() }, verdictsMax);
+  return result.status === 'revoked';
 }
 
 function withoutStatus(
@@ -119,13 +126,13 @@ function withoutStatus(
   return false;
 }
 
-async function answersFrom(
+async function queryResponders(
   servers: readonly string[],
   { askAll }: OcspRules,
-  ask: (url: string) => Promise<Answer>,
-): Promise<readonly Answer[]> {
+  ask: (url: string) => Promise<QueryResult>,
+): Promise<readonly QueryResult[]> {
   if (askAll) return Promise.all(servers.map(ask));
-  const answers: Answer[] = [];
+  const answers: QueryResult[] = [];
   for (const url of servers) {
     answers.push(await ask(url));
     if (isFinal(answers.at(-1))) break;
@@ -133,44 +140,44 @@ async function answersFrom(
   return answers;
 }
 
-/** "unknown" says nothing. */
-function isFinal(answer: Answer | undefined): answer is RevocationStatus | DoubtfulStatus {
-  return typeof answer === 'object' && !(answer instanceof Outage) && answer.status !== 'unknown';
+/** Whether a result settles the status. "unknown" does not. */
+function isFinal(result: QueryResult | undefined): result is RevocationStatus | DoubtfulStatus {
+  return typeof result === 'object' && !(result instanceof Outage) && result.status !== 'unknown';
 }
 
-async function answerFrom(
+async function queryResponder(
   external: ExternalContext,
   url: string,
   subject: Subject,
   rules: OcspRules,
   { failures }: LoginCache,
-): Promise<Answer> {
+): Promise<QueryResult> {
   const { clock, timers } = external.env;
   const began = clock.monotonic();
   const isProbe = rules.failOpen && began - (failures.get(url) ?? Number.NEGATIVE_INFINITY) < FAILURE_MS;
   for (let attempt = 0; ; attempt++) {
-    const answer = await askOnce(external, url, subject, rules, isProbe ? PROBE_MS_MAX : ANSWER_MS_MAX);
-    if (!(answer instanceof Outage)) failures.delete(url);
-    if (isFinal(answer)) return answer;
+    const result = await queryOnce(external, url, subject, rules, isProbe ? PROBE_MS_MAX : RESPONSE_MS_MAX);
+    if (!(result instanceof Outage)) failures.delete(url);
+    if (isFinal(result)) return result;
     const pause = retryDelayMs(external, attempt, PAUSE_MS);
     if (isProbe || attempt >= rules.retriesMax || clock.monotonic() + pause - began > RESPONDER_MS_MAX) {
-      if (answer instanceof Outage && !isProbe) remember(failures, url, clock.monotonic(), OTHERS_MAX);
-      return typeof answer === 'string' || answer instanceof Outage
-        ? answer
+      if (result instanceof Outage && !isProbe) remember(failures, url, clock.monotonic(), OTHERS_MAX);
+      return typeof result === 'string' || result instanceof Outage
+        ? result
         : `${redactedUrl(url)} does not know the certificate`;
     }
     await timers.sleep(pause, external.signal);
   }
 }
 
-/** By GET, which caches know, and when that gives nothing by POST, which every responder knows. */
-async function askOnce(
+/** Queries a responder by GET, which caches support, and if that fails by POST, which every responder supports. */
+async function queryOnce(
   external: ExternalContext,
   url: string,
   subject: Subject,
   { authorities, ageMsMax }: OcspRules,
   ms: number,
-): Promise<Answer> {
+): Promise<QueryResult> {
   const request = await external.env.libraries.encodeOcspRequest(certificateId(external.env, subject));
   const accept = 'application/ocsp-response';
   const caPem = certificatesPem(unwrapped(authorities));
@@ -182,10 +189,10 @@ async function askOnce(
     },
     { method: 'POST', url, headers: { accept, 'content-type': 'application/ocsp-request' }, bytes: request },
   ] as const;
-  let last: Answer = '';
+  let last: QueryResult = '';
   for (const way of ways) {
     try {
-      const { status, body } = await answerOnce(external, { ...way, caPem }, ms);
+      const { status, body } = await fetchOnce(external, { ...way, caPem }, ms);
       const now = external.env.clock.now();
       last = await readOcspStatus(external.env, body, subject, now);
       const mayBeRevoked = isFinal(last) && last.status !== 'good';
@@ -197,7 +204,7 @@ async function askOnce(
       }
     } catch (failure) {
       if (!(failure instanceof Fault)) throw failure;
-      // A server that is not there has no other way in.
+      // POST would not help with an unreachable server.
       return failure instanceof Outage ? failure : failure.message;
     }
     if (isFinal(last)) break;

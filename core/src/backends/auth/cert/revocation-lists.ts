@@ -20,11 +20,11 @@ export const listsRoute = route(certRevocationLists, { list: lowerCaseNamesIn(LI
 
 export const listRoute = route(certRevocationList, {
   read,
-  update: withExternalCall({ prepare: ask, call: reach, handle: async () => NO_CONTENT }),
+  update: withExternalCall({ prepare: prepareWrite, call: loadAndStore, handle: async () => NO_CONTENT }),
   delete: remove,
 });
 
-/** Serial numbers in an answer. */
+/** The maximum number of serial numbers in a response. */
 const SHOWN_MAX = 10_000;
 
 async function read({ view, fields }: Call): Promise<Response> {
@@ -45,15 +45,15 @@ async function read({ view, fields }: Call): Promise<Response> {
   };
 }
 
-/** Go's form, and its first moment where nobody said one. */
+/** Formats a time as Go does, with Go's zero time if there is none. */
 function shownTime(ms: number | undefined): string {
   return ms === undefined ? '0001-01-01T00:00:00Z' : `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }
 
-/** Where the list is: in the text, or at the address. */
+/** The source of a CRL: its text, or a URL. */
 type Given = { readonly name: string } & ({ readonly text: string } | { readonly url: string });
 
-async function ask({ fields }: Call): Promise<Given> {
+async function prepareWrite({ fields }: Call): Promise<Given> {
   const name = roleName(fields.name);
   const { crl, url } = fields;
   if (crl !== undefined) return { name, text: crl };
@@ -62,7 +62,7 @@ async function ask({ fields }: Call): Promise<Given> {
   return { name, url: url.trim() };
 }
 
-async function reach(given: Given, external: ExternalContext): Promise<void> {
+async function loadAndStore(given: Given, external: ExternalContext): Promise<void> {
   if ('url' in given) {
     await putList(external.write, given.name, await published(external, given.url), given.url);
     return;
@@ -73,7 +73,7 @@ async function reach(given: Given, external: ExternalContext): Promise<void> {
   await putList(external.write, given.name, list, undefined);
 }
 
-/** Refusal 400 when the address has no list. */
+/** Fetches a CRL. Throws Refusal 400 if the URL has none. */
 async function published(external: ExternalContext, url: string): Promise<RevocationList> {
   try {
     return await fetchedList(external, url);

@@ -1,4 +1,4 @@
-/** Finds the roles that bear on a login, so that its cost does not grow with the others. */
+/** Finds the roles that are relevant to a login, so that its cost does not grow with the number of other roles. */
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import { dataBytes } from '../../../base/footprint.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
@@ -25,7 +25,7 @@ type RoleIndex = {
 
 type Summary = { readonly pemHash: string; readonly keys: readonly string[]; readonly allowed: AllowedNames };
 
-type Place = Pick<Context, 'instance' | 'env'> & { readonly tx: ReadTx };
+type IndexContext = Pick<Context, 'instance' | 'env'> & { readonly tx: ReadTx };
 
 const INDEX: DerivedKind<RoleIndex> = { name: 'cert-roles', bytesOf: dataBytes };
 const SUMMARY: DerivedKind<Summary | undefined> = {
@@ -34,16 +34,16 @@ const SUMMARY: DerivedKind<Summary | undefined> = {
   replacesEntries: true,
 };
 
-/** Of a signature. Certificates that share them only make a role a candidate in vain. */
+/** The number of signature bytes in an index key. A collision only adds a needless candidate. */
 const SIGNATURE_BYTES = 12;
 
 /**
- * In the order of their names: each role that has one of the presented certificates, or a CA that may have issued one, and that
- * may allow the client's names. The first role with each PEM text is there whatever it allows: its certificates are trust
- * anchors, which decide the paths and the text of a refusal.
+ * Returns, sorted by name, each role that has one of the presented certificates, or a CA that may have issued one, and that may
+ * allow the client's names. The first role with each PEM text is there whatever it allows: its certificates are trust anchors,
+ * which decide the paths and the text of a refusal.
  */
 export async function candidateRoles(
-  { tx, instance, env }: Place,
+  { tx, instance, env }: IndexContext,
   { certificate, others }: Presented,
 ): Promise<readonly string[]> {
   const { names, trusts, byKey } = await derive(tx, INDEX, instance.prefix, (from) =>
@@ -59,7 +59,7 @@ export async function candidateRoles(
     .flatMap((position) => names[position] ?? []);
 }
 
-async function indexOf({ tx, instance, env }: Place): Promise<RoleIndex> {
+async function indexOf({ tx, instance, env }: IndexContext): Promise<RoleIndex> {
   const names = await (await instance.view(tx)).list(ROLES);
   const byPem = new Map<
     string,

@@ -7,7 +7,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
 import { formatOf, type TokenParameters } from '../token-parameters.ts';
 
-/** Lists of which one has to fit; null where nobody said anything, as clients read it back. */
+/** The name patterns, of which one in each list must match. A list is null if it was never set, as clients read it back. */
 export type AllowedNames = {
   readonly any: readonly string[] | null;
   readonly commonNames: readonly string[] | null;
@@ -54,7 +54,7 @@ export function putRole(view: Tx, name: string, role: Role): void {
   putJson(view, ROLES + name, role, role.allowed.organizations?.length ? 3 : formatOf(role.token));
 }
 
-/** PEM text may itself be in base64, as Vault's documentation asks for once. */
+/** Decodes PEM text that is itself in base64, as one place in Vault's documentation requires. */
 export function unwrapped(given: string): string {
   // PEM without padding is valid base64url.
   if (given.includes('-----BEGIN ')) return given;

@@ -79,7 +79,7 @@ async function update({ view, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Call):
   const name = roleName(fields.name);
   const role = roleOf(name, (await getRole(view, name)) ?? NEW_ROLE, fields);
   putRole(view, name, role);
-  const warnings = lateTimes(role.token, defaultLeaseTtlMs, maxLeaseTtlMs);
+  const warnings = ttlWarnings(role.token, defaultLeaseTtlMs, maxLeaseTtlMs);
   return warnedWith200(warnings);
 }
 
@@ -88,13 +88,13 @@ async function remove({ view, fields }: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-/** `before` with what was given. Refusal 400 with Vault's text for what cannot be. */
+/** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */
 function roleOf(name: string, before: Role, given: Given): Role {
   const { allowed, ocsp } = before;
-  // The oldest name counts when neither of the newer ones is there.
+  // The oldest field name applies if neither newer one is given.
   const isOldest = given.lease !== undefined && given.token_ttl === undefined;
   const ttl = given.ttl ?? (isOldest ? (given.lease ?? 0) * 1000 : undefined);
-  // As they were written, which is how this method shows them; tokens get them in lower case.
+  // Policies are stored and shown as they were written; tokens get them in lower case.
   const policies = given.token_policies ?? given.policies ?? before.token.policies;
   const token = { ...tokenAfter(before.token, { ...given, ttl }), policies };
   const role: Role = {
@@ -146,8 +146,8 @@ function check({ certificate, requiredExtensions, ocsp }: Role): void {
   }
 }
 
-/** What the limits of the mount will cut off, in Vault's words. */
-function lateTimes(token: TokenParameters, defaultMs: number, maxMs: number): readonly string[] {
+/** Returns Vault's warnings for TTLs that exceed the mount's limits. */
+function ttlWarnings(token: TokenParameters, defaultMs: number, maxMs: number): readonly string[] {
   const warnings: string[] = [];
   const warn = (what: string, ms: number, limitMs: number, limit: string) => {
     if (ms > limitMs) {

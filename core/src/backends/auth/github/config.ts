@@ -6,8 +6,8 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { reasonOf } from '../jose/answer.ts';
 import { baseUrl as withoutSlashes } from '../jose/base-url.ts';
+import { reasonOf } from '../jose/fetch.ts';
 import { type OldTokenField, oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
 import { getOrganization } from './rest-api.ts';
@@ -15,11 +15,11 @@ import { getOrganization } from './rest-api.ts';
 export type Config = {
   readonly organization: string;
   /**
-   * Logins check this: the name of a renamed or deleted organization is free for anybody. It is stored as 0 only from the snapshot
-   * of a Vault that had not looked it up, until the first login.
+   * Logins check this: the name of a renamed or deleted organization can be claimed by anyone. It is stored as 0 only from the
+   * snapshot of a Vault that had not looked it up, until the first login.
    */
   readonly organizationId: number;
-  /** With a slash at its end; empty for github.com. */
+  /** Ends in a slash; empty for github.com. */
   readonly baseUrl: string;
   readonly token: TokenParameters;
   readonly oldNames: readonly OldTokenField[];
@@ -107,7 +107,7 @@ function isSameOrganization(a: Config, b: Pick<Config, 'organization' | 'baseUrl
   return a.baseUrl === b.baseUrl && a.organization.toLowerCase() === b.organization.toLowerCase();
 }
 
-/** A password is refused, because errors of logins show the address to everybody. */
+/** Parses the base URL. One with a password is refused, because login errors show the URL to anyone. */
 function parseBaseUrl(given: string): string {
   if (given.trim() === '') return '';
   const url = `${withoutSlashes(given)}/`;

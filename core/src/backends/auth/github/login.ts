@@ -11,7 +11,7 @@ import type { Credential } from './renewal.ts';
 
 type Call = Context<typeof githubLogin>;
 
-/** Fits a header field. GitHub's own have up to 255 characters. */
+/** A token must be a valid header value. GitHub's have up to 255 characters. */
 const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
 export const loginRoute = route(githubLogin, {

@@ -7,7 +7,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { unsupportedPath } from '../role-name.ts';
 
-/** Both as they were written. */
+/** A team's or user's name and its policies, both as they were written. */
 export type Mapping = { readonly key: string; readonly value?: string | undefined };
 
 type Call = Context<typeof githubTeam>;

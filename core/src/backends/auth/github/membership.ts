@@ -1,9 +1,9 @@
-/** The check that logins and renewals share: whom GitHub takes a token for, and what that user gets here. */
+/** The check that logins and renewals share: which GitHub user a token belongs to, and which policies that user gets. */
 
 import { Refusal } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { type Asking, reasonOf } from '../jose/answer.ts';
+import { type FetchContext, reasonOf } from '../jose/fetch.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Config, getConfig } from './config.ts';
 import { mappedPolicies, TEAMS, USERS } from './mappings.ts';
@@ -11,20 +11,20 @@ import { BadCredentials, type Client, getUser, listOrganizations, listTeams } fr
 
 export type Membership = Pick<Config, 'baseUrl' | 'organizationId'> & {
   readonly username: string;
-  /** Its present name. */
+  /** The organization's current name. */
   readonly organization: string;
   /** The name and the slug of each of the user's teams in the organization. */
   readonly teams: readonly string[];
 };
 
-/** GitHub has answered, and the answer is no. The status is Vault's, which clients expect. */
+/** GitHub responded, and rejected the user. The status is Vault's, which clients expect. */
 export class NoMember extends Refusal {
   constructor(reason: string) {
     super(500, reason);
   }
 }
 
-/** Refusal 403 for a client outside of `token_bound_cidrs`. */
+/** Returns the configuration. Throws Refusal 403 for a client outside `token_bound_cidrs`. */
 export async function configFor(view: ReadTx, { remoteAddress }: Request): Promise<Config> {
   const config = await getConfig(view);
   if (config === undefined) throw new Refusal(500, 'configuration has not been set');
@@ -32,10 +32,14 @@ export async function configFor(view: ReadTx, { remoteAddress }: Request): Promi
   return config;
 }
 
-/** Throws NoMember, or Refusal 500 when GitHub gives no usable answer. */
-export async function membershipOf(external: Asking, config: Config, token: string): Promise<Membership> {
+/** Looks up the token's user and teams. Throws NoMember, or Refusal 500 if GitHub gives no usable response. */
+export async function membershipOf(
+  external: FetchContext,
+  config: Config,
+  token: string,
+): Promise<Membership> {
   try {
-    return await askGitHub({ world: external, baseUrl: config.baseUrl, token }, config);
+    return await queryGitHub({ world: external, baseUrl: config.baseUrl, token }, config);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
@@ -45,7 +49,10 @@ export async function membershipOf(external: Asking, config: Config, token: stri
   }
 }
 
-/** What the member gets by the settings of this transaction. Refusal 503 when they name another organization by now. */
+/**
+ * Returns what the member is granted under the settings in this transaction. Throws Refusal 503 if they now name another
+ * organization.
+ */
 export async function rightsOf(view: ReadTx, request: Request, member: Membership) {
   const config = await configFor(view, request);
   if (config.baseUrl !== member.baseUrl || !isConfigured(config, member.organizationId, member.organization))
@@ -62,7 +69,7 @@ function isConfigured({ organizationId, organization }: Config, id: number, name
   return organizationId === 0 ? name.toLowerCase() === organization.toLowerCase() : id === organizationId;
 }
 
-async function askGitHub(client: Client, config: Config): Promise<Membership> {
+async function queryGitHub(client: Client, config: Config): Promise<Membership> {
   const user = await getUser(client);
   const organization = (await listOrganizations(client)).find(({ id, login }) =>
     isConfigured(config, id, login),

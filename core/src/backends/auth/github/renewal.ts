@@ -4,10 +4,10 @@ import type { Backend } from '../../../model/logical/backend.ts';
 import { checkPolicies } from '../role-renewal.ts';
 import { configFor, type Membership, membershipOf, NoMember, rightsOf } from './membership.ts';
 
-/** `internal` of a token: the secret of the login, and the server that it is meant for. */
+/** A token's `internal` data: the login's GitHub token, and the server that it is for. */
 export type Credential = { readonly token: string; readonly baseUrl: string };
 
-/** Refusal 400 when GitHub says no; 500, after which clients try again, when it is unavailable. */
+/** Throws Refusal 400 if GitHub rejects the user, and 500, which clients retry, if it is unavailable. */
 export const githubRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { request }) => {
   const config = await configFor(view, request);
   // Only logins of this method create tokens at its path.

@@ -5,10 +5,10 @@
 import { type Bytes, tryText } from '../../../base/bytes.ts';
 import { tryParseJson } from '../../../base/json.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type Asking, answerOf, membersOf } from '../jose/answer.ts';
+import { type FetchContext, fetchWithRetries, objectFields } from '../jose/fetch.ts';
 
 /** `baseUrl` ends in a slash, or is empty for github.com. `token` is secret; empty for an anonymous call. */
-export type Client = { readonly world: Asking; readonly baseUrl: string; readonly token: string };
+export type Client = { readonly world: FetchContext; readonly baseUrl: string; readonly token: string };
 
 export type Account = { readonly id: number; readonly login: string };
 export type Team = { readonly name: string; readonly slug: string; readonly organizationId: number };
@@ -17,7 +17,7 @@ export type Team = { readonly name: string; readonly slug: string; readonly orga
 export class BadCredentials extends Fault {}
 
 const PUBLIC_API = 'https://api.github.com/';
-/** Of 100 entries each, which is GitHub's largest page. */
+/** Each page has 100 entries, GitHub's maximum. */
 const PAGES_MAX = 50;
 const MESSAGE_LENGTH_MAX = 200;
 
@@ -34,14 +34,14 @@ export function listOrganizations(client: Client): Promise<readonly Account[]> {
   return list(client, 'user/orgs', accountOf);
 }
 
-/** In all of the user's organizations. */
+/** Lists the user's teams in all organizations. */
 export function listTeams(client: Client): Promise<readonly Team[]> {
   return list(client, 'user/teams', teamOf);
 }
 
 async function list<T>(client: Client, path: string, parse: (item: unknown) => T): Promise<readonly T[]> {
   const items: T[] = [];
-  // The address of the next page is built here: the token never goes where a header points.
+  // The URL of the next page is built here, so that the token is never sent to a URL from a header.
   for (let page = 1; page <= PAGES_MAX; page++) {
     const query = `${page === 1 ? '' : `page=${page}&`}per_page=100`;
     const { document = [], hasNext } = await get(client, `${path}?${query}`);
@@ -58,33 +58,33 @@ async function get({ world: external, baseUrl, token }: Client, path: string) {
     accept: 'application/vnd.github.v3+json',
     ...(token !== '' && { authorization: `Bearer ${token}` }),
   };
-  const reply = await answerOf(external, { method: 'GET', url, headers });
+  const reply = await fetchWithRetries(external, { method: 'GET', url, headers });
   const document = documentIn(reply.body);
   if (reply.status === 200)
     return { document, hasNext: /;\s*rel="?next\b/.test(reply.headers['link'] ?? '') };
-  const { message } = membersOf(document);
+  const { message } = objectFields(document);
   const told = typeof message === 'string' && (token === '' || !message.includes(token)) ? message : '';
   const reason = `GET ${url}: ${reply.status} ${told.slice(0, MESSAGE_LENGTH_MAX)}`.trim();
   throw reply.status === 401 ? new BadCredentials(reason) : new Fault(reason);
 }
 
 /**
- * Undefined for an empty body, which Vault takes for an empty list; null for one that is not JSON. A page of teams repeats the
- * whole organization in each, and may have more fields than the parser of requests allows.
+ * Parses a response body. Returns undefined if it is empty, which Vault treats as an empty list, and null if it is not JSON. A
+ * page of teams repeats the whole organization in each team, and may have more fields than the request parser allows.
  */
 function documentIn(body: Bytes): unknown {
   return body.length === 0 ? undefined : (tryParseJson(tryText(body) ?? '') ?? null);
 }
 
 function accountOf(item: unknown): Account {
-  const { id, login } = membersOf(item);
+  const { id, login } = objectFields(item);
   if (isId(id) && isName(login)) return { id, login };
   throw new Fault('the response of GitHub lacks the ID or the name of an account');
 }
 
 function teamOf(item: unknown): Team {
-  const { name, slug, organization } = membersOf(item);
-  const { id: organizationId } = membersOf(organization);
+  const { name, slug, organization } = objectFields(item);
+  const { id: organizationId } = objectFields(organization);
   if (isName(name) && isName(slug) && isId(organizationId)) return { name, slug, organizationId };
   throw new Fault('the response of GitHub lacks the name, the slug or the organization of a team');
 }

@@ -3,20 +3,20 @@
 import { Outage } from '../../../base/outage.ts';
 import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type Asking, membersOf, reasonOf } from './answer.ts';
+import { type FetchContext, objectFields, reasonOf } from './fetch.ts';
 import { type Page, published } from './published.ts';
 import { isSignedBy, type PublicKey, type SignedToken } from './signed-token.ts';
 
-/** Most keys that are tried for one token. A set may have more, if its keys and tokens have IDs. */
+/** The maximum number of keys tried for one token. A set may have more, if its keys and tokens have IDs. */
 const KEYS_MAX = 100;
 
-/** `key` reads it at its first use. */
+/** A key in a set. `key` parses it on first use. */
 type Listed = { readonly keyId: string | undefined; key(): readonly PublicKey[] };
 
 const keySets = published((document, { url }, env): readonly Listed[] => {
-  const { keys } = membersOf(document);
+  const { keys } = objectFields(document);
   if (!Array.isArray(keys)) throw new Fault(`${redactedUrl(url)} has no JSON Web Key Set`);
-  const signing = keys.map(membersOf).filter(({ kty, use }) => kty !== undefined && use !== 'enc');
+  const signing = keys.map(objectFields).filter(({ kty, use }) => kty !== undefined && use !== 'enc');
   return signing.map((jwk) => {
     const keyId = typeof jwk['kid'] === 'string' && jwk['kid'] !== '' ? jwk['kid'] : undefined;
     const read = (): readonly PublicKey[] => {
@@ -35,21 +35,24 @@ function keysFor({ keyId }: SignedToken, listed: readonly Listed[]): readonly Pu
     .flatMap((one) => one.key());
 }
 
-/** Asks for the key set now. Throws Fault with why there is none. */
-export async function checkKeySet(external: Asking, page: Page): Promise<void> {
+/** Fetches the key set now. Throws Fault with the reason on failure. */
+export async function checkKeySet(external: FetchContext, page: Page): Promise<void> {
   await keySets.fetched(external, page);
 }
 
-/** Why no published key signed the token, or undefined when one did. Throws Outage while that cannot be known. */
-export async function unsigned(
-  external: Asking,
+/**
+ * Verifies a token against the published keys. Returns why it failed, or undefined on success. Throws Outage while that cannot be
+ * determined.
+ */
+export async function signatureError(
+  external: FetchContext,
   token: SignedToken,
   page: Page,
 ): Promise<string | undefined> {
   try {
     if (await isSignedBy(external.env, token, keysFor(token, await keySets.current(external, page))))
       return undefined;
-    // The issuer may have a new key since.
+    // The issuer may have published a new key since.
     const renewed = await keySets.renewed(external, page);
     if (renewed !== undefined && (await isSignedBy(external.env, token, keysFor(token, renewed))))
       return undefined;

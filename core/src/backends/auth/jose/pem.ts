@@ -4,7 +4,7 @@ import { certificatesPem } from '@holdfast/api/pem';
 import type { Slot } from '../../../base/memory.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 
-/** Certificates by the text they were given in: logins ask for them each time, and a whole bundle takes some ms. */
+/** Caches certificates by their PEM text: every login needs them, and parsing a whole bundle takes some ms. */
 const KNOWN: Slot<Map<string, string | undefined>> = { create: () => new Map() };
 const KNOWN_MAX = 100;
 

@@ -1,10 +1,10 @@
 /**
- * What issuers publish (keys, discovery documents), cached by each mount for a bounded time.
+ * A per-mount cache of the documents that issuers publish (key sets, discovery documents), each for a bounded time.
  *
- * - Logins that need the same page at the same time wait for one answer.
- * - A page that grew old is asked for again. When its server does not answer, the old one goes on for a while, and the next
- *   logins do not wait for that server.
- * - Before that time it is asked for again only so often: tokens with invented key ids must not make a server ask.
+ * - Concurrent logins that need the same document share one request.
+ * - A stale document is fetched again. If its server does not respond, the stale one is used for a while, and later logins do not
+ *   wait for that server.
+ * - Early refreshes are rate limited, so that tokens with invented key IDs cannot force requests.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -12,25 +12,26 @@ import type { Slot } from '../../../base/memory.ts';
 import { Outage } from '../../../base/outage.ts';
 import { RecentlyUsed } from '../../../base/recently-used.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type Asking, documentAt } from './answer.ts';
+import { documentAt, type FetchContext } from './fetch.ts';
 
+/** The URL of a published document, and the CAs to trust when fetching it. */
 export type Page = {
-  readonly url: string /** '' trusts the authorities of the system. */;
+  readonly url: string /** '' trusts the system's CAs. */;
   readonly caPem: string;
 };
 
-/** After this time a page is asked for again, ms. */
+/** After this time a document is fetched again, ms. */
 const FRESH_MS = 10 * 60_000;
-/** So long it may be used while its server does not answer, ms. */
+/** How long a stale document may be used while its server does not respond, ms. */
 const USABLE_MS = 24 * 60 * 60_000;
-/** A server that did not answer is left alone for this long by those who can do without it, ms. */
+/** After a failure, callers that can do without the server skip it for this long, ms. */
 const FAILURE_MS = 60_000;
-/** Longest wait for a page of which there is a usable old one, ms. */
+/** The timeout for refreshing a document of which a usable copy is cached, ms. */
 const RENEWAL_MS_MAX = 2000;
-/** Early renewals within one window. */
+/** The maximum number of early refreshes in one window. */
 const RENEWALS_MAX = 3;
 const RENEWAL_WINDOW_MS = 10_000;
-/** Most pages that one mount caches: more than a configuration names. */
+/** The maximum number of documents that one mount caches: more than a configuration names. */
 const PAGES_MAX = 256;
 
 type Outcome<T> = { readonly value: T } | { readonly failure: unknown };
@@ -43,19 +44,19 @@ type Entry<T> = {
 };
 
 export type Published<T> = {
-  /** The page as it is kept, or as its server gives it now. Throws Fault with why there is none. */
-  current(external: Asking, page: Page): Promise<T>;
-  /** The page asked for again because something is missing in it; undefined when that happened too often just now. */
-  renewed(external: Asking, page: Page): Promise<T | undefined>;
-  /** The page as its server gives it now. Throws Fault with why there is none. */
-  fetched(external: Asking, page: Page): Promise<T>;
+  /** Returns the cached document, or fetches it. Throws Fault with the reason on failure. */
+  current(external: FetchContext, page: Page): Promise<T>;
+  /** Fetches the document early because it lacks something. Returns undefined if that is rate limited. */
+  renewed(external: FetchContext, page: Page): Promise<T | undefined>;
+  /** Fetches the document now. Throws Fault with the reason on failure. */
+  fetched(external: FetchContext, page: Page): Promise<T>;
 };
 
-/** Pages of one kind. `read` throws Fault for a document that is no such page. */
+/** Creates a cache for one kind of document. `read` parses it, and throws Fault if it is invalid. */
 export function published<T>(read: (document: unknown, page: Page, env: Env) => T): Published<T> {
   const slot: Slot<RecentlyUsed<Entry<T>>> = { create: () => new RecentlyUsed(PAGES_MAX) };
 
-  function entryOf({ instance }: Asking, { url, caPem }: Page): Entry<T> {
+  function entryOf({ instance }: FetchContext, { url, caPem }: Page): Entry<T> {
     const entries = instance.memory(slot);
     const key = JSON.stringify([url, caPem]);
     const found: Entry<T> = entries.get(key) ?? {
@@ -68,7 +69,12 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     return found;
   }
 
-  async function askNow(external: Asking, page: Page, entry: Entry<T>, ms?: number): Promise<Outcome<T>> {
+  async function askNow(
+    external: FetchContext,
+    page: Page,
+    entry: Entry<T>,
+    ms?: number,
+  ): Promise<Outcome<T>> {
     const { clock } = external.env;
     try {
       const content = read(await documentAt(external, page.url, page.caPem, ms), page, external.env);
@@ -80,7 +86,7 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     }
   }
 
-  async function ask(external: Asking, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
+  async function ask(external: FetchContext, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
     for (;;) {
       const joined = entry.asking !== undefined;
       entry.asking ??= askNow(external, page, entry, ms).finally(() => {
@@ -88,7 +94,7 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
       });
       const outcome = await entry.asking;
       if ('value' in outcome) return outcome.value;
-      // The login that asked was ended itself; this one goes on.
+      // The login that started the request was aborted; this one continues.
       if (joined && !(outcome.failure instanceof Fault) && !external.signal.aborted) continue;
       throw outcome.failure;
     }

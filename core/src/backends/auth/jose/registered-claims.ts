@@ -1,35 +1,35 @@
 /**
- * The claims that every token may have (RFC 7519, section 4.1): whom it comes from, whom it is for, and when it holds.
- * What a token leaves out of its times is worked out from the others, as Vault does.
+ * Validates the registered claims (RFC 7519, section 4.1): issuer, audience and validity period. Times that a token omits are
+ * derived from the others, as in Vault.
  */
 import type { Claims } from './signed-token.ts';
 
 export type Leeways = {
-  /** ms each. 0 takes Vault's default, less than 0 allows none. */
+  /** Each in ms. 0 uses Vault's default; a negative value allows no leeway. */
   readonly expirationMs: number;
   readonly notBeforeMs: number;
   readonly clockSkewMs: number;
 };
 
 export type Expected = {
-  /** '' expects nothing. */
+  /** '' accepts any issuer. */
   readonly issuer: string;
   readonly subject: string;
   /** One of them has to be in the token, unless there are none. */
   readonly audiences: readonly string[];
   readonly leeways: Leeways;
-  /** A token that says nothing of time is good at any. */
+  /** Whether a token without time claims is valid at any time. */
   readonly timeless?: true;
 };
 
 export const NO_LEEWAYS: Leeways = { expirationMs: 0, notBeforeMs: 0, clockSkewMs: 0 };
 
-/** For a time that a token does not say, ms. */
+/** The default leeway for a time that a token omits, ms. */
 const WINDOW_MS = 150_000;
-/** Between the clocks of issuer and server, ms. */
+/** The allowed clock skew between issuer and server, ms. */
 const CLOCK_SKEW_MS = 60_000;
 
-/** What is wrong with the claims at the time `now`, in Vault's words; undefined when nothing is. */
+/** Validates the claims at the time `now`. Returns Vault's error message, or undefined if they are valid. */
 export function wrongClaim(claims: Claims, expected: Expected, now: number): string | undefined {
   const malformed = malformedClaim(claims);
   if (malformed !== undefined) return malformed;
@@ -42,7 +42,7 @@ export function wrongClaim(claims: Claims, expected: Expected, now: number): str
   return wrongTime(claims, expected, now);
 }
 
-/** Whom the token is for; none when it does not say. */
+/** Returns the token's audiences, which may be none. */
 export function audiencesOf(claims: Claims): readonly string[] {
   const { aud } = claims;
   const all = Array.isArray(aud) ? aud : [aud];

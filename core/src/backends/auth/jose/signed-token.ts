@@ -12,7 +12,7 @@ import type { KeyKind } from '../../../base/keys.ts';
 import { JSON_STRING_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 
-/** Longest token that is read, bytes: the longest string of a request. Some issuers list thousands of groups. */
+/** The maximum size of a token, bytes: that of a string in a request. Some issuers list thousands of groups. */
 export const SIGNED_TOKEN_BYTES_MAX: number = JSON_STRING_BYTES_MAX;
 
 /** Names of the algorithms (RFC 7518, RFC 8037). */
@@ -21,7 +21,7 @@ export const ALGORITHMS: ReadonlySet<string> = new Set(JWS_ALGORITHMS.keys());
 export type Claims = Readonly<Record<string, unknown>>;
 
 export type SignedToken = {
-  /** As the token says, so perhaps none of ALGORITHMS. */
+  /** As the token's header states it, so possibly not one of ALGORITHMS. */
   readonly algorithm: string;
   readonly keyId: string | undefined;
   readonly claims: Claims;
@@ -29,7 +29,7 @@ export type SignedToken = {
   readonly signature: Bytes;
 };
 
-/** The token in `text`, not yet verified, or why it is none. */
+/** Parses a token without verifying it, or returns why it is malformed. */
 export function readToken(text: string): SignedToken | string {
   if (text.length > SIGNED_TOKEN_BYTES_MAX) return `the token is longer than ${SIGNED_TOKEN_BYTES_MAX} bytes`;
   const parts = text.split('.');
@@ -37,7 +37,7 @@ export function readToken(text: string): SignedToken | string {
   if (parts.length !== 3) return 'compact JWS format must have three parts';
   const header = jsonObject(head);
   if (header === undefined) return 'the header is not a JSON object in base64url';
-  // Extensions that must be understood (RFC 7515, section 4.1.11): none are.
+  // No critical extension (RFC 7515, section 4.1.11) is supported.
   if (header['crit'] !== undefined) return 'the header has critical extensions, which are not supported';
   const claims = claimsIn(payload);
   if (claims === undefined) return 'the payload is not a JSON object in base64url';
@@ -64,7 +64,7 @@ function claimsIn(payload: string): Claims | undefined {
 }
 
 export type PublicKey = {
-  /** Undefined when its publisher gave it no name: then it may be any. */
+  /** Undefined if the key was published without an ID. It then matches any. */
   readonly keyId: string | undefined;
   readonly kind: KeyKind;
   /** SubjectPublicKeyInfo DER. */

@@ -4,10 +4,10 @@ import type { Slot } from '../../../base/memory.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { PublicKey } from './signed-token.ts';
 
-/** Most keys of one configuration: each may have to be tried. */
+/** The maximum number of keys in one configuration: each may have to be tried. */
 const KEYS_MAX = 100;
 
-/** Keys by their PEM text: reading one takes longer than finding it. */
+/** Caches keys by their PEM text, because parsing is slower than a lookup. */
 const KNOWN: Slot<Map<string, PublicKey>> = { create: () => new Map() };
 const KNOWN_MAX = 2 * KEYS_MAX;
 

@@ -1,4 +1,4 @@
-/** Logins with the tokens of an issuer. Vault has the same under two names: `jwt`, and `oidc` for people with browsers. */
+/** The JWT auth method. Vault offers it under two names: `jwt`, and `oidc` for browser logins. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { documents } from '../../../model/logical/recovery.ts';

@@ -1,4 +1,4 @@
-/** Claims by name or by JSON pointer (RFC 6901), and whether they are what a role asks for. */
+/** Looks up claims by name or by JSON pointer (RFC 6901), and checks them against a role's bound claims. */
 
 import { matchesAny } from '@holdfast/api/glob';
 import { pointerPath, valueAt } from '../../../base/json-pointer.ts';
@@ -9,12 +9,12 @@ import type { Role } from './role.ts';
 
 type Scalar = string | number | boolean;
 
-/** The claim that `name` names: by itself, or with a slash at its begin as a pointer. Undefined also for null. */
+/** Returns the claim `name`, which is a JSON pointer if it starts with a slash. A null claim gives undefined. */
 export function claimAt(claims: Claims, name: string): unknown {
   return valueAt(claims, pathOf(name)) ?? undefined;
 }
 
-/** Refusal 400 unless the role's user claim is a string with content. */
+/** Returns the value of the role's user claim. Throws Refusal 400 unless it is a non-empty string. */
 export function userOf({ userClaim, userClaimIsPointer }: Role, claims: Claims): string {
   const user = userClaimIsPointer ? claimAt(claims, userClaim) : (claims[userClaim] ?? undefined);
   if (user === undefined) throw badRequest(`claim "${userClaim}" not found in token`);
@@ -54,7 +54,7 @@ function pathOf(name: string): readonly string[] {
   return pointerPath(name) ?? [name];
 }
 
-/** A text, number or truth value as a list of one; undefined for what is no list either. */
+/** Returns a list as it is and a string, number or boolean as a list of one; undefined for anything else. */
 export function listOf(value: unknown): readonly unknown[] | undefined {
   if (Array.isArray(value)) return value;
   return isScalar(value) ? [value] : undefined;
@@ -64,7 +64,7 @@ export function isScalar(value: unknown): value is Scalar {
   return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
 }
 
-/** Refusal 400 with Vault's text for the first claim that is not what the role asks for. */
+/** Throws Refusal 400 with Vault's message for the first claim that does not match the role's bound claims. */
 export function checkBoundClaims(bound: Claims, type: 'string' | 'glob', claims: Claims): void {
   for (const [name, wanted] of Object.entries(bound)) {
     const found = claimAt(claims, name);
@@ -87,7 +87,7 @@ function isAllowed(value: unknown, allowed: readonly unknown[], type: 'string' |
     const patterns = allowed.filter((pattern) => typeof pattern === 'string');
     return typeof value === 'string' && matchesAny(patterns, value);
   }
-  // Larger numbers are not told apart from their neighbours.
+  // Larger numbers lose precision, so adjacent values would compare equal.
   if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) return false;
   return isScalar(value) && allowed.includes(value);
 }

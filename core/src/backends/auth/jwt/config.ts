@@ -1,4 +1,4 @@
-/** The configuration as it is stored: `config` in the mount's own storage. It says whose tokens are good. */
+/** The configuration as it is stored: `config` in the mount's own storage. It defines whose tokens are accepted. */
 
 import type { MountInstance } from '../../../model/logical/instance.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -20,7 +20,7 @@ export type Config = {
   readonly jwksCaPem: string;
   readonly jwksPairs: readonly JwksPair[];
   readonly publicKeys: readonly string[];
-  /** Empty allows every algorithm that there is, for logins by browser RS256. */
+  /** Empty allows every algorithm, but only RS256 for browser logins. */
   readonly algorithms: readonly string[];
   readonly boundIssuer: string;
   readonly defaultRole: string;
@@ -39,7 +39,7 @@ export type KeySource =
   | { readonly kind: 'discovered'; readonly issuer: Page };
 
 export const CONFIG = 'config';
-/** Behind the address of an issuer (OpenID Connect Discovery 1.0, section 4). */
+/** The path of the discovery document under an issuer's URL (OpenID Connect Discovery 1.0, section 4). */
 export const DISCOVERY_PATH = '/.well-known/openid-configuration';
 
 export function getConfig(view: ReadTx): Promise<Config | undefined> {
@@ -60,7 +60,7 @@ export function keySourceOf(instance: MountInstance, config: Config): KeySource 
   };
 }
 
-/** The issuer's address as people paste it: with a slash at its end, or with the path of the discovery document. */
+/** Returns the issuer's URL. It may have been pasted with a trailing slash, or with the path of the discovery document. */
 export function issuerOf(instance: MountInstance, { discoveryUrl, discoveryCaPem }: Config): Page {
   const url = baseUrl(discoveryUrl);
   const issuer = url.endsWith(DISCOVERY_PATH) ? baseUrl(url.slice(0, -DISCOVERY_PATH.length)) : url;
@@ -71,7 +71,7 @@ function pageAt(instance: MountInstance, url: string, caPem: string): Page {
   return { url: url.trim(), caPem: certificatesIn(instance, caPem) ?? '' };
 }
 
-/** Whether people log in by their browser here. */
+/** Whether the mount is configured for browser logins. */
 export function hasBrowserLogins({ discoveryUrl, clientId, clientSecret }: Config): boolean {
   return discoveryUrl !== '' && clientId !== '' && clientSecret !== '';
 }

@@ -1,4 +1,4 @@
-/** auth/<mount>/config. A write asks the issuer once, so that a wrong address is noticed by who gave it. */
+/** auth/<mount>/config. A write contacts the issuer once, so that the operator learns of a wrong URL immediately. */
 
 import { jwtConfig } from '@holdfast/api/endpoints/jwt';
 import { statusForFailedCheck } from '../../../base/outage.ts';
@@ -8,7 +8,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
 import { useMountFeature } from '../../../model/mounts/restrictions.ts';
-import { membersOf, reasonOf } from '../jose/answer.ts';
+import { objectFields, reasonOf } from '../jose/fetch.ts';
 import { checkKeySet } from '../jose/key-set.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import { ALGORITHMS } from '../jose/signed-token.ts';
@@ -25,32 +25,33 @@ export const configRoute = route(jwtConfig, {
     const config = await getConfig(view);
     return config === undefined ? {} : { data: shown(config) };
   },
-  update: withExternalCall({ prepare: ask, call: reach, handle }),
+  update: withExternalCall({ prepare: prepareWrite, call: checkIssuer, handle }),
 });
 
-async function ask(call: Call): Promise<Config> {
+async function prepareWrite(call: Call): Promise<Config> {
   const config = configOf(call.fields);
   check(config, call);
   return config;
 }
 
-async function reach(config: Config, external: ExternalContext): Promise<void> {
+async function checkIssuer(config: Config, external: ExternalContext): Promise<void> {
   const workspace = workspaceOf(config.providerConfig);
-  if (workspace) await reached('invalid provider_config', () => serviceAccountKey(external, workspace));
+  if (workspace)
+    await checkReachable('invalid provider_config', () => serviceAccountKey(external, workspace));
   const source = keySourceOf(external.instance, config);
   if (source.kind === 'static') return;
   if (source.kind === 'discovered') {
-    await reached('error checking oidc discovery URL', () => discoverNow(external, source.issuer));
+    await checkReachable('error checking oidc discovery URL', () => discoverNow(external, source.issuer));
     return;
   }
   await Promise.all(
     source.pages.map((page) =>
-      reached(`error checking jwks URL ${redactedUrl(page.url)}`, () => checkKeySet(external, page)),
+      checkReachable(`error checking jwks URL ${redactedUrl(page.url)}`, () => checkKeySet(external, page)),
     ),
   );
 }
 
-async function reached(what: string, work: () => Promise<unknown>): Promise<void> {
+async function checkReachable(what: string, work: () => Promise<unknown>): Promise<void> {
   try {
     await work();
   } catch (failure) {
@@ -98,7 +99,7 @@ function configOf(given: Call['fields']): Config {
 }
 
 function pairsOf(given: unknown): readonly JwksPair[] {
-  const pairs = Array.isArray(given) ? given.map(membersOf) : [{}];
+  const pairs = Array.isArray(given) ? given.map(objectFields) : [{}];
   return pairs.map(({ jwks_url: url, jwks_ca_pem: caPem = '' }) => {
     if (typeof url === 'string' && typeof caPem === 'string') return { jwks_url: url, jwks_ca_pem: caPem };
     throw badRequest(
@@ -107,7 +108,7 @@ function pairsOf(given: unknown): readonly JwksPair[] {
   });
 }
 
-/** Refusal 400 with Vault's text for what cannot work together. */
+/** Throws Refusal 400 with Vault's message for incompatible settings. */
 function check(config: Config, call: Call): void {
   const { discoveryUrl, publicKeys, jwksUrl, jwksPairs, clientId, clientSecret } = config;
   const ways = [discoveryUrl !== '', publicKeys.length > 0, jwksUrl !== '', jwksPairs.length > 0];

@@ -1,8 +1,8 @@
-/** What an issuer says of itself (OpenID Connect Discovery 1.0). */
+/** An issuer's discovery document (OpenID Connect Discovery 1.0). */
 import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type Asking, membersOf } from '../jose/answer.ts';
 import { baseUrl } from '../jose/base-url.ts';
+import { type FetchContext, objectFields } from '../jose/fetch.ts';
 import { type Page, published } from '../jose/published.ts';
 import { DISCOVERY_PATH } from './config.ts';
 
@@ -14,16 +14,16 @@ export type Discovery = {
   readonly tokenEndpoint: string;
   /** '' when there is none. */
   readonly userinfoEndpoint: string;
-  /** How clients prove themselves at the token endpoint; empty leaves it to the standard. */
+  /** The client authentication methods of the token endpoint. Empty means the standard's default. */
   readonly clientProofs: readonly unknown[];
 };
 
 const documents = published((document, { url, caPem }): Discovery => {
-  const members = membersOf(document);
+  const members = objectFields(document);
   const text = (name: string) => (typeof members[name] === 'string' ? members[name] : '');
   const issuer = text('issuer');
   const asked = url.slice(0, -DISCOVERY_PATH.length);
-  // Another's document must not speak for this issuer. The `user:password@` of the URL is no part of its name.
+  // Reject a document that names another issuer. The URL's `user:password@` is not part of the issuer's name.
   if (![asked, asked.replace(/^(\w+:\/\/)[^/?#]*@/, '$1')].includes(baseUrl(issuer))) {
     throw new Fault(
       `issuer did not match the returned issuer, expected "${redactedUrl(asked)}" got "${redactedUrl(issuer)}"`,
@@ -42,12 +42,12 @@ const documents = published((document, { url, caPem }): Discovery => {
   };
 });
 
-/** What the issuer at `url` says. Throws Fault with why it is not known. */
-export function discover(external: Asking, { url, caPem }: Page): Promise<Discovery> {
+/** Returns the discovery document of the issuer at `url`, cached. Throws Fault with the reason on failure. */
+export function discover(external: FetchContext, { url, caPem }: Page): Promise<Discovery> {
   return documents.current(external, { url: url + DISCOVERY_PATH, caPem });
 }
 
-/** The same, asked for now. */
-export function discoverNow(external: Asking, { url, caPem }: Page): Promise<Discovery> {
+/** Like `discover`, but bypasses the cache. */
+export function discoverNow(external: FetchContext, { url, caPem }: Page): Promise<Discovery> {
   return documents.fetched(external, { url: url + DISCOVERY_PATH, caPem });
 }

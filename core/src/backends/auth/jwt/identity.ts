@@ -1,4 +1,4 @@
-/** From claims that are proven to what a login gets: who it is, its groups, its metadata and its token. */
+/** Maps verified claims to a login's alias, groups, metadata and token. */
 import { exactNumberText } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Grant } from '../../../model/logical/request.ts';
@@ -9,11 +9,17 @@ import { checkFetched, type Fetched } from './directory/lookup.ts';
 import { withGroupList } from './provider.ts';
 import type { Role } from './role.ts';
 
-/** Refusal 400 with Vault's text when the claims are not what the role asks for. */
-export function grantFor(name: string, role: Role, proven: Claims, config: Config, fetched: Fetched): Grant {
-  const listed = withGroupList(proven, role.groupsClaim, config.providerConfig);
+/** Builds the grant. Throws Refusal 400 with Vault's message if the claims do not satisfy the role. */
+export function grantFor(
+  name: string,
+  role: Role,
+  verified: Claims,
+  config: Config,
+  fetched: Fetched,
+): Grant {
+  const listed = withGroupList(verified, role.groupsClaim, config.providerConfig);
   const user = userOf(role, listed);
-  checkFetched(config, role, proven, fetched);
+  checkFetched(config, role, verified, fetched);
   const known = fetched.claims === undefined ? listed : { ...listed, ...fetched.claims };
   const metadata = { ...mapped(role.claimMappings ?? {}, known), role: name };
   const claims = fetched.groups === undefined ? known : withClaim(known, role.groupsClaim, fetched.groups);
@@ -36,7 +42,7 @@ function mapped(
   const found = Object.entries(mappings).flatMap(([claim, name]) => {
     const value = claimAt(claims, claim);
     if (value === undefined) return [];
-    // A rounded number could be the ID of somebody else.
+    // A rounded number could be another user's ID.
     const isRounded = typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
     const text = isScalar(value) && !isRounded ? String(value) : exactNumberText(value);
     if (text === undefined) throw badRequest(`error converting claim '${claim}' to string`);

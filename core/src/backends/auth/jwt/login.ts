@@ -1,8 +1,8 @@
 /**
  * auth/<mount>/login.
  *
- * Whether the issuer signed the token is found out beforehand; what the token claims is compared with the role within the
- * transaction of the login. A configuration that changed in between has no say for the old one's keys.
+ * The signature is verified before the login's transaction, and the claims are compared with the role inside it. If the
+ * configuration changed in between, the result for the old keys is not used.
  */
 
 import { jwtLogin } from '@holdfast/api/endpoints/jwt';
@@ -14,7 +14,7 @@ import { type Context, type RoleCall, route, withRole } from '../../../model/log
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { unsigned } from '../jose/key-set.ts';
+import { signatureError } from '../jose/key-set.ts';
 import { audiencesOf, wrongClaim } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
@@ -27,21 +27,21 @@ import { getRole, type Role } from './role.ts';
 
 type Call = Context<typeof jwtLogin>;
 
-type Question = {
+type LoginInput = {
   readonly config: Config;
   readonly role: Role;
   readonly jwt: string;
   readonly accessToken: string;
 };
 /** A token that the keys of this configuration signed. */
-type Finding = { readonly config: Config; readonly token: SignedToken; readonly fetched: Fetched };
+type VerifiedLogin = { readonly config: Config; readonly token: SignedToken; readonly fetched: Fetched };
 
 export const loginRoute = withRole(
-  route(jwtLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
+  route(jwtLogin, { update: withExternalCall({ prepare: prepareLogin, call: verifyToken, handle }) }),
   requestedRole,
 );
 
-/** For quotas. A login with a browser names its role when it begins. */
+/** Returns the role name for quotas. A browser login names its role when it starts. */
 export async function requestedRole({ view, fields }: RoleCall<typeof jwtLogin>): Promise<string> {
   return (await namedRole(view, await configOf(view), fields.role)).name;
 }
@@ -66,14 +66,14 @@ export async function namedRole(
   return { name, role };
 }
 
-/** Refusal 503, after which clients try again, when the configuration is not the one that something was found with. */
+/** Throws Refusal 503, which clients retry, if the configuration has changed since `found` was used. */
 export function checkUnchanged(config: Config, found: Config): void {
   if (!sameJson(config, found)) {
     throw new Refusal(503, 'the configuration of this auth method was changed during the login; try again');
   }
 }
 
-async function ask({ view, fields, request }: Call): Promise<Question> {
+async function prepareLogin({ view, fields, request }: Call): Promise<LoginInput> {
   const config = await configOf(view);
   const { role } = await namedRole(view, config, fields.role);
   if (role.type === 'oidc') throw badRequest('role with oidc role_type is not allowed');
@@ -83,10 +83,10 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { config, role, jwt, accessToken: pastedText(fields.distributed_claim_access_token ?? '') };
 }
 
-async function reach(
-  { config, role, jwt, accessToken }: Question,
+async function verifyToken(
+  { config, role, jwt, accessToken }: LoginInput,
   external: ExternalContext,
-): Promise<Finding> {
+): Promise<VerifiedLogin> {
   const token = readToken(jwt);
   const refusal = (status: number, reason: string) =>
     new Refusal(status, `error validating token: error verifying token signature: ${reason}`);
@@ -101,7 +101,7 @@ async function reach(
   return { config, token, fetched };
 }
 
-/** Why no key of the configuration signed the token; undefined when one did. Throws Fault when the keys are not known. */
+/** Verifies the signature. Returns why it failed, or undefined on success. Throws Fault if the keys are unavailable. */
 async function wrongSignature(
   external: ExternalContext,
   config: Config,
@@ -117,7 +117,7 @@ async function wrongSignature(
       const reasons = [];
       let isComplete = true;
       for (const page of source.pages) {
-        const reason = await unsigned(external, token, page).catch((failure: unknown) => {
+        const reason = await signatureError(external, token, page).catch((failure: unknown) => {
           if (!(failure instanceof Outage)) throw failure;
           isComplete = false;
           return failure.message;
@@ -129,13 +129,13 @@ async function wrongSignature(
       throw new Outage(reasons.join('; '));
     }
     case 'discovered':
-      return unsigned(external, token, (await discover(external, source.issuer)).keys);
+      return signatureError(external, token, (await discover(external, source.issuer)).keys);
   }
 }
 
 async function handle(
   { view, fields, env }: Call,
-  { config: found, token, fetched }: Finding,
+  { config: found, token, fetched }: VerifiedLogin,
 ): Promise<Response> {
   const config = await configOf(view);
   checkUnchanged(config, found);

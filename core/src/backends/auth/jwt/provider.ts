@@ -1,4 +1,4 @@
-/** `provider_config`: how an issuer writes the groups of a user, and what its directory is asked for. */
+/** `provider_config`: how an issuer formats a user's groups, and what is fetched from its directory. */
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Claims } from '../jose/signed-token.ts';
@@ -21,7 +21,7 @@ export type Workspace = {
 type Switch = 'fetch_groups' | 'fetch_user_info';
 
 type Provider = {
-  /** Between the names of groups that come as one text. */
+  /** The separator of group names that arrive as one string. */
   readonly separator?: string;
   /** Settings that make logins ask the issuer's directory. */
   readonly switches?: readonly Switch[];
@@ -45,7 +45,7 @@ export function checkProvider(config: Json): void {
   workspaceOf(config);
 }
 
-/** What a write of `config` over `before` may not have meant. */
+/** Returns warnings about possibly unintended effects of replacing `before` with `config`. */
 export function providerWarnings(config: Json, before: Json): readonly string[] {
   const warnings = switchesOf(config)
     .filter((name) => !isOn(config, name) && !/^(?:false|0|)$/i.test(scalarAt(config, name)))
@@ -66,7 +66,7 @@ export function usesDirectory(config: Json): boolean {
   return switchesOf(config).some((name) => isOn(config, name));
 }
 
-/** Undefined unless logins ask Google Workspace. Refusal 400 for a malformed setting. */
+/** Returns the Google Workspace settings, or undefined if logins do not query it. Throws Refusal 400 for a malformed setting. */
 export function workspaceOf(config: Json): Workspace | undefined {
   if (config['provider'] !== 'gsuite' || !usesDirectory(config)) return undefined;
   const text = (name: string): string => {
@@ -90,7 +90,7 @@ export function serviceAccountIn(config: Json): unknown {
   return settingOf(config, SERVICE_ACCOUNT);
 }
 
-/** Otherwise the setting is a path, or empty. */
+/** Whether the setting holds the key itself. Otherwise it is a path, or empty. */
 export function hasInlineKey({ serviceAccount }: Workspace): boolean {
   return serviceAccount.startsWith('{');
 }

@@ -6,7 +6,7 @@ import type { Claims } from '../jose/signed-token.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
 import { formatOf, type TokenParameters } from '../token-parameters.ts';
 
-/** null where nobody said anything, as clients read it back. */
+/** Null if it was never set, as clients read it back. */
 type GivenList = readonly string[] | null;
 
 export type Role = {
@@ -20,7 +20,7 @@ export type Role = {
   readonly boundSubject: string;
   readonly boundClaims: Claims | null;
   readonly boundClaimsType: 'string' | 'glob';
-  /** From claims to names of metadata. */
+  /** Maps claims to metadata keys. */
   readonly claimMappings: Readonly<Record<string, string>> | null;
   readonly leeways: Leeways;
   readonly allowedRedirectUris: GivenList;

@@ -71,7 +71,10 @@ async function remove({ view, fields }: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-/** `before` with what was given. Type and type of bound claims are as in a new role unless they are given again. */
+/**
+ * Returns `before` updated with the given fields. The role type and bound claims type revert to their defaults unless given
+ * again.
+ */
 function roleOf(before: Role, given: Given): Role {
   return {
     type: typeOf(given.role_type),
@@ -109,7 +112,7 @@ function claimsTypeOf(given = 'string'): Role['boundClaimsType'] {
   throw badRequest(`invalid 'bound_claims_type': ${given}`);
 }
 
-/** Refusal 400 with Vault's text for a role that cannot work, or that lets everybody in. */
+/** Throws Refusal 400 with Vault's message for a role that cannot work, or that admits everyone. */
 function check(role: Role, maxLeaseTtlMs: number): void {
   const { token } = role;
   if (token.periodMs > maxLeaseTtlMs) {

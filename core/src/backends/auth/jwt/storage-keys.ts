@@ -7,7 +7,7 @@ import { CONFIG, type Config } from './config.ts';
 import { serviceAccountIn } from './provider.ts';
 import { ROLES } from './role.ts';
 
-const carryConfig = keepingReplaced<Config>({
+const recoverConfig = keepingReplaced<Config>({
   credentials: [
     'clientSecret',
     'publicKeys',
@@ -22,6 +22,6 @@ const carryConfig = keepingReplaced<Config>({
 });
 
 export const jwtKeys: KeyTable = keyTable([
-  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: carryConfig },
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: recoverConfig },
   { keys: ROLES, class: 'grant', path: 'role/' },
 ]);

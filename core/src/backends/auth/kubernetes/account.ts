@@ -1,25 +1,25 @@
-/** Whose a token of Kubernetes is: a service account, as its claims name it in the old and in the present form. */
-import { membersOf } from '../jose/answer.ts';
+/** Reads the service account from a Kubernetes token's claims, in the legacy and the current format. */
+import { objectFields } from '../jose/fetch.ts';
 import type { Claims } from '../jose/signed-token.ts';
 
 export type ServiceAccount = {
   readonly name: string;
   readonly namespace: string;
   readonly uid: string;
-  /** Of a token that is kept in a secret; '' for those of pods. */
+  /** The name of the Secret that holds the token; '' for pod tokens. */
   readonly secretName: string;
 };
 
 const OLD = 'kubernetes.io/serviceaccount/';
 
-/** What Kubernetes allows (RFC 1123): nothing that means something in a path or between colons. */
+/** The names that Kubernetes allows (RFC 1123). They contain no path or colon separators. */
 const NAME = /^[a-z0-9][a-z0-9.-]*$/;
 
-/** Undefined when the claims name none. */
+/** Returns the service account, or undefined if the claims name none. */
 export function serviceAccountOf(claims: Claims): ServiceAccount | undefined {
   const text = (value: unknown) => (typeof value === 'string' ? value : '');
-  const { namespace, serviceaccount } = membersOf(claims['kubernetes.io']);
-  const present = membersOf(serviceaccount);
+  const { namespace, serviceaccount } = objectFields(claims['kubernetes.io']);
+  const present = objectFields(serviceaccount);
   const isOld = claims['kubernetes.io'] === undefined;
   const account = {
     name: text(isOld ? claims[`${OLD}service-account.name`] : present['name']),
@@ -30,7 +30,7 @@ export function serviceAccountOf(claims: Claims): ServiceAccount | undefined {
   return NAME.test(account.name) && NAME.test(account.namespace) && account.uid !== '' ? account : undefined;
 }
 
-/** The groups in which Kubernetes has each service account of a namespace. */
+/** Returns the Kubernetes groups to which every service account of a namespace belongs. */
 export function groupsOfNamespace(namespace: string): readonly string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, 'system:authenticated'];
 }

@@ -1,10 +1,10 @@
-/** What the API server of Kubernetes is asked for: whether a token is good, and what namespaces and accounts are like. */
+/** Requests to the Kubernetes API server: token reviews, namespace labels and service account annotations. */
 
 import { statusFault } from '../../../base/outage.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
-import { answerOf, documentOf, membersOf } from '../jose/answer.ts';
 import { baseUrl } from '../jose/base-url.ts';
+import { documentOf, fetchWithRetries, objectFields } from '../jose/fetch.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import type { ServiceAccount } from './account.ts';
 import type { Config } from './config.ts';
@@ -12,13 +12,13 @@ import type { Config } from './config.ts';
 export type ApiServer = {
   readonly url: string;
   readonly caPem: string;
-  /** Of the server itself; '' when it has none. Secret. */
+  /** This server's own token; '' if it has none. Secret. */
   readonly ownToken: string;
 };
 
-type Members = Readonly<Record<string, unknown>>;
+type JsonFields = Readonly<Record<string, unknown>>;
 
-/** The API server of a configuration, completed by what the pod of this server has. */
+/** Returns the configured API server, with defaults from this server's pod. */
 export async function apiServerOf(
   config: Config,
   { outside, instance }: ExternalContext,
@@ -34,12 +34,12 @@ export async function apiServerOf(
   };
 }
 
-/** What Kubernetes says of a token. */
+/** The result of a TokenReview. */
 export type Review =
   | { readonly kind: 'taken'; readonly groups: readonly string[] }
   | { readonly kind: 'rejected'; readonly reason: string };
 
-/** Whether Kubernetes takes the token for one of `account`, and the groups of that. Throws Fault without an answer. */
+/** Reviews a token: whether Kubernetes accepts it for `account`, and with which groups. Throws Fault if there is no response. */
 export async function reviewOf(
   external: ExternalContext,
   server: ApiServer,
@@ -53,15 +53,15 @@ export async function reviewOf(
     spec: { token: jwt, ...(audiences.length > 0 && { audiences }) },
   };
   const path = '/apis/authentication.k8s.io/v1/tokenreviews';
-  const status = membersOf((await ask(external, server, jwt, path, review))['status']);
+  const status = objectFields((await callApi(external, server, jwt, path, review))['status']);
   if (typeof status['error'] === 'string' && status['error'] !== '') return rejected(status['error']);
   if (status['authenticated'] !== true) return rejected('service account jwt not valid');
   const valid = Array.isArray(status['audiences']) ? status['audiences'] : [];
-  // An API server that knows nothing of audiences answers without them.
+  // An API server that does not support audiences responds without them.
   if (audiences.length > 0 && !audiences.some((audience) => valid.includes(audience))) {
     return rejected('the API server does not confirm the audience');
   }
-  const { username, uid, groups } = membersOf(status['user']);
+  const { username, uid, groups } = objectFields(status['user']);
   const { name, namespace } = account;
   if (username !== `system:serviceaccount:${namespace}:${name}` || uid !== account.uid) {
     return rejected('the API server names another service account');
@@ -74,37 +74,37 @@ function rejected(reason: string): Review {
   return { kind: 'rejected', reason };
 }
 
-/** Throws Fault without an answer. */
+/** Fetches a namespace's labels. Throws Fault if there is no response. */
 export async function labelsOfNamespace(
   external: ExternalContext,
   server: ApiServer,
   namespace: string,
-): Promise<Members> {
+): Promise<JsonFields> {
   if (server.ownToken === '')
     throw new Fault('token_reviewer_jwt is missing, which namespace selectors need');
   const path = `/api/v1/namespaces/${namespace}`;
-  return membersOf(membersOf((await ask(external, server, '', path))['metadata'])['labels']);
+  return objectFields(objectFields((await callApi(external, server, '', path))['metadata'])['labels']);
 }
 
-/** Throws Fault without an answer. */
+/** Fetches a service account's annotations. Throws Fault if there is no response. */
 export async function annotationsOf(
   external: ExternalContext,
   server: ApiServer,
   jwt: string,
   { namespace, name }: ServiceAccount,
-): Promise<Members> {
+): Promise<JsonFields> {
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}`;
-  return membersOf(membersOf((await ask(external, server, jwt, path))['metadata'])['annotations']);
+  return objectFields(objectFields((await callApi(external, server, jwt, path))['metadata'])['annotations']);
 }
 
-async function ask(
+async function callApi(
   external: ExternalContext,
   server: ApiServer,
   jwt: string,
   path: string,
-  body?: Members,
-): Promise<Members> {
-  const reply = await answerOf(external, {
+  body?: JsonFields,
+): Promise<JsonFields> {
+  const reply = await fetchWithRetries(external, {
     method: body === undefined ? 'GET' : 'POST',
     url: server.url + path,
     caPem: server.caPem,
@@ -114,5 +114,5 @@ async function ask(
   if (reply.status < 200 || reply.status > 299) {
     throw statusFault(reply.status, `the API server returned status ${reply.status} for ${path}`);
   }
-  return membersOf(documentOf(reply));
+  return objectFields(documentOf(reply));
 }

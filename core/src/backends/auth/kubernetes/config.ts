@@ -51,7 +51,7 @@ export const configRoute = route(kubernetesConfig, {
   update: withExternalCall({
     prepare: async (call) => configOf(call),
     async call(config, external) {
-      await checkAuthorities(config, external);
+      await checkPodCa(config, external);
       return usesPodToken(config) && Boolean((await external.outside.podFiles()).token);
     },
     handle: store,
@@ -78,7 +78,7 @@ async function store(call: Call, sendsPodToken: boolean): Promise<Response> {
   ]);
 }
 
-/** Refusal 400 for what cannot work. */
+/** Builds the configuration from a request. Throws Refusal 400 for invalid settings. */
 function configOf({ fields, env, instance }: Call): Config {
   const { kubernetes_host: host = '', kubernetes_ca_cert: caCert = '', pem_keys: pemKeys = [] } = fields;
   if (host.trim() === '') throw badRequest('no host provided');
@@ -101,11 +101,8 @@ function configOf({ fields, env, instance }: Call): Config {
   };
 }
 
-/** As in Vault a server that is to use the authorities of its pod has to be in one. */
-async function checkAuthorities(
-  { caCert, disableLocal }: Config,
-  { outside }: ExternalContext,
-): Promise<void> {
+/** As in Vault, a server that is to use its pod's CA certificates must be running in a pod. */
+async function checkPodCa({ caCert, disableLocal }: Config, { outside }: ExternalContext): Promise<void> {
   if (caCert.trim() !== '' || disableLocal || (await outside.podFiles()).caPem !== undefined) return;
   throw badRequest(
     'kubernetes_ca_cert is missing, and this server is not running in a pod that provides one; disable_local_ca_jwt=true uses the system CAs',

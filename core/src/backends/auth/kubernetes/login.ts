@@ -1,8 +1,8 @@
 /**
  * auth/<mount>/login.
  *
- * The claims of a token only say whom to look for: whether it is good says the API server each time, so that a deleted
- * service account is out at once. Keys in the configuration are a check before that one.
+ * A token's claims only identify the service account. The API server reviews the token on every login, so that a deleted service
+ * account is refused immediately. Keys in the configuration add a signature check before that.
  */
 
 import { kubernetesLogin } from '@holdfast/api/endpoints/kubernetes';
@@ -15,7 +15,7 @@ import { type Context, type RoleCall, route, withRole } from '../../../model/log
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { reasonOf } from '../jose/answer.ts';
+import { reasonOf } from '../jose/fetch.ts';
 import { audiencesOf, NO_LEEWAYS, wrongClaim } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
@@ -29,14 +29,14 @@ import { getRole, type Role } from './role.ts';
 type Call = Context<typeof kubernetesLogin>;
 
 type Rules = {
-  /** As the client wrote it: so it stands in the metadata. */
+  /** The role name as the client wrote it, which is how it appears in the metadata. */
   readonly name: string;
   readonly role: Role;
   readonly config: Config;
 };
-type Question = Rules & { readonly jwt: string };
-/** Who logs in, by these rules. */
-type Finding = {
+type LoginInput = Rules & { readonly jwt: string };
+/** The verified service account, and the rules that it was checked against. */
+type VerifiedLogin = {
   readonly rules: Rules;
   readonly account: ServiceAccount;
   /** As Kubernetes calls them, `system:serviceaccounts:<namespace>` among them. */
@@ -45,11 +45,11 @@ type Finding = {
 };
 
 export const loginRoute = withRole(
-  route(kubernetesLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
+  route(kubernetesLogin, { update: withExternalCall({ prepare: prepareLogin, call: reviewToken, handle }) }),
   async ({ fields }: RoleCall<typeof kubernetesLogin>) => fields.role ?? '',
 );
 
-async function ask(call: Call): Promise<Question> {
+async function prepareLogin(call: Call): Promise<LoginInput> {
   const { role = '', jwt = '' } = call.fields;
   if (role === '') throw badRequest('missing role');
   if (pastedText(jwt) === '') throw badRequest('missing jwt');
@@ -66,7 +66,7 @@ async function rulesOf(view: ReadTx, { fields, request }: Call): Promise<Rules> 
   return { name, role, config };
 }
 
-async function reach({ jwt, ...rules }: Question, external: ExternalContext): Promise<Finding> {
+async function reviewToken({ jwt, ...rules }: LoginInput, external: ExternalContext): Promise<VerifiedLogin> {
   const { role, config } = rules;
   const token = await signedToken(jwt, config, external);
   const issuer = config.disableIssuerValidation ? '' : config.issuer;
@@ -89,7 +89,7 @@ async function reach({ jwt, ...rules }: Question, external: ExternalContext): Pr
   return { rules, account, groups: review.groups, annotations };
 }
 
-/** What clients hear says nothing of the cluster: the log does. */
+/** Logs the reason and returns a refusal that reveals nothing about the cluster. */
 function denied({ env }: ExternalContext, reason: string, level: 'debug' | 'warn' = 'debug'): Refusal {
   env.log.named('auth.kubernetes').write(level, 'a login was refused', { reason });
   return permissionDenied();
@@ -100,7 +100,7 @@ function unavailable({ env }: ExternalContext, reason: string): Refusal {
   return new Refusal(OUTAGE_STATUS, 'the Kubernetes API server is unavailable; try again');
 }
 
-/** Refusal 403 for what is no token, or is signed by another key than the configuration has. */
+/** Parses the token. Throws Refusal 403 if it is malformed, or not signed by a configured key. */
 async function signedToken(
   jwt: string,
   { pemKeys }: Config,
@@ -140,7 +140,7 @@ async function checkAccount(
 
 const ANNOTATION = 'vault.hashicorp.com/alias-metadata-';
 
-/** Refusal 400 for annotations with the names of what is known anyway, 504 when they cannot be read. */
+/** Fetches the metadata from annotations. Throws Refusal 400 for annotations with reserved names, and 504 if they cannot be read. */
 async function metadataOf(
   external: ExternalContext,
   server: ApiServer,
@@ -177,7 +177,7 @@ function metadataFor({ uid, name, namespace, secretName }: ServiceAccount): Read
   };
 }
 
-async function handle(call: Call, { rules, account, groups, annotations }: Finding): Promise<Response> {
+async function handle(call: Call, { rules, account, groups, annotations }: VerifiedLogin): Promise<Response> {
   const { name, role, ...now } = await rulesOf(call.view, call);
   if (!sameJson(rules, { name, role, ...now })) {
     throw new Refusal(503, 'role or configuration were changed during the login; try again');

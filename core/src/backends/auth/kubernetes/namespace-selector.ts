@@ -1,16 +1,16 @@
-/** Label selectors of Kubernetes, as far as roles have them: `matchLabels`, in JSON or in YAML. */
+/** Kubernetes label selectors, as far as roles support them: `matchLabels`, in JSON or YAML. */
 
 import { tryParseJson } from '../../../base/json.ts';
-import { membersOf } from '../jose/answer.ts';
+import { objectFields } from '../jose/fetch.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** More than all labels that a namespace may have, characters. */
+/** The maximum length of a selector: more than all labels of a namespace. */
 const SELECTOR_MAX = 16 * 1024;
 
 /**
- * `{}` and an empty `matchLabels`, without their spaces: they mean every namespace. Vault also takes a misspelt member,
- * `null` or a blank text for that; here such a slip opens no role.
+ * Matches `{}` and an empty `matchLabels`, without spaces, which select every namespace. Vault treats a misspelt field, `null` or
+ * a blank string the same way; here such a typo does not open the role.
  */
 const EMPTY_SELECTOR = /^(?:\{\}|"?matchLabels"?:\{\}|\{"?matchLabels"?:\{\}\})$/;
 
@@ -19,12 +19,12 @@ export function selectsAll(selector: string): boolean {
   return EMPTY_SELECTOR.test(selector.replace(/\s/g, ''));
 }
 
-/** The labels that a namespace has to have; undefined for a text that is no such selector. */
+/** Parses the labels that a namespace must have. Returns undefined for an invalid selector. */
 export function labelsOf(selector: string): Labels | undefined {
   if (selector.length > SELECTOR_MAX) return undefined;
   if (selectsAll(selector)) return {};
-  const { matchLabels, ...others } = jsonMembers(selector) ?? yamlMembers(selector) ?? {};
-  const labels = membersOf(matchLabels);
+  const { matchLabels, ...others } = jsonFields(selector) ?? yamlFields(selector) ?? {};
+  const labels = objectFields(matchLabels);
   const count = Object.keys(labels).length;
   const fits =
     Object.values(others).every((value) => value === null) &&
@@ -32,19 +32,19 @@ export function labelsOf(selector: string): Labels | undefined {
   return fits && count > 0 ? (labels as Labels) : undefined;
 }
 
-/** Whether a namespace with these labels is meant. */
+/** Whether the selector matches a namespace with these labels. */
 export function selects(selector: string, labels: Readonly<Record<string, unknown>>): boolean {
   const wanted = labelsOf(selector);
   return wanted !== undefined && Object.entries(wanted).every(([name, value]) => labels[name] === value);
 }
 
-function jsonMembers(text: string): Readonly<Record<string, unknown>> | undefined {
+function jsonFields(text: string): Readonly<Record<string, unknown>> | undefined {
   const document = tryParseJson(text);
-  return document === undefined ? undefined : membersOf(document);
+  return document === undefined ? undefined : objectFields(document);
 }
 
 /** `matchLabels:` with one indented `name: value` a line, or with all of them between braces. */
-function yamlMembers(text: string): Readonly<Record<string, unknown>> | undefined {
+function yamlFields(text: string): Readonly<Record<string, unknown>> | undefined {
   const lines = text
     .split('\n')
     .map((line) => (line.split(/(?:^|\s)#/, 1)[0] ?? '').trimEnd())
@@ -75,7 +75,7 @@ function betweenBraces(text: string): string | undefined {
   return /^\{(.*)\}$/s.exec(text.trim())?.[1];
 }
 
-/** What Kubernetes takes for names and values of labels; undefined for anything else. */
+/** Unquotes a label name or value. Returns undefined if Kubernetes would not accept it. */
 function unquoted(part: string): string | undefined {
   return /^(["']?)([\w./-]*)\1$/.exec(part.trim())?.[2];
 }

@@ -6,7 +6,7 @@ import { formatOf, type TokenParameters } from '../token-parameters.ts';
 
 export type Role = {
   readonly names: readonly string[];
-  /** null where nobody said anything, as clients read it back. */
+  /** Null if it was never set, as clients read it back. */
   readonly namespaces: readonly string[] | null;
   readonly namespaceSelector: string;
   readonly audience: string;

@@ -69,7 +69,10 @@ async function remove({ view, fields }: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-/** `before` with what was given; the selector is gone unless it is given again. Refusal 400 with Vault's text. */
+/**
+ * Returns `before` updated with the given fields. The selector is cleared unless given again. Throws Refusal 400 with Vault's
+ * message.
+ */
 function roleOf(before: Role, given: Given, maxLeaseTtlMs: number): Role {
   const token = tokenAfter(before.token, given);
   if (token.periodMs > maxLeaseTtlMs) {

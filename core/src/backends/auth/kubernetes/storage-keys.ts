@@ -6,12 +6,12 @@ import { keepingReplaced } from '../../../model/logical/replaced-credentials.ts'
 import { CONFIG, type Config } from './config.ts';
 import { ROLES } from './role.ts';
 
-const carryConfig = keepingReplaced<Config>({
+const recoverConfig = keepingReplaced<Config>({
   credentials: ['reviewerJwt', 'caCert', 'pemKeys'],
   companions: ['host', 'issuer', 'disableIssuerValidation', 'disableLocal'],
 });
 
 export const kubernetesKeys: KeyTable = keyTable([
-  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: carryConfig },
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: recoverConfig },
   { keys: ROLES, class: 'grant', path: 'role/' },
 ]);

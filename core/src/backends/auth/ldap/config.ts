@@ -84,7 +84,7 @@ async function store(call: Call): Promise<Response> {
   return warnedWith200(considersAttribute ? [] : [ALIASES_MAY_COLLIDE], warnings);
 }
 
-/** What the change does to people who log in today. */
+/** Returns warnings about how the change affects users who can log in today. */
 async function loginWarnings({ view }: Call, { settings }: Config): Promise<readonly string[]> {
   const before = (await getConnection<Config>(view))?.settings;
   if (before === undefined || before.case_sensitive_names === settings.case_sensitive_names) return [];

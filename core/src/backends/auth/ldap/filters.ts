@@ -8,7 +8,7 @@ import { TemplateError } from '../../accounts/names/template-syntax.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
 import { inFilter } from '../../directory/names.ts';
 
-/** Room for a filter that lists hundreds of groups. */
+/** Long enough for a filter that lists hundreds of groups. */
 const FILTER_LENGTH_MAX = 65_536;
 
 export function userAttribute({ userattr }: Settings): string {

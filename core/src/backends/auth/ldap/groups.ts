@@ -69,7 +69,7 @@ export async function checkGroupDn(
     });
 }
 
-/** The text is Vault's. */
+/** Returns Vault's warning for a user without groups. */
 export function groupWarnings(settings: Settings, groups: readonly string[]): readonly string[] {
   if (groups.length > 0 || !searchesGroupDn(settings)) return [];
   return [

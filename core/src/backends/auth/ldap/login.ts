@@ -21,13 +21,13 @@ import { authenticate, type Credentials, type Denied, type Person, userBindName 
 
 type Call = Context<typeof ldapAuthLogin>;
 
-/** Who the directory of these settings takes the caller for. */
-export type Finding = { readonly settings: Config['settings']; readonly person: Person | Denied };
+/** The result of authenticating the caller against the directory with these settings. */
+export type AuthResult = { readonly settings: Config['settings']; readonly person: Person | Denied };
 
 /** It is stored with the token, for renewals. Active Directory allows 256 characters. */
 const PASSWORD_LENGTH_MAX = 4096;
 
-/** Refusal 400 while no login can work. */
+/** Returns the directory's root connection. Throws Refusal 400 while no login can work. */
 export async function rootForLogins(view: ReadTx): Promise<Root<Config>> {
   const root = await getRoot<Config>(view);
   if (root === undefined) throw badRequest('ldap backend not configured');
@@ -37,12 +37,15 @@ export async function rootForLogins(view: ReadTx): Promise<Root<Config>> {
   return root;
 }
 
-/** Refusal 500 with the reason when the directory gives no verdict. That counts against no user. */
-export async function askDirectory(
+/**
+ * Authenticates a user. Throws Refusal 500 with the reason if the directory neither accepts nor rejects the password, which does
+ * not count towards a lockout.
+ */
+export async function authenticateUser(
   external: ExternalContext,
   root: Root<Config>,
   given: Credentials,
-): Promise<Finding> {
+): Promise<AuthResult> {
   try {
     return { settings: root.connection.settings, person: await authenticate(external, root, given) };
   } catch (error) {
@@ -54,8 +57,8 @@ export async function askDirectory(
   }
 }
 
-/** Refusal 503 when the finding is about another directory than the mount has now. */
-export async function configFor(view: ReadTx, { settings }: Finding): Promise<Config> {
+/** Returns the configuration. Throws Refusal 503 if the result came from a different directory than the mount now has. */
+export async function configFor(view: ReadTx, { settings }: AuthResult): Promise<Config> {
   const config = await getConnection<Config>(view);
   if (config === undefined || !sameJson(config.settings, settings))
     throw new Refusal(503, 'the configuration was changed during the request; try again');
@@ -76,10 +79,10 @@ export function aliasOf(config: Config, person: Person): string {
   return alias;
 }
 
-async function ask({ view, fields, request }: Call) {
+async function prepareLogin({ view, fields, request }: Call) {
   const { username: name, password = '' } = fields;
   if (name === '') throw badRequest('missing username');
-  // A directory takes a bind without a password for an anonymous one, and reports success.
+  // A directory treats a bind without a password as anonymous, and reports success.
   if (password === '' || password.startsWith('\0'))
     throw badRequest('password cannot be of zero length when passwordless binds are being denied');
   if (password.length > PASSWORD_LENGTH_MAX)
@@ -89,8 +92,8 @@ async function ask({ view, fields, request }: Call) {
   return { root, name, password, urls: urlsOf(root.connection) };
 }
 
-async function handle({ tx, view, mount, fields, request }: Call, finding: Finding): Promise<Response> {
-  const { person } = finding;
+async function handle({ tx, view, mount, fields, request }: Call, result: AuthResult): Promise<Response> {
+  const { person } = result;
   if (person.kind === 'denied') {
     const isKnown =
       person.isKnown ||
@@ -98,7 +101,7 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
         (await entityByFactors(tx, mount.accessor, fields.username)) !== undefined);
     throw new WrongCredentials('invalid credentials', isKnown);
   }
-  const config = await configFor(view, finding);
+  const config = await configFor(view, result);
   checkBoundCidrs(config.token, request.remoteAddress);
   const alias = aliasOf(config, person);
   // Vault shows the name as it was typed. Here a user can choose only between the entry's spelling and lower case.
@@ -122,8 +125,8 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
 
 export const loginRoute = route(ldapAuthLogin, {
   update: withExternalCall({
-    prepare: ask,
-    call: ({ root, ...given }, external) => askDirectory(external, root, given),
+    prepare: prepareLogin,
+    call: ({ root, ...given }, external) => authenticateUser(external, root, given),
     handle,
   }),
 });

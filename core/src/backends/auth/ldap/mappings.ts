@@ -41,7 +41,10 @@ export async function rightsOf(view: ReadTx, config: Config, person: Person): Pr
   return { policies: [...new Set(policies.flat())], groups };
 }
 
-/** A migrated entry may have a name that a new one cannot. `held` are such names in the entry that is being changed. */
+/**
+ * Returns a function that normalizes names. A migrated entry may have a name that a new one cannot; `held` are such names in the
+ * entry being changed.
+ */
 async function namer(view: ReadTx, prefix: string, held: readonly string[] = []) {
   const config = await getConnection<Config>(view);
   const exists = async (name: string) =>

@@ -1,8 +1,8 @@
 /**
- * Checks a password with the directory, and reads who its owner is.
+ * Checks a password with the directory, and reads the user's entry.
  *
- * A directory accepts many spellings of one name. Policies and aliases therefore use the spelling that the entry has, never
- * the one that was typed.
+ * A directory accepts many spellings of one name. Policies and aliases therefore use the spelling that the entry has, never the
+ * one that was typed.
  */
 
 import { toHex } from '../../../base/bytes.ts';
@@ -45,7 +45,7 @@ export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
 
 const PLAIN_NAME = /^[!-~]+(?: [!-~]+)*$/;
 
-/** Rejects with DirectoryFailure when the directory gives no verdict on the password. */
+/** Checks the credentials. Rejects with DirectoryFailure if the directory neither accepts nor rejects the password. */
 export async function authenticate(
   external: ExternalContext,
   root: Root,
@@ -109,7 +109,7 @@ async function bindAndRead(
   const { upndomain, userdn } = settings;
   const principal = userBindName(settings, name);
   if ((await denialOf(session, principal, password)) !== undefined) return { kind: 'denied', isKnown: false };
-  // Vault skips userfilter when it does not search for the user. Here it restricts all the same.
+  // Vault skips userfilter when it does not search for the user. Here the filter still applies.
   const isRestricted = !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter);
   const ways = new Set(
     [settings, { ...settings, upndomain: '' }].map((one) => enclosed(userFilter(env, one, name))),
@@ -139,12 +139,15 @@ async function bindAndRead(
   return isAllowed ? entry : { kind: 'denied', isKnown: true };
 }
 
-/** A mistake of the configuration, which must not lock users out. */
+/** Throws a configuration error, which must not lock users out. */
 function missingUserDn(): never {
   throw new DirectoryFailure('refused', 'userdn does not exist, or the directory hides it');
 }
 
-/** Whether the directory confirms it. That saves a second bind, which a one-time password would fail. */
+/**
+ * Whether the directory confirms that the session is bound as `dn`. That saves a second bind, which a one-time password would
+ * fail.
+ */
 async function isBoundAs(session: DirectorySession, settings: Settings, dn: string): Promise<boolean> {
   try {
     const [server] = await find(session, settings, {
@@ -170,7 +173,7 @@ async function isBoundAs(session: DirectorySession, settings: Settings, dn: stri
   }
 }
 
-/** userattr first. */
+/** Returns the attributes that may hold the login name, userattr first. */
 function namingAttributes(settings: Settings, filter: string): readonly string[] {
   const ofDomain = settings.upndomain === '' ? [] : ['userPrincipalName', 'sAMAccountName'];
   const names = [userAttribute(settings), ...attributesIn(filter), ...ofDomain].map((name) =>
@@ -180,8 +183,8 @@ function namingAttributes(settings: Settings, filter: string): readonly string[]
 }
 
 /**
- * The value of the entry that `typed` is a spelling of, or the part before its "@". Where the entry shows none, only plain
- * ASCII passes: the lockout might count any other spelling apart, so it must not tell a right password from a wrong one.
+ * Returns the entry's value that `typed` is a spelling of, or the part before its "@". If the entry shows none, only plain ASCII
+ * is accepted: the lockout might count any other spelling separately, so it must not reveal whether a password is right.
  */
 function spellingOf(entry: Entry, settings: Settings, typed: string): string | undefined {
   const first = settings.upndomain === '' ? userAttribute(settings) : 'userPrincipalName';
@@ -190,7 +193,7 @@ function spellingOf(entry: Entry, settings: Settings, typed: string): string | u
     .flatMap((value) => [value, value.replace(/@[^@]*$/, '')])
     .filter((value) => folded(value) === folded(typed));
   if (similar.length === 0) return PLAIN_NAME.test(typed) ? typed.toLowerCase() : undefined;
-  // OpenLDAP tells "josé" from "jose", so of an entry with both, one may be the login name of somebody else.
+  // OpenLDAP distinguishes "josé" from "jose", so if an entry has both, one may be another user's login name.
   const isAmbiguous = new Set(similar.map(normalized)).size > 1;
   return similar.find((value) => !isAmbiguous || normalized(value) === normalized(typed));
 }

@@ -4,7 +4,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { checkPolicies } from '../role-renewal.ts';
-import { aliasOf, askDirectory, configFor, type Finding, rootForLogins, urlsOf } from './login.ts';
+import { type AuthResult, aliasOf, authenticateUser, configFor, rootForLogins, urlsOf } from './login.ts';
 import { rightsOf } from './mappings.ts';
 import type { Credentials } from './person.ts';
 
@@ -18,18 +18,18 @@ export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (vie
   const urls = urlsOf(root.connection).filter((url) => login.urls.includes(url));
   if (urls.length === 0)
     throw badRequest('failed to renew entry: url has changed since the login, not renewing');
-  // The world of the request is that of auth/token.
+  // The request's own external context is that of auth/token.
   return () =>
-    instance.reach((external) => askDirectory(external, root, { ...login, urls }), { onlyLooks: true });
+    instance.reach((external) => authenticateUser(external, root, { ...login, urls }), { onlyLooks: true });
 };
 
 export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { checked }) => {
   assert(checked !== undefined, 'the directory is asked before each renewal');
   // `ldapRenewalCheck` has returned it.
-  const finding = checked as Finding;
-  const { person } = finding;
+  const result = checked as AuthResult;
+  const { person } = result;
   if (person.kind === 'denied') throw badRequest('failed to renew entry: invalid credentials');
-  const config = await configFor(view, finding);
+  const config = await configFor(view, result);
   // The groups of one person must not reach the entity of another.
   if (aliasOf(config, person).toLowerCase() !== loginOf(token).alias.toLowerCase())
     throw badRequest('failed to renew entry: the user has another entity alias now, not renewing');
@@ -41,6 +41,6 @@ export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, to
 
 function loginOf({ internal }: TokenEntry): LdapLogin {
   if (internal === undefined) throw badRequest('failed to renew entry: the token has no login to repeat');
-  // The login of this auth method has stored it.
+  // This auth method's login stored it.
   return internal as LdapLogin;
 }

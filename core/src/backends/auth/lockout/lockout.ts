@@ -1,9 +1,9 @@
 /**
- * Users whose password or secret id was wrong too often in a row are locked out for a while.
+ * User lockout: too many consecutive wrong passwords or secret IDs lock a user out for a while.
  *
- * Guessing writes nothing: failures are counted in memory. One entry is written when a user that exists is locked out,
- * and no further attempt is looked at before the lock ends. A name that nobody has is locked in memory alone: from
- * outside it looks the same, and no list of names fills the log.
+ * Failed attempts cause no writes: they are counted in memory. One entry is written when an existing user is locked out, and
+ * further attempts are not evaluated until the lock ends. An unknown name is locked in memory only: clients see no difference,
+ * and a list of names cannot fill the WAL.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -17,9 +17,9 @@ import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { dropLock, getLock, type Lock, putLock } from './locks.ts';
 import type { LockoutSettings } from './settings.ts';
 
-/** Who wants to log in where. */
+/** A login attempt: the user and the mount. */
 export type Attempt = {
-  /** Of the mount. */
+  /** The mount's accessor. */
   readonly accessor: string;
   readonly namespace?: Namespace | undefined;
   readonly user: string;
@@ -32,11 +32,11 @@ export interface Lockout {
   /** Whether failures are counted against the user, however old. */
   hasFailures(attempt: Attempt): boolean;
   /**
-   * Counts a failure, and stores the lock when it locks a `known` user out. False when the user was locked out while
-   * the attempt was under way: its credentials are nobody's business then.
+   * Counts a failure, and stores the lock if it locks a `known` user out. Returns false if the user was locked out during the
+   * attempt, in which case the response must reveal nothing about the credentials.
    */
   failed(store: Store, attempt: Attempt, known: boolean): Promise<boolean>;
-  /** Within the transaction of a login that succeeded: what was counted is forgotten when it is durable. */
+  /** Called in the transaction of a successful login. Resets the failure count once it is durable. */
   succeeded(tx: Tx, attempt: Attempt): Promise<void>;
   /** Ends the lock of a user, within `tx`. */
   unlock(tx: Tx, accessor: string, user: string): void;
@@ -53,7 +53,7 @@ export function createLockout(env: Env): Lockout {
     try {
       await store.transact(async (tx) => putLock(tx, env, accessor, lock));
     } catch (failure) {
-      // It holds in memory, and the client is to hear what was wrong with its login.
+      // The lock still holds in memory, and the client should get its login's own error.
       const reason = messageOf(failure);
       env.log
         .named('core')

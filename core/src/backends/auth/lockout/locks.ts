@@ -2,7 +2,7 @@
  * Users that are locked out, as they are stored:
  *   local/core/locked-users/<accessor of the mount>/<hash of the user>   Lock
  *
- * DR followers have the entries too, so a lock outlives a promotion.
+ * DR secondaries have the entries too, so a lock outlives a promotion.
  */
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
@@ -13,7 +13,7 @@ import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 
 export type Lock = {
-  /** As identity knows the user. */
+  /** The user's alias name. */
   readonly user: string;
   /** Absent in locks of older versions. */
   readonly since?: number;
@@ -22,10 +22,10 @@ export type Lock = {
 };
 
 export const LOCKS = 'local/core/locked-users/';
-/** Locks read at once. */
+/** The number of locks read at a time. */
 const PAGE = 500;
 
-/** It may be over. */
+/** Returns the user's lock, which may have expired. */
 export function getLock(tx: ReadTx, env: Env, accessor: string, user: string): Promise<Lock | undefined> {
   return getJson<Lock>(tx, lockKey(env, accessor, user));
 }
@@ -54,7 +54,10 @@ export async function lockedUsers(
   return found;
 }
 
-/** Clears locks away that are over and redates those of the future, a page at most. Reports how many users are locked out. Returns how many it did. */
+/**
+ * Deletes expired locks and redates those in the future, at most a page of them, and returns their number. Also reports how many
+ * users are locked out.
+ */
 export async function endLocks(store: Store, env: Env): Promise<number> {
   const now = env.clock.now();
   const { locked, over } = await store.read((tx) => sortedLocks(tx, now));
@@ -63,7 +66,7 @@ export async function endLocks(store: Store, env: Env): Promise<number> {
   await store.transact(async (tx) => {
     for (const key of over) {
       const lock = await getJson<Lock>(tx, key);
-      // Locked out again meanwhile.
+      // The user may have been locked out again meanwhile.
       if (lock !== undefined && lock.until <= now) tx.delete(key);
       else if (lock?.since !== undefined && isFarFuture(lock.since, now)) {
         const leftMs = lock.until - Math.max(lock.since, nowFor(env.clock, lock.since));

@@ -1,11 +1,11 @@
-/** When users are locked out, and for how long: what a mount says, else the configuration, else Vault's defaults. */
+/** Lockout settings: the mount's tuning, else the server configuration, else Vault's defaults. */
 import type { LockoutOptions, MountEntry } from '../../../model/mounts/mount.ts';
 
 export type LockoutSettings = {
-  /** So many wrong passwords in a row lock a user out. */
+  /** The number of consecutive failures that locks a user out. */
   readonly threshold: number;
   readonly durationMs: number;
-  /** Wrong passwords are forgotten when none came for so long. */
+  /** The failure count is reset after this time without a failure. */
   readonly counterResetMs: number;
   readonly disabled: boolean;
 };
@@ -15,7 +15,7 @@ export type LockoutStanzas = Readonly<Record<string, LockoutOptions>>;
 
 export type LockoutConfig = {
   readonly stanzas: LockoutStanzas;
-  /** Of the environment: holds for every mount, whatever else is said. */
+  /** Set by the environment. It overrides all other settings, for every mount. */
   readonly disabled: boolean | undefined;
 };
 

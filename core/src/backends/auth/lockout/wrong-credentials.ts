@@ -1,8 +1,8 @@
-/** Refused because what should prove who logs in does not: such refusals are counted, and lock a user out in the end. */
+/** A refusal for wrong credentials. Such refusals are counted, and eventually lock a user out. */
 import { Refusal } from '../../../base/refusal.ts';
 
 export class WrongCredentials extends Refusal {
-  /** Whether there is such a user. The answer does not tell. */
+  /** Whether the user exists. The response does not reveal it. */
   readonly known: boolean;
   constructor(errors: string | readonly string[], known: boolean) {
     super(400, errors);

@@ -29,7 +29,7 @@ export function limitsOf(context: Pick<Context, 'defaultLeaseTtlMs' | 'maxLeaseT
   return { defaultTtlMs: context.defaultLeaseTtlMs, maxTtlMs: context.maxLeaseTtlMs };
 }
 
-/** Policies a token has by its entity, as answers show them; none when the entity is gone. */
+/** Returns the policies that a token inherits from its entity, as responses show them; none if the entity is deleted. */
 export async function inheritedPolicies(tx: ReadTx, entry: TokenEntry): Promise<readonly string[]> {
   if (entry.entityId === '' || entry.noIdentityPolicies) return [];
   const own = inNamespace(tx, entry.namespace);

@@ -1,4 +1,4 @@
-/** Making a token for a caller of auth/token/create*: every rule of Vault's token store in order. */
+/** Creates a token for auth/token/create*, applying the rules of Vault's token store in order. */
 
 import type { tokenCreate } from '@holdfast/api/endpoints/auth-token';
 import { matchesAny } from '@holdfast/api/glob';
@@ -20,13 +20,13 @@ import { newTokenPolicies } from './new-policies.ts';
 import { recordOnCallExpiry } from './on-call-expiry.ts';
 import type { TokenRole } from './role.ts';
 
-/** Vault warns here of a weaker hash; ours is the same for all, but an id is as hard to guess as it was made. */
+/** Vault warns here about a weaker hash. Ours is the same for all tokens, but a custom ID may be guessable. */
 const CUSTOM_ID =
   'A token with a custom ID is only as hard to guess as that ID. Leave out "id" to get a random token.';
 
 export type CreateCall = Context<typeof tokenCreate>;
 
-/** Makes the token and answers with its `auth` block. `orphan`: called as create-orphan. */
+/** Creates the token and responds with its `auth` block. `orphan`: called as create-orphan. */
 export async function issueToken(
   call: CreateCall,
   options: { readonly orphan: boolean; readonly role: TokenRole | undefined },
@@ -105,20 +105,20 @@ export async function issueToken(
   };
 }
 
-/** A token that could make others would escape the count of its uses, and a batch token is no parent. */
+/** A use-limited token cannot create tokens, which would escape its limit, and a batch token cannot be a parent. */
 function checkParent({ token }: Caller): void {
   if (token.type === 'batch') throw badRequest('batch tokens cannot create more tokens');
   if (token.numUses > 0) throw badRequest('restricted use token cannot generate child tokens');
 }
 
 function tokenType({ fields }: CreateCall, role: TokenRole | undefined): 'service' | 'batch' {
-  const asked = fields.type ?? '';
+  const requested = fields.type ?? '';
   const wanted =
     role?.type === 'service' || role?.type === 'batch'
       ? role.type
-      : asked === '' && role?.type === 'default-batch'
+      : requested === '' && role?.type === 'default-batch'
         ? 'batch'
-        : asked;
+        : requested;
   if (wanted === '' || wanted === 'service') return 'service';
   if (wanted !== 'batch') throw badRequest("invalid 'token_type' value");
   const bad = [
@@ -167,7 +167,7 @@ function parentOf(
 
 type Times = {
   readonly ttlMs: number;
-  /** Asked for, and in force with the role's. */
+  /** The requested value, which applies together with the role's. */
   readonly explicitMaxTtlMs: number;
   readonly periodMs: number;
   readonly warnings: readonly string[];
@@ -209,7 +209,7 @@ function notNegative(name: string, ms: number | undefined): number {
   return Math.min(ms, DURATION_MS_MAX);
 }
 
-/** A root token that asks for no time at all lives for ever, unless an explicit maximum bounds it. */
+/** Computes the TTL. A root token that requests none never expires, unless an explicit maximum bounds it. */
 function lifeOf(
   call: CreateCall,
   times: Times,
@@ -243,8 +243,8 @@ function displayName(name: string | undefined): string {
   return `token-${name}`.replaceAll(/[^a-zA-Z0-9-]/g, '-').replace(/-$/, '');
 }
 
-/** 0 counts no uses, so any other number is fewer. */
-function fewestUses(asked: number, role: number): number {
-  if (asked === 0 || role === 0) return asked || role;
-  return Math.min(asked, role);
+/** Returns the lower use limit, where 0 means unlimited. */
+function fewestUses(requested: number, role: number): number {
+  if (requested === 0 || role === 0) return requested || role;
+  return Math.min(requested, role);
 }

@@ -17,7 +17,7 @@ import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { callerOf, depsOf } from './deps.ts';
 
-/** A lookup shows the policies in so many child namespaces and their descendants. */
+/** A lookup shows the policies in at most this many child namespaces and their descendants. */
 const CHILDREN_SHOWN_MAX = 256;
 
 async function lookup(call: Context<typeof tokenLookup>): Promise<Response> {
@@ -45,11 +45,11 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
   return { data: await tokenJson(call, entry, '') };
 }
 
-/** The parent is left out: who knew it could climb. */
+/** Formats a token for a lookup. The parent is omitted, because knowing it would allow privilege escalation. */
 async function tokenJson(call: Context, stored: TokenEntry, text: string): Promise<Json> {
   const now = tokenNow(call, stored);
   const entry = await tokenAsAssumed(call.tx, stored, now);
-  // Clients take a ttl of 0 for a token that never ends.
+  // Clients treat a ttl of 0 as a token that never expires.
   const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
   const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;
   const lastRenewal = displayTime(entry, 'lastRenewalTime');
@@ -78,7 +78,7 @@ async function tokenJson(call: Context, stored: TokenEntry, text: string): Promi
       last_renewal_time: Math.floor(Date.parse(lastRenewal) / 1000),
       last_renewal: lastRenewal,
     }),
-    // The root token of init alone has no lease.
+    // Only the root token from init has no lease.
     ...(entry.path !== 'auth/token/root' && {
       renewable: entry.renewable,
       issue_time: displayTime(entry, 'creationTime'),
@@ -107,7 +107,7 @@ async function identityPolicies(
   return { identity_policies: own, external_namespace_policies: external };
 }
 
-/** Rounded: a token asked about in the second it was made still shows its whole TTL. */
+/** Rounded, so that a token looked up in the second it was created still shows its whole TTL. */
 function seconds(ms: number): number {
   return Math.max(0, Math.round(ms / 1000));
 }

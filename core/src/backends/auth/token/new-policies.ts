@@ -1,11 +1,11 @@
-/** Which policies a token made through auth/token carries, or why it may not be made. */
+/** Determines the policies of a token created through auth/token, or refuses its creation. */
 import { matchesAny } from '@holdfast/api/glob';
 import { badRequest } from '../../../base/refusal.ts';
 import { NON_ASSIGNABLE_POLICIES } from '../../../model/policy/names.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import type { TokenRole } from './role.ts';
 
-export type PolicyWish = {
+export type PolicyRequest = {
   /** As given; empty when none were. */
   readonly policies: readonly string[];
   readonly noDefaultPolicy: boolean;
@@ -14,28 +14,31 @@ export type PolicyWish = {
   readonly role: TokenRole | undefined;
 };
 
-/** Refusal 400 with Vault's texts. Does not look at the rules for `root`. */
-export function newTokenPolicies(wish: PolicyWish): readonly string[] {
-  const { policies, addDefault } = chosen(wish);
+/** Returns the new token's policies. Throws Refusal 400 with Vault's messages. Does not check the rules for `root`. */
+export function newTokenPolicies(request: PolicyRequest): readonly string[] {
+  const { policies, addDefault } = chosen(request);
   const sanitized = sanitizePolicies(policies, addDefault);
-  const final = wish.noDefaultPolicy ? sanitized.filter((name) => name !== 'default') : sanitized;
+  const final = request.noDefaultPolicy ? sanitized.filter((name) => name !== 'default') : sanitized;
   for (const name of final) {
     if (NON_ASSIGNABLE_POLICIES.has(name)) throw badRequest(`cannot assign policy "${name}"`);
   }
   return final;
 }
 
-function chosen(wish: PolicyWish): { readonly policies: readonly string[]; readonly addDefault: boolean } {
-  const { role, parentPolicies } = wish;
-  if (role !== undefined && restricts(role)) return { policies: byRole(wish, role), addDefault: false };
-  // Nothing asked for: the parent's, with "default" only when the parent has it.
-  if (wish.policies.length === 0) return { policies: parentPolicies, addDefault: false };
-  if (wish.sudo) return { policies: wish.policies, addDefault: !wish.noDefaultPolicy };
+function chosen(request: PolicyRequest): {
+  readonly policies: readonly string[];
+  readonly addDefault: boolean;
+} {
+  const { role, parentPolicies } = request;
+  if (role !== undefined && restricts(role)) return { policies: byRole(request, role), addDefault: false };
+  // If none are requested, use the parent's, with "default" only if the parent has it.
+  if (request.policies.length === 0) return { policies: parentPolicies, addDefault: false };
+  if (request.sudo) return { policies: request.policies, addDefault: !request.noDefaultPolicy };
   const parents = sanitizePolicies(parentPolicies, false);
-  if (!sanitizePolicies(wish.policies, false).every((name) => parents.includes(name))) {
+  if (!sanitizePolicies(request.policies, false).every((name) => parents.includes(name))) {
     throw badRequest('child policies must be subset of parent');
   }
-  return { policies: wish.policies, addDefault: !wish.noDefaultPolicy && parents.includes('default') };
+  return { policies: request.policies, addDefault: !request.noDefaultPolicy && parents.includes('default') };
 }
 
 function restricts(role: TokenRole): boolean {
@@ -47,18 +50,18 @@ function restricts(role: TokenRole): boolean {
   ].some((list) => list.length > 0);
 }
 
-/** A role with lists of policies: they alone decide, whatever the parent carries. */
-function byRole(wish: PolicyWish, role: TokenRole): readonly string[] {
+/** If a role has policy lists, they alone decide, whatever policies the parent has. */
+function byRole(request: PolicyRequest, role: TokenRole): readonly string[] {
   const addDefault =
-    !wish.noDefaultPolicy &&
+    !request.noDefaultPolicy &&
     !role.noDefaultPolicy &&
     !role.disallowedPolicies.includes('default') &&
     !matchesAny(role.disallowedPoliciesGlob, 'default');
-  const asked = wish.policies.length === 0 ? [] : sanitizePolicies(wish.policies, addDefault);
+  const asked = request.policies.length === 0 ? [] : sanitizePolicies(request.policies, addDefault);
   const limited = role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
   const allowed = sanitizePolicies(role.allowedPolicies, addDefault);
   const final =
-    asked.length > 0 ? asked : limited ? allowed : sanitizePolicies(wish.parentPolicies, addDefault);
+    asked.length > 0 ? asked : limited ? allowed : sanitizePolicies(request.parentPolicies, addDefault);
   if (limited && asked.length > 0) {
     const outside = asked.some(
       (name) => !allowed.includes(name) && !matchesAny(role.allowedPoliciesGlob, name),

@@ -19,8 +19,8 @@ import type { TtlLimits } from '../../../model/tokens/ttl.ts';
 import { callerOf, depsOf, inheritedPolicies, limitsOf } from './deps.ts';
 import { getRole } from './role.ts';
 
-/** The token that a request wants renewed, with the mount that granted it. */
-type Asked = {
+/** The token to renew, with the mount that issued it. */
+type RenewalInput = {
   readonly call: Context;
   readonly entry: TokenEntry;
   readonly text: string;
@@ -28,48 +28,53 @@ type Asked = {
   readonly mount: MountEntry | undefined;
 };
 
-async function byText(call: Context<typeof tokenRenew>): Promise<Asked> {
+async function byText(call: Context<typeof tokenRenew>): Promise<RenewalInput> {
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
   const entry = await lookupToken(call.tx, depsOf(call), text);
   if (entry === undefined) throw badRequest('token not found');
-  return askedOf(call, entry, text, call.fields.increment);
+  return renewalInputOf(call, entry, text, call.fields.increment);
 }
 
-async function byCaller(call: Context<typeof tokenRenewSelf>): Promise<Asked> {
+async function byCaller(call: Context<typeof tokenRenewSelf>): Promise<RenewalInput> {
   const { token, tokenText } = callerOf(call);
-  return askedOf(call, token, tokenText, call.fields.increment);
+  return renewalInputOf(call, token, tokenText, call.fields.increment);
 }
 
-async function byAccessor(call: Context<typeof tokenRenewAccessor>): Promise<Asked> {
+async function byAccessor(call: Context<typeof tokenRenewAccessor>): Promise<RenewalInput> {
   const accessor = call.fields.accessor ?? '';
   if (accessor === '') throw badRequest('missing accessor');
   const entry = await lookupByAccessor(call.tx, depsOf(call), accessor);
   if (entry === undefined) throw badRequest('invalid accessor');
-  return askedOf(call, entry, '', call.fields.increment);
+  return renewalInputOf(call, entry, '', call.fields.increment);
 }
 
-async function askedOf(call: Context, entry: TokenEntry, text: string, increment: number): Promise<Asked> {
+async function renewalInputOf(
+  call: Context,
+  entry: TokenEntry,
+  text: string,
+  increment: number,
+): Promise<RenewalInput> {
   const mount = (await findMountInCluster(call.tx, entry.path))?.mount;
   // It cannot check whether the login would still succeed.
   if (mount?.closed) throw badRequest('lease is not renewable: its auth method is closed (see sys/closed)');
   return { call, entry, text, increment, mount };
 }
 
-/** A renewal is one transaction, unless the auth method asks a server outside first. */
-function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>): Handler<E> {
+/** Builds a renewal handler. A renewal is one transaction, unless the auth method first calls an external server. */
+function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<RenewalInput>): Handler<E> {
   return withExternalCall({
-    prepare: async (call: Context<E>) => outsideCheck(await find(call)),
+    prepare: async (call: Context<E>) => externalCheck(await find(call)),
     call: async (check, external) => ({ checked: await check?.(external) }),
     handle: async (call, { checked }) => renewed(await find(call), checked),
     async tryLocal(call) {
-      const asked = await find(call);
-      return (await outsideCheck(asked)) === undefined ? renewed(asked) : undefined;
+      const input = await find(call);
+      return (await externalCheck(input)) === undefined ? renewed(input) : undefined;
     },
   });
 }
 
-async function outsideCheck({ call, mount, entry, increment }: Asked) {
+async function externalCheck({ call, mount, entry, increment }: RenewalInput) {
   if (mount === undefined || entry.type === 'batch') return undefined;
   const renewal = { ...renewalAt(call, mount, entry), incrementMs: boundedIncrement(increment) };
   return methodOf(call, mount)?.renewalCheck?.(await renewal.instance.view(call.tx), entry, renewal);
@@ -93,7 +98,10 @@ function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined
   return backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
 }
 
-async function renewed({ call, entry, text, increment, mount }: Asked, checked?: unknown): Promise<Response> {
+async function renewed(
+  { call, entry, text, increment, mount }: RenewalInput,
+  checked?: unknown,
+): Promise<Response> {
   const { tx } = call;
   const { groupAliases: fresh, ...times } = await (entry.role === ''
     ? timesOfLogin(call, mount, entry, checked)
@@ -104,7 +112,7 @@ async function renewed({ call, entry, text, increment, mount }: Asked, checked?:
     ...times,
   };
   const result = await renewToken(tx, depsOf(call), entry, renewal);
-  // Without an answer of the provider, the entity only leaves groups whose alias was deleted or replaced.
+  // Without a response from the provider, the entity only leaves groups whose alias was deleted or replaced.
   const groupAliases =
     fresh ?? (mount && entry.groupAliases && (await presentGroups(tx, entry, mount.accessor)));
   const entity = groupAliases === undefined ? undefined : await entityOfToken(tx, entry.entityId);
@@ -126,7 +134,7 @@ function limitsOfLogin(call: Context, mount: MountEntry | undefined): TtlLimits 
   return { maxTtlMs, defaultTtlMs: Math.min(mount.config.defaultLeaseTtlMs || own.defaultTtlMs, maxTtlMs) };
 }
 
-/** What the user says now that logged in. Batch tokens and root tokens are refused for what they are. */
+/** Returns the current TTLs of the user or role that logged in. Batch tokens and root tokens are refused because of their type. */
 async function timesOfLogin(
   call: Context,
   mount: MountEntry | undefined,
@@ -138,7 +146,7 @@ async function timesOfLogin(
   return methodOf(call, mount)?.renewedTimes?.(await renewal.instance.view(call.tx), entry, renewal) ?? {};
 }
 
-/** What a role says now, within the maximum that the token's maker asked for. */
+/** Returns the token role's current TTLs, within the maximum that the token's creator requested. */
 async function timesOfRole(call: Context, entry: TokenEntry): Promise<RenewedTimes> {
   const role = await getRole(call.tx, entry.role);
   if (role === undefined) {

@@ -39,7 +39,7 @@ async function revokeAccessor(call: Context<typeof tokenRevokeAccessor>): Promis
   if (accessor === '') throw badRequest('missing accessor');
   const entry =
     (await lookupByAccessor(call.tx, depsOf(call), accessor)) ??
-    (await outOfSight(call, await tokenIdOfAccessor(call.tx, accessor)));
+    (await hiddenToken(call, await tokenIdOfAccessor(call.tx, accessor)));
   return entry === undefined
     ? { status: 200, warnings: ['No token found with this accessor'] }
     : revoked(call, entry);
@@ -67,11 +67,14 @@ async function mayBeLost(call: Context, text: string): Promise<boolean> {
 
 async function byText(call: Context, text: string): Promise<TokenEntry | undefined> {
   const deps = depsOf(call);
-  return (await lookupToken(call.tx, deps, text)) ?? outOfSight(call, await tokenIdOf(call.tx, deps, text));
+  return (await lookupToken(call.tx, deps, text)) ?? hiddenToken(call, await tokenIdOf(call.tx, deps, text));
 }
 
-/** A token that no lookup finds may be valid again when its mount or namespace returns. Refusal 403 for one of another namespace. */
-async function outOfSight(call: Context, id: string | undefined): Promise<TokenEntry | undefined> {
+/**
+ * Finds a token that lookups cannot see, which may become valid again when its mount or namespace is recovered. Throws Refusal
+ * 403 for one of another namespace.
+ */
+async function hiddenToken(call: Context, id: string | undefined): Promise<TokenEntry | undefined> {
   const { tx } = call;
   const entry = id === undefined ? undefined : await revocableToken(tx, depsOf(call), id);
   if (entry === undefined) return undefined;

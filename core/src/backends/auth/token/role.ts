@@ -25,7 +25,7 @@ export type TokenRole = {
   readonly numUses: number;
   readonly noDefaultPolicy: boolean;
   readonly boundCidrs: readonly string[];
-  /** Values given by their old names, which are shown by them too; 0 and empty otherwise. */
+  /** Values that were given under deprecated names, and are shown under them too; otherwise 0 or empty. */
   readonly old: {
     readonly periodMs: number;
     readonly explicitMaxTtlMs: number;
@@ -70,7 +70,7 @@ export async function listRoles(
   return (await rolesIn(tx)).list('', page);
 }
 
-/** Those of a namespace are shared from the start. */
+/** Returns the storage of token roles. Those of a namespace are shared from the start. */
 export async function rolesIn(tx: ReadTx): Promise<Tx> {
   return tx.namespace ? viewOf(withoutWrites(tx), ROLES.to) : relocatedView(withoutWrites(tx), ROLES);
 }

@@ -1,4 +1,4 @@
-/** auth/token/roles: the rules under which tokens are made. */
+/** auth/token/roles: the rules under which tokens are created. */
 
 import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { isTokenRange, shortRange } from '../../../base/cidr.ts';
@@ -86,7 +86,7 @@ async function remove(call: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-/** Times and ranges, each by its name of today or its old one; the new name wins. */
+/** Reads the durations and CIDR ranges, each under its current or deprecated name; the current name wins. */
 function renamed(
   { fields }: Call,
   before: TokenRole,

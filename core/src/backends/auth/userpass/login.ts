@@ -1,8 +1,8 @@
 /**
  * auth/<mount>/login/{username}.
  *
- * An unknown user costs a comparison with a hash that no password has, so that neither the answer nor its time
- * tells who exists (CVE-2025-6011).
+ * An unknown user costs a comparison with a hash that no password has, so that neither the response nor its timing reveals which
+ * users exist (CVE-2025-6011).
  */
 
 import { userpassLogin } from '@holdfast/api/endpoints/userpass';
@@ -12,15 +12,15 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import type { Response } from '../../../model/logical/request.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
-import { aroundPassword, checkNewName, getUser, NOBODY, userName } from './user.ts';
+import { checkNewName, DUMMY_HASH, getUser, passwordWhitespaceWarning, userName } from './user.ts';
 
 type Call = Context<typeof userpassLogin>;
 
-type Question = { readonly password: string; readonly hash: string; readonly remoteAddress: string };
-/** Whether the password fits this very hash. */
-type Finding = { readonly hash: string; readonly matches: boolean };
+type LoginInput = { readonly password: string; readonly hash: string; readonly remoteAddress: string };
+/** Whether the password matches this particular hash. */
+type PasswordCheck = { readonly hash: string; readonly matches: boolean };
 
-async function ask({ view, fields, request }: Call): Promise<Question> {
+async function prepareLogin({ view, fields, request }: Call): Promise<LoginInput> {
   const name = userName(fields.username);
   const { password = '' } = fields;
   if (password === '') throw badRequest('missing password');
@@ -28,22 +28,22 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   // The lockout keeps unknown names in memory.
   if (user === undefined) checkNewName(name);
   // Only a new password is limited to the 72 bytes that bcrypt reads. Old versions of Vault hashed the start of a longer one.
-  return { password, hash: user?.passwordHash ?? NOBODY, remoteAddress: request.remoteAddress };
+  return { password, hash: user?.passwordHash ?? DUMMY_HASH, remoteAddress: request.remoteAddress };
 }
 
-async function reach(
-  { password, hash, remoteAddress }: Question,
+async function comparePassword(
+  { password, hash, remoteAddress }: LoginInput,
   { env, signal }: ExternalContext,
-): Promise<Finding> {
+): Promise<PasswordCheck> {
   return { hash, matches: await env.crypto.passwordMatches(password, hash, remoteAddress, signal) };
 }
 
-async function handle({ view, fields, request }: Call, { hash, matches }: Finding): Promise<Response> {
+async function handle({ view, fields, request }: Call, { hash, matches }: PasswordCheck): Promise<Response> {
   const name = userName(fields.username);
   const user = await getUser(view, name);
   // The password may have been changed since it was compared.
   if (!matches || user?.passwordHash !== hash) {
-    const around = aroundPassword(fields.password ?? '');
+    const around = passwordWhitespaceWarning(fields.password ?? '');
     const errors = ['invalid username or password', ...(around === undefined ? [] : [around])];
     throw new WrongCredentials(errors, user !== undefined);
   }
@@ -61,5 +61,5 @@ async function handle({ view, fields, request }: Call, { hash, matches }: Findin
 }
 
 export const loginRoute = route(userpassLogin, {
-  update: withExternalCall({ prepare: ask, call: reach, handle }),
+  update: withExternalCall({ prepare: prepareLogin, call: comparePassword, handle }),
 });

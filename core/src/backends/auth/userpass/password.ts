@@ -4,7 +4,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { getUser, givenPassword, hashOf, passwordKept, putUser, type User, userName } from './user.ts';
+import { getUser, givenPassword, hashOf, passwordSetResponse, putUser, type User, userName } from './user.ts';
 
 async function userOf(view: ReadTx, username: string): Promise<User> {
   const user = await getUser(view, userName(username));
@@ -24,7 +24,7 @@ export const passwordRoute = route(userpassPassword, {
     async handle({ view, fields }, passwordHash) {
       const user = await userOf(view, fields.username);
       putUser(view, userName(fields.username), { ...user, ...(passwordHash && { passwordHash }) });
-      return passwordKept(fields.password);
+      return passwordSetResponse(fields.password);
     },
   }),
 });

@@ -1,4 +1,4 @@
-/** Users from a snapshot. A password that was replaced since may have leaked, so the last one stays. */
+/** Recovery of users from a snapshot. A password that has since been replaced may have leaked, so the latest one is kept. */
 
 import { type Carry, documents, type Recoverable, type Recovery } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
@@ -22,7 +22,7 @@ const USER: Recoverable = {
   },
 };
 
-export const carryUser: Carry = keepingReplaced(PASSWORD);
+export const recoverUser: Carry = keepingReplaced(PASSWORD);
 
 export const userpassRecovery: Recovery = {
   items: () => [USER],

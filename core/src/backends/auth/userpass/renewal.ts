@@ -1,4 +1,4 @@
-/** What a user has to be still for one of its tokens to live longer, and for how long. */
+/** Token renewal for userpass: the user must still exist with the same policies, and its current TTLs apply. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { RenewedTimes } from '../../../model/logical/backend.ts';
@@ -8,8 +8,9 @@ import { checkPolicies } from '../role-renewal.ts';
 import { getUser } from './user.ts';
 
 /**
- * `view` is the storage of the mount the login came through. Refusal 400 when the user is gone (Vault answers
- * with an empty success and renews nothing) or has other policies than the token. The explicit maximum is that of the login: it is written into the token.
+ * `view` is the storage of the mount the login came through. Refusal 400 when the user is gone (Vault returns an empty success
+ * and renews nothing) or has other policies than the token. The explicit maximum is that of the login: it is written into the
+ * token.
  */
 export async function userpassRenewal(view: ReadTx, token: TokenEntry): Promise<RenewedTimes> {
   const user = await getUser(view, token.metadata['username'] ?? '');

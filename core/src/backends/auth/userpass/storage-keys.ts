@@ -2,9 +2,9 @@
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { userpassPutBack } from './put-back.ts';
-import { carryUser } from './recovery.ts';
+import { recoverUser } from './recovery.ts';
 import { USERS } from './user.ts';
 
 export const userpassKeys: KeyTable = keyTable([
-  { keys: USERS, class: 'credential', putBack: [userpassPutBack], carry: carryUser },
+  { keys: USERS, class: 'credential', putBack: [userpassPutBack], carry: recoverUser },
 ]);

@@ -20,7 +20,7 @@ export type User = {
 export const USERS = 'user/';
 
 /** The hash of a random password that was thrown away; same cost as those that are stored. */
-export const NOBODY = '$2b$10$UZravfAj4ZQ2ltWuelR43On9HlAUolXs1MXgvJXFqzSp7h6MlUvSe';
+export const DUMMY_HASH = '$2b$10$UZravfAj4ZQ2ltWuelR43On9HlAUolXs1MXgvJXFqzSp7h6MlUvSe';
 
 /** The name in lower case. Refusal 400 for an empty one. */
 export function userName(given: string): string {
@@ -45,10 +45,10 @@ export function putUser(view: Tx, name: string, user: User): void {
 }
 
 /**
- * What stands around a password may belong to it, so it is kept; whoever set or gave it is told. Undefined when
- * nothing does. Says nothing that its sender does not know.
+ * Returns a warning if a password has leading or trailing whitespace, which is kept because it may be intended. It reveals
+ * nothing that the sender does not know.
  */
-export function aroundPassword(password: string): string | undefined {
+export function passwordWhitespaceWarning(password: string): string | undefined {
   const found = [
     /[\r\n]$/.test(password) && 'ends with a line break',
     /^\s|[^\S\r\n]$/.test(password) && 'begins or ends with white space',
@@ -57,17 +57,20 @@ export function aroundPassword(password: string): string | undefined {
   return found && `The given password ${found}, which counts as part of it.`;
 }
 
-/** The answer to who set a password. */
-export function passwordKept(password: string | undefined): Response {
-  const around = aroundPassword(password ?? '');
+/** The response to a request that set a password. */
+export function passwordSetResponse(password: string | undefined): Response {
+  const around = passwordWhitespaceWarning(password ?? '');
   return around === undefined ? NO_CONTENT : { status: 200, warnings: [around] };
 }
 
 const BCRYPT = /^\$2[aby]?\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;
-/** Each step doubles the time of a login: 15 takes two seconds, 31 two days, in which nobody else could log in. */
+/**
+ * The maximum bcrypt cost of a supplied hash. Each step doubles the time of a login: 15 takes two seconds, and 31 two days,
+ * during which no one else could log in.
+ */
 const GIVEN_HASH_COST_MAX = 15;
 
-/** What a request gives for a password: itself, to be hashed, or its hash. */
+/** A password in a request: either the plaintext, to be hashed, or its hash. */
 export type GivenPassword = { readonly password: string } | { readonly hash: string };
 
 type PasswordFields = { readonly password: string | undefined; readonly password_hash: string | undefined };
@@ -99,7 +102,7 @@ export function checkedHash(hash: string): string {
   return hash;
 }
 
-/** The hash that is stored of what was given. */
+/** Returns the hash to store for the given password. */
 export async function hashOf(
   given: GivenPassword | undefined,
   external: Pick<ExternalContext, 'env' | 'turn' | 'signal'>,

@@ -13,7 +13,7 @@ import {
   getUser,
   givenPassword,
   hashOf,
-  passwordKept,
+  passwordSetResponse,
   putUser,
   USERS,
   userName,
@@ -25,7 +25,7 @@ export const usersRoute = route(userpassUsers, { list: lowerCaseNamesIn(USERS) }
 
 export const userRoute = route(
   userpassUser,
-  { read, update: withExternalCall({ prepare: ask, call: hashOf, handle: update }), delete: remove },
+  { read, update: withExternalCall({ prepare: prepareWrite, call: hashOf, handle: update }), delete: remove },
   async ({ view, fields }) => (await getUser(view, userName(fields.username))) !== undefined,
 );
 
@@ -35,7 +35,7 @@ async function read({ view, fields }: Call): Promise<Response> {
   return { data: { ...shownTokenFields(user.token), ...shownOldNames(user.legacy, user.token) } };
 }
 
-async function ask({ fields }: Call): Promise<GivenPassword | undefined> {
+async function prepareWrite({ fields }: Call): Promise<GivenPassword | undefined> {
   userName(fields.username);
   return givenPassword(fields);
 }
@@ -54,7 +54,7 @@ async function update({ view, fields }: Call, hash: string | undefined): Promise
     token_bound_cidrs: fields.token_bound_cidrs ?? fields.bound_cidrs,
   });
   putUser(view, name, { passwordHash, token, legacy: oldNamesAfter(before?.legacy ?? [], fields) });
-  return passwordKept(fields.password);
+  return passwordSetResponse(fields.password);
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {

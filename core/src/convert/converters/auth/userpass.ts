@@ -1,5 +1,5 @@
 /** The userpass auth method. */
-import { checkedHash, NOBODY, putUser } from '../../../backends/auth/userpass/user.ts';
+import { checkedHash, DUMMY_HASH, putUser } from '../../../backends/auth/userpass/user.ts';
 import { text } from '../../../base/bytes.ts';
 import { PASSWORD_HASH_COST } from '../../../base/limits.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
@@ -29,5 +29,5 @@ async function hashOf(item: Item, stored: Stored): Promise<string> {
   const hash = text(stored.bytes('PasswordHash'));
   if (hash !== '') return checkedHash(hash);
   item.note(`users/${item.name}`, 'it has no valid password, and cannot log in until one is set');
-  return NOBODY;
+  return DUMMY_HASH;
 }

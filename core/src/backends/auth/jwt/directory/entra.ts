@@ -2,7 +2,7 @@
 import { textAt } from '../../../../base/parsed.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { Json } from '../../../../model/logical/request.ts';
-import type { Asking } from '../../jose/answer.ts';
+import type { FetchContext } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import { isConfidential, parseAddress } from '../oidc/address.ts';
 import { authorized, call, groupPages, Rejected } from './pages.ts';
@@ -10,7 +10,7 @@ import { authorized, call, groupPages, Rejected } from './pages.ts';
 export type AccessToken = {
   /** Secret. Empty when the login has none. */
   readonly token: string;
-  /** The issuer sends it together with the ID token. A client may send anybody's. */
+  /** Where it came from. The issuer sends it together with the ID token; a client may send anyone's. */
   readonly from: 'issuer' | 'client';
 };
 
@@ -26,9 +26,12 @@ const SUCCESSORS: ReadonlyMap<string, string> = new Map([
 const ABOUT_TOKEN_OWNER = /^.*?[^/]\/me(?=\/)/i;
 const MEMBER_OBJECTS = /\/getMemberObjects(?:\?.*)?$/;
 
-/** `source` is the endpoint of a distributed claim. Without one, Graph is asked about the owner of the access token. */
+/**
+ * Fetches a user's groups. `source` is the endpoint of a distributed claim; without one, Graph is queried for the owner of the
+ * access token.
+ */
 export async function entraGroups(
-  external: Asking,
+  external: FetchContext,
   claims: Claims,
   source: string,
   { token, from }: AccessToken,
@@ -53,7 +56,7 @@ export async function entraGroups(
   }
 }
 
-/** With another user's access token, the login would get that user's groups. */
+/** Checks that the access token belongs to the user. With another user's, the login would get that user's groups. */
 async function checkOwner(graph: Graph, me: string, claims: Claims): Promise<void> {
   const oid = textAt(claims, 'oid');
   if (oid === '')

@@ -9,12 +9,12 @@ import { textAt } from '../../../../base/parsed.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import { pooledCache } from '../../../../model/logical/instance.ts';
 import type { Json } from '../../../../model/logical/request.ts';
-import type { Asking } from '../../jose/answer.ts';
+import type { FetchContext } from '../../jose/fetch.ts';
 import { encodeForm } from '../oidc/address.ts';
 import { hasInlineKey, type Workspace } from '../provider.ts';
 import { authorized, call, Rejected } from './pages.ts';
 
-/** Those that Vault requests, so that its domain-wide delegation stays valid. */
+/** The scopes that Vault requests, so that its domain-wide delegation stays valid. */
 const SCOPES = ['group', 'user'].map(
   (kind) => `https://www.googleapis.com/auth/admin.directory.${kind}.readonly`,
 );
@@ -24,7 +24,7 @@ const ACCOUNTS_URL = 'https://iamcredentials.googleapis.com/v1/projects/-/servic
 const LIFETIME_SECONDS = 3600;
 /** Google refuses an assertion from the future. */
 const SKEW_SECONDS = 10;
-/** A cached token outlasts the login that takes it. */
+/** A cached token must outlive the login that uses it. */
 const MARGIN_MS = 120_000;
 const CACHED_CHARACTERS_MAX = 1024 * 1024;
 
@@ -32,7 +32,7 @@ const tokensOf = pooledCache<GoogleToken>(CACHED_CHARACTERS_MAX);
 
 /** Runs `work` again with a new token if Google no longer accepts the cached one. */
 export async function withGoogleToken<T>(
-  external: Asking,
+  external: FetchContext,
   workspace: Workspace,
   work: (token: string) => Promise<T>,
 ): Promise<T> {
@@ -57,8 +57,11 @@ export async function withGoogleToken<T>(
   return work(fresh.token);
 }
 
-/** Undefined when none is configured. Throws Fault. */
-export async function serviceAccountKey(external: Asking, workspace: Workspace): Promise<Json | undefined> {
+/** Loads the service account key, or returns undefined if none is configured. Throws Fault. */
+export async function serviceAccountKey(
+  external: FetchContext,
+  workspace: Workspace,
+): Promise<Json | undefined> {
   const { serviceAccount } = workspace;
   if (serviceAccount === '') return undefined;
   const bytes: Bytes | undefined = hasInlineKey(workspace)
@@ -71,14 +74,14 @@ export async function serviceAccountKey(external: Asking, workspace: Workspace):
   );
 }
 
-function ambientOf({ outside }: Asking): AmbientGoogle {
+function ambientOf({ outside }: FetchContext): AmbientGoogle {
   if (outside.google !== undefined) return outside.google;
   throw new Fault(
     "this mount cannot use the server's Google credentials or files: set gsuite_service_account to the key itself",
   );
 }
 
-async function tokenOfKey(external: Asking, key: Json, { admin }: Workspace): Promise<GoogleToken> {
+async function tokenOfKey(external: FetchContext, key: Json, { admin }: Workspace): Promise<GoogleToken> {
   const { keys } = external.env.crypto;
   const pair = keys.read(textAt(key, 'private_key'));
   const privateKey = pair?.kind === 'rsa' ? pair.privateKey : undefined;
@@ -92,7 +95,7 @@ async function tokenOfKey(external: Asking, key: Json, { admin }: Workspace): Pr
   return redeem(external, url, assertion);
 }
 
-async function tokenOfServer(external: Asking, { principal, admin }: Workspace): Promise<GoogleToken> {
+async function tokenOfServer(external: FetchContext, { principal, admin }: Workspace): Promise<GoogleToken> {
   if (principal === '') return ambientOf(external).token(SCOPES);
   const { token } = await ambientOf(external).token(IAM_SCOPES);
   const account = ACCOUNTS_URL + encodeURIComponent(principal).replace('%40', '@');
@@ -106,13 +109,13 @@ async function tokenOfServer(external: Asking, { principal, admin }: Workspace):
   return redeem(external, TOKEN_URL, textAt(signed, 'signedJwt'));
 }
 
-function assertedClaims({ env }: Asking, iss: string, sub: string, aud: string): Json {
+function assertedClaims({ env }: FetchContext, iss: string, sub: string, aud: string): Json {
   const iat = Math.floor(env.clock.now() / 1000) - SKEW_SECONDS;
   return { iss, ...(sub && { sub }), aud, scope: SCOPES.join(' '), iat, exp: iat + LIFETIME_SECONDS };
 }
 
-/** RFC 7523, section 2.1. */
-async function redeem(external: Asking, url: string, assertion: string): Promise<GoogleToken> {
+/** Exchanges an assertion for an access token (RFC 7523, section 2.1). */
+async function redeem(external: FetchContext, url: string, assertion: string): Promise<GoogleToken> {
   const issued = await call(external, {
     method: 'POST',
     url,

@@ -1,8 +1,8 @@
-/** What a login asks the issuer's directory between its transactions. Only a token that has been validated gets this far. */
+/** Queries the issuer's directory between a login's transactions. Only a validated token gets this far. */
 import { sameJson } from '../../../../base/json.ts';
 import { statusForFailure } from '../../../../base/outage.ts';
 import { Fault, Refusal } from '../../../../base/refusal.ts';
-import type { Asking } from '../../jose/answer.ts';
+import type { FetchContext } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import { claimAt, claimSourceOf, userOf } from '../claims.ts';
 import { type Config, issuerOf } from '../config.ts';
@@ -20,7 +20,7 @@ type Lookup =
       readonly hasGroups: boolean;
     };
 
-/** Empty when the token says everything. */
+/** What was fetched from the directory. Empty if the token has everything. */
 export type Fetched = {
   readonly lookup?: Lookup;
   /** They replace the role's groups claim. */
@@ -28,9 +28,12 @@ export type Fetched = {
   readonly claims?: Claims;
 };
 
-/** Refusal 500 during an outage of the directory, and 400 when its answer is a refusal or incomplete. */
+/**
+ * Fetches the user's groups or claims. Throws Refusal 500 during a directory outage, and 400 if its response is an error or
+ * incomplete.
+ */
 export async function lookUp(
-  external: Asking,
+  external: FetchContext,
   config: Config,
   role: Role,
   claims: Claims,
@@ -55,7 +58,7 @@ export async function lookUp(
   };
 }
 
-/** Refusal 503, after which clients try again, when the role now needs something else than what was fetched. */
+/** Throws Refusal 503, which clients retry, if the role now needs something other than what was fetched. */
 export function checkFetched(config: Config, role: Role, claims: Claims, { lookup }: Fetched): void {
   if (!sameJson(lookup, lookupOf(config, role, claims)))
     throw new Refusal(503, 'the role was changed during the login; try again');

@@ -7,15 +7,15 @@ import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
 import { itemsAt, textAt } from '../../../../base/parsed.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { Json } from '../../../../model/logical/request.ts';
-import { ANSWER_MS_MAX, type Asking, answerOf, documentIfAny } from '../../jose/answer.ts';
+import { documentIfAny, FETCH_MS_MAX, type FetchContext, fetchWithRetries } from '../../jose/fetch.ts';
 import { parseAddress } from '../oidc/address.ts';
 
-/** As the service sent them. The last page has no `next`. */
+/** One page as the service sent it. The last page has no `next`. */
 type Page = { readonly items: unknown; readonly next: unknown };
 
 export type GroupPages = readonly (readonly string[])[];
 
-/** A final answer of the service. */
+/** An error response of the service that a retry would not change. */
 export class Rejected extends Fault {
   readonly status: number;
   readonly code: string;
@@ -36,22 +36,30 @@ const LIMITS = { ...JSON_FREE_FORM_LIMITS, exactNumbers: false };
 /** Google also throttles with status 403 ("Directory API: Limits and Quotas"). */
 const THROTTLED = ['userRateLimitExceeded', 'rateLimitExceeded', 'quotaExceeded'];
 
-/** The JSON object of a 200. Throws Outage when throttling outlasts the retries, and otherwise Fault. */
-export async function call(external: Asking, question: OutboundRequest): Promise<Json> {
-  const reply = await answerOf(external, { ...question, followsNoRedirect: true }, ANSWER_MS_MAX, mayPass);
+/**
+ * Sends a request and returns the JSON object of a 200 response. Throws Outage if throttling outlasts the retries, and otherwise
+ * Fault.
+ */
+export async function call(external: FetchContext, request: OutboundRequest): Promise<Json> {
+  const reply = await fetchWithRetries(
+    external,
+    { ...request, followsNoRedirect: true },
+    FETCH_MS_MAX,
+    isTransient,
+  );
   const body = reply.body.length === 0 ? undefined : documentIfAny(reply, LIMITS);
   if (reply.status === 200 && isObject(body) && body['error'] === undefined) return body;
   const code = textAt(body, 'error', 'code') || textAt(body, 'error');
   const words = textAt(body, 'error', 'message') || textAt(body, 'error_description');
   const outcome = reply.status === 200 ? 'a malformed response' : `status ${reply.status}`;
-  const message = [`${parseAddress(question.url)?.hostname} returned ${outcome}`, code, words]
+  const message = [`${parseAddress(request.url)?.hostname} returned ${outcome}`, code, words]
     .filter((part) => part !== '')
     .join(': ')
     .slice(0, REASON_CHARACTERS_MAX);
-  throw mayPass(reply) ? new Outage(message) : new Rejected(message, reply.status, code);
+  throw isTransient(reply) ? new Outage(message) : new Rejected(message, reply.status, code);
 }
 
-/** A GET with an access token, or with `body` a POST. */
+/** Builds a GET with an access token, or a POST if there is a `body`. */
 export function authorized(token: string, url: string, body?: Json): OutboundRequest {
   const authorization = `Bearer ${token}`;
   if (body === undefined) return { method: 'GET', url, headers: { authorization } };
@@ -59,7 +67,10 @@ export function authorized(token: string, url: string, body?: Json): OutboundReq
   return { method: 'POST', url, headers, body: JSON.stringify(body) };
 }
 
-/** The groups that each page adds. An item is a name, or has it in `field`. The first page has the cursor ''. */
+/**
+ * Fetches all pages, and returns the groups that each adds. An item is a name, or has it in `field`. The first page has the
+ * cursor ''.
+ */
 export async function groupPages(
   field: string,
   pageAt: (cursor: string) => Promise<Page>,
@@ -81,7 +92,7 @@ export async function groupPages(
   throw new Fault('the list of groups does not end');
 }
 
-/** Gives those that are new. */
+/** Adds `names` to `groups`, and returns those that were new. */
 export function addGroups(groups: Set<string>, names: readonly string[]): readonly string[] {
   if (names.includes('')) throw new Fault('the list of groups is malformed');
   const added = [...new Set(names)].filter((name) => !groups.has(name));
@@ -90,7 +101,7 @@ export function addGroups(groups: Set<string>, names: readonly string[]): readon
   return added;
 }
 
-function mayPass(reply: HttpReply): boolean {
+function isTransient(reply: HttpReply): boolean {
   if (reply.status !== 403) return isTransientStatus(reply.status);
   return itemsAt(documentIfAny(reply), 'error', 'errors').some((one) =>
     THROTTLED.includes(textAt(one, 'reason')),

@@ -2,7 +2,7 @@
 import { isObject } from '@holdfast/api/values';
 import { assert } from '../../../../base/assert.ts';
 import { Fault } from '../../../../base/refusal.ts';
-import type { Asking } from '../../jose/answer.ts';
+import type { FetchContext } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import { encodeForm } from '../oidc/address.ts';
 import type { Workspace } from '../provider.ts';
@@ -10,15 +10,15 @@ import { withGoogleToken } from './google-token.ts';
 import { addGroups, authorized, call, type GroupPages, groupPages } from './pages.ts';
 
 const DIRECTORY = 'https://admin.googleapis.com/admin/directory/v1';
-/** Of one login at a time. Google limits concurrent requests for the whole Workspace account. */
+/** The maximum concurrent calls of one login. Google limits concurrent requests for the whole Workspace account. */
 const CALLS_MAX = 4;
 
 /**
- * Their email addresses. As in Vault, a group has the depth at which a depth-first search, page by page, first finds it. The shortest
- * path would reach further groups, and so widen access after a migration.
+ * Returns the email addresses of the user's groups. As in Vault, a group has the depth at which a depth-first search, page by
+ * page, first finds it. The shortest path would reach further groups, and so widen access after a migration.
  */
 export function workspaceGroups(
-  external: Asking,
+  external: FetchContext,
   workspace: Workspace,
   user: string,
 ): Promise<readonly string[]> {
@@ -38,7 +38,11 @@ export function workspaceGroups(
 }
 
 /** One claim for each schema in which the user has values. */
-export async function workspaceClaims(external: Asking, workspace: Workspace, user: string): Promise<Claims> {
+export async function workspaceClaims(
+  external: FetchContext,
+  workspace: Workspace,
+  user: string,
+): Promise<Claims> {
   const query = encodeForm({
     projection: 'custom',
     customFieldMask: workspace.schemas,
@@ -53,7 +57,7 @@ export async function workspaceClaims(external: Asking, workspace: Workspace, us
 }
 
 function parentsOf(
-  external: Asking,
+  external: FetchContext,
   token: string,
   { domain }: Workspace,
   userKey: string,

@@ -1,4 +1,4 @@
-/** Web addresses and their parameters, read and written by the platform (WHATWG URL). Nothing here is asked. */
+/** URLs and their parameters, parsed and formatted by the platform (WHATWG URL). Nothing here does I/O. */
 type Parameters = {
   get(name: string): string | null;
   delete(name: string): void;
@@ -15,28 +15,28 @@ export type Address = {
 };
 
 declare const URL: { parse(text: string): Address | null };
-declare const URLSearchParams: new (members: Readonly<Record<string, string>>) => Parameters;
+declare const URLSearchParams: new (fields: Readonly<Record<string, string>>) => Parameters;
 
 export function parseAddress(text: string): Address | undefined {
   return URL.parse(text) ?? undefined;
 }
 
 /** `application/x-www-form-urlencoded`, in the order of the names; empty values are left out. */
-export function encodeForm(members: Readonly<Record<string, string | undefined>>): string {
-  const given = Object.entries(members).filter((entry): entry is [string, string] => Boolean(entry[1]));
+export function encodeForm(fields: Readonly<Record<string, string | undefined>>): string {
+  const given = Object.entries(fields).filter((entry): entry is [string, string] => Boolean(entry[1]));
   return new URLSearchParams(Object.fromEntries(given.sort(([a], [b]) => (a < b ? -1 : 1)))).toString();
 }
 
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
-/** Whether a token that is sent there is hidden from the network. */
+/** Whether a token sent to this URL is protected from eavesdropping. */
 export function isConfidential({ origin, hostname }: Address): boolean {
   return origin.startsWith('https://') || LOOPBACK.test(hostname);
 }
 
 /**
- * Whether the issuer may send browsers to `uri`. On the person's own machine any port will do, for a program listens where
- * it can (RFC 8252, section 7.3).
+ * Whether the issuer may redirect browsers to `uri`. On loopback any port is allowed, because a native app listens on whichever
+ * is free (RFC 8252, section 7.3).
  */
 export function isAllowedRedirect(uri: string, allowed: readonly string[]): boolean {
   const asked = parseAddress(uri);

@@ -1,7 +1,8 @@
 /**
  * auth/<mount>/oidc/auth_url.
  *
- * Anybody may ask, so an unfit redirect URI gives an empty address, as in Vault, and an outage a bare 500; the log says why.
+ * The endpoint is unauthenticated, so an invalid redirect URI gives an empty URL, as in Vault, and an outage a bare 500. The
+ * reason is logged.
  */
 import { jwtOidcAuthUrl } from '@holdfast/api/endpoints/jwt';
 import { toBase64Url, utf8 } from '../../../../base/bytes.ts';
@@ -11,7 +12,7 @@ import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import { type Context, route, withRole } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
-import { reasonOf } from '../../jose/answer.ts';
+import { reasonOf } from '../../jose/fetch.ts';
 import { type Config, hasBrowserLogins, issuerOf } from '../config.ts';
 import { discover } from '../discovery.ts';
 import { configOf, namedRole, requestedRole } from '../login.ts';
@@ -19,7 +20,7 @@ import type { Role } from '../role.ts';
 import { encodeForm, isAllowedRedirect, parseAddress } from './address.ts';
 import { begin, unguessable } from './started.ts';
 
-type Question = {
+type AuthUrlInput = {
   readonly config: Config;
   readonly name: string;
   readonly role: Role;
@@ -32,11 +33,17 @@ type Question = {
 const CLIENT_NONCE_MAX = 256;
 
 export const authUrlRoute = withRole(
-  route(jwtOidcAuthUrl, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
+  route(jwtOidcAuthUrl, {
+    update: withExternalCall({ prepare: prepareAuthUrl, call: buildAuthUrl, handle }),
+  }),
   requestedRole,
 );
 
-async function ask({ view, fields, request }: Context<typeof jwtOidcAuthUrl>): Promise<Question> {
+async function prepareAuthUrl({
+  view,
+  fields,
+  request,
+}: Context<typeof jwtOidcAuthUrl>): Promise<AuthUrlInput> {
   const config = await configOf(view);
   if (!hasBrowserLogins(config)) throw badRequest('OIDC login is not configured for this mount');
   const { redirect_uri: redirectUri = '', client_nonce: clientNonce = '' } = fields;
@@ -50,13 +57,13 @@ async function ask({ view, fields, request }: Context<typeof jwtOidcAuthUrl>): P
   return { config, name, role, redirectUri, clientNonce, remoteAddress };
 }
 
-async function reach(question: Question, external: ExternalContext): Promise<string> {
+async function buildAuthUrl(input: AuthUrlInput, external: ExternalContext): Promise<string> {
   try {
-    return await addressFor(question, external);
+    return await addressFor(input, external);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
-    const fields = { role: question.name, reason };
+    const fields = { role: input.name, reason };
     external.env.log.named('auth.oidc').write('warn', 'could not start an OIDC login', fields);
     if (failure instanceof Outage)
       throw new Refusal(OUTAGE_STATUS, 'the OIDC provider is unavailable; try again');
@@ -68,19 +75,19 @@ async function handle(_call: Context<typeof jwtOidcAuthUrl>, address: string): P
   return { data: { auth_url: address } };
 }
 
-/** Throws Fault when the role does not allow the redirect URI, or the issuer is not known. */
-async function addressFor(question: Question, external: ExternalContext): Promise<string> {
-  const { config, role, name, clientNonce, remoteAddress } = question;
+/** Builds the authorization URL. Throws Fault if the role does not allow the redirect URI, or discovery fails. */
+async function addressFor(input: AuthUrlInput, external: ExternalContext): Promise<string> {
+  const { config, role, name, clientNonce, remoteAddress } = input;
   const { env } = external;
-  const { bare, namespace } = withoutNamespace(question);
+  const { bare, namespace } = withoutNamespace(input);
   if (!isAllowedRedirect(bare, role.allowedRedirectUris ?? [])) {
     throw new Fault(`allowed_redirect_uris of the role lacks ${bare.slice(0, 200)}`);
   }
-  // The web interface names its own page; a posted answer has to come to this server.
+  // The web UI names its own page, but a form_post response must come to this server.
   const redirectUri = config.responseMode === 'form_post' ? bare.replace('ui/vault', 'v1') : bare;
   const { authorizationEndpoint } = await discover(external, issuerOf(external.instance, config));
   if (authorizationEndpoint === '') {
-    // Vault answers with the parameters alone, and there are clients that look for them.
+    // Vault returns the parameters alone, and some clients look for them.
     const reason = 'the discovery document has no authorization_endpoint';
     env.log
       .named('auth.oidc')
@@ -111,7 +118,7 @@ function challengeOf({ crypto }: Pick<Env, 'crypto'>, verifier: string): string 
 }
 
 /** A namespace may travel in the state instead of the redirect URI, so that issuers need to know one address only. */
-function withoutNamespace({ config, redirectUri }: Question): {
+function withoutNamespace({ config, redirectUri }: AuthUrlInput): {
   readonly bare: string;
   readonly namespace: string;
 } {

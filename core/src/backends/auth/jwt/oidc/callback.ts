@@ -1,8 +1,8 @@
 /**
  * auth/<mount>/oidc/callback.
  *
- * The client that began the login asks with what the issuer gave to the browser. With response mode "form_post" the browser
- * brings that here first, and then tells the page that began the login to ask.
+ * The client that started the login calls it with what the issuer gave the browser. With response mode "form_post", the browser
+ * first posts that here, and then signals the page that started the login to make the call.
  */
 
 import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
@@ -11,7 +11,7 @@ import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
-import { reasonOf } from '../../jose/answer.ts';
+import { reasonOf } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import { checkBoundCidrs } from '../../token-parameters.ts';
 import { claimAt } from '../claims.ts';
@@ -22,23 +22,23 @@ import { grantFor } from '../identity.ts';
 import { checkUnchanged } from '../login.ts';
 import { getRole, type Role } from '../role.ts';
 import { exchange, userInfo } from './exchange.ts';
-import { provenClaims } from './id-token.ts';
+import { verifiedClaims } from './id-token.ts';
 import { errorPage, postedPage } from './pages.ts';
 import { end, post, resume, type StartedLogin } from './started.ts';
 
 type Call = Context<typeof jwtOidcCallback>;
 
-/** Stands for the code that a browser posted before. */
+/** A placeholder for the code that a browser has already posted. */
 const POSTED = 'no_code';
 const NO_STATE =
   'Expired or missing OAuth state. A login attempt is single-use, and expires after 10 minutes or when the server restarts or fails over: start it again.';
 
 export const callbackRoute = route(jwtOidcCallback, {
-  read: withExternalCall({ prepare: ask, call: reach, handle }),
-  update: withExternalCall({ prepare: askPosted, call: reachPosted, handle: handlePosted }),
+  read: withExternalCall({ prepare: prepareCallback, call: verifyCallback, handle }),
+  update: withExternalCall({ prepare: preparePosted, call: storePosted, handle: handlePosted }),
 });
 
-type Question = {
+type CallbackInput = {
   readonly config: Config;
   readonly state: string;
   readonly code: string;
@@ -46,8 +46,8 @@ type Question = {
   readonly remoteAddress: string;
 };
 
-/** Claims that the issuer of this configuration proved. */
-type Finding = {
+/** Verified claims from the issuer of this configuration. */
+type VerifiedLogin = {
   readonly config: Config;
   readonly name: string;
   readonly claims: Claims;
@@ -62,7 +62,7 @@ function exchangeFailed(reason: string, status = 400): Refusal {
   return failed(`Error exchanging oidc code: "${reason}".`, status);
 }
 
-async function ask({ view, fields, request }: Call): Promise<Question> {
+async function prepareCallback({ view, fields, request }: Call): Promise<CallbackInput> {
   const config = await getConfig(view);
   if (config === undefined) throw failed('Could not load configuration');
   const { state = '', code = '', client_nonce: clientNonce = '' } = fields;
@@ -70,8 +70,8 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { config, state, code, clientNonce, remoteAddress };
 }
 
-async function reach(question: Question, external: ExternalContext): Promise<Finding> {
-  const { config, state, clientNonce, remoteAddress } = question;
+async function verifyCallback(input: CallbackInput, external: ExternalContext): Promise<VerifiedLogin> {
+  const { config, state, clientNonce, remoteAddress } = input;
   const login = end(external, state);
   if (login === undefined || !hasBrowserLogins(config)) throw failed(NO_STATE);
   if (login.clientNonce !== '' && login.clientNonce !== clientNonce) throw badRequest('invalid client_nonce');
@@ -80,7 +80,7 @@ async function reach(question: Question, external: ExternalContext): Promise<Fin
   checkBoundCidrs(role.token, remoteAddress);
   try {
     const discovery = await discover(external, issuerOf(external.instance, config));
-    return { config, name: login.role, ...(await claimsOf(external, question, login, role, discovery)) };
+    return { config, name: login.role, ...(await claimsOf(external, input, login, role, discovery)) };
   } catch (failure) {
     const reason = reasonOf(failure);
     // Clients repeat the request after a 500.
@@ -92,18 +92,25 @@ async function reach(question: Question, external: ExternalContext): Promise<Fin
 
 async function claimsOf(
   external: ExternalContext,
-  { config, code: given }: Question,
+  { config, code: given }: CallbackInput,
   login: StartedLogin,
   role: Role,
   discovery: Discovery,
-): Promise<Pick<Finding, 'claims' | 'fetched'>> {
+): Promise<Pick<VerifiedLogin, 'claims' | 'fetched'>> {
   const code = given === POSTED ? (login.posted?.code ?? '') : given;
   const posted = login.posted?.idToken ?? '';
   if (code === '' && posted === '') throw failed('No code or id_token received.');
   if (code !== '' && login.redeemed?.code !== code)
     login.redeemed = { code, ...(await exchange(external, config, discovery, login, code)) };
   const { idToken, accessToken } = (code !== '' && login.redeemed) || { idToken: posted, accessToken: '' };
-  const claims = await provenClaims(external, idToken, { config, discovery, role, login, accessToken, code });
+  const claims = await verifiedClaims(external, idToken, {
+    config,
+    discovery,
+    role,
+    login,
+    accessToken,
+    code,
+  });
   if (typeof claims === 'string') {
     throw code === '' ? badRequest(`Token verification failed. ${claims}`) : exchangeFailed(claims);
   }
@@ -120,7 +127,7 @@ async function claimsOf(
   return { claims: all, fetched };
 }
 
-/** A login does without what the issuer says besides, unless an outage withholds a claim that the role needs. */
+/** Adds the UserInfo claims. A login proceeds without them, unless an outage withholds a claim that the role needs. */
 async function moreClaims(
   external: ExternalContext,
   discovery: Discovery,
@@ -147,7 +154,7 @@ function lacksClaim({ userClaim, groupsClaim, boundClaims, claimMappings }: Role
 
 async function handle(
   { view, request }: Call,
-  { config: found, name, claims, fetched }: Finding,
+  { config: found, name, claims, fetched }: VerifiedLogin,
 ): Promise<Response> {
   const config = await getConfig(view);
   if (config === undefined) throw failed('Could not load configuration');
@@ -167,7 +174,7 @@ type Posted = {
   readonly idToken: string;
 };
 
-async function askPosted({ view, fields }: Call): Promise<Posted> {
+async function preparePosted({ view, fields }: Call): Promise<Posted> {
   const config = await getConfig(view);
   if (config === undefined) throw failed('Could not load configuration.');
   if (config.responseMode !== 'form_post') throw new Refusal(405, []);
@@ -175,7 +182,7 @@ async function askPosted({ view, fields }: Call): Promise<Posted> {
   return { state, code, idToken };
 }
 
-async function reachPosted({ state, code, idToken }: Posted, external: ExternalContext): Promise<boolean> {
+async function storePosted({ state, code, idToken }: Posted, external: ExternalContext): Promise<boolean> {
   return post(external, state, { code, idToken });
 }
 

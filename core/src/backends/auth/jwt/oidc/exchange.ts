@@ -1,4 +1,4 @@
-/** Asks the issuer for what a browser brought a code for (RFC 6749, section 4.1.3), and what else it knows of the person. */
+/** Exchanges an authorization code for tokens (RFC 6749, section 4.1.3), and fetches the user's UserInfo claims. */
 
 import { isTransientStatus } from '@holdfast/api/retry';
 import { toBase64, utf8 } from '../../../../base/bytes.ts';
@@ -6,13 +6,13 @@ import { Outage, statusFault } from '../../../../base/outage.ts';
 import { type HttpReply, type OutboundRequest, redactedUrl } from '../../../../base/outside.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import {
-  type Asking,
-  answerOf,
-  answerOfSingleUse,
   documentIfAny,
   documentOf,
-  membersOf,
-} from '../../jose/answer.ts';
+  type FetchContext,
+  fetchSingleUse,
+  fetchWithRetries,
+  objectFields,
+} from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import type { Config } from '../config.ts';
 import type { Discovery } from '../discovery.ts';
@@ -23,17 +23,17 @@ export type Exchanged = { readonly idToken: string; readonly accessToken: string
 
 type Refused = { readonly reason: string; readonly mayBeTheProof: boolean };
 
-/** Most logins can do without it. */
+/** The timeout for UserInfo. Most logins can do without it. */
 const USER_INFO_MS_MAX = 10_000;
 
 /**
- * Throws Fault with why the issuer gives nothing for the code.
+ * Exchanges the code for tokens. Throws Fault with the reason on failure.
  *
- * Discovery names the proofs of all clients, and an issuer may allow this client just one. So the secret goes the other way when
- * the first was refused, as from Vault.
+ * Discovery lists the authentication methods of all clients, and an issuer may allow this client only one. So if the first method
+ * is refused, the secret is sent by the other, as Vault does.
  */
 export async function exchange(
-  external: Asking,
+  external: FetchContext,
   config: Config,
   discovery: Discovery,
   login: StartedLogin,
@@ -50,7 +50,7 @@ export async function exchange(
   };
   const reasons = new Set<string>();
   for (const inForm of onlyInForm ? [true, false] : [false, true]) {
-    const reply = await answerOfSingleUse(external, questionFor(config, discovery, grant, inForm));
+    const reply = await fetchSingleUse(external, tokenRequest(config, discovery, grant, inForm));
     const answer = tokensIn(reply);
     if ('idToken' in answer) return answer;
     if (isTransientStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
@@ -60,7 +60,7 @@ export async function exchange(
   throw new Fault(`the issuer returned ${[...reasons].join(', then with ')}`);
 }
 
-function questionFor(
+function tokenRequest(
   { clientId, clientSecret }: Config,
   discovery: Discovery,
   grant: Readonly<Record<string, string>>,
@@ -81,14 +81,14 @@ function questionFor(
   };
 }
 
-/** Throws Fault for a success without the token. */
+/** Parses the token response. Throws Fault for a success without the token. */
 function tokensIn(reply: HttpReply): Exchanged | Refused {
   const {
     id_token: idToken,
     access_token: accessToken,
     error,
     error_description: description,
-  } = membersOf(reply.status === 200 ? documentOf(reply) : documentIfAny(reply));
+  } = objectFields(reply.status === 200 ? documentOf(reply) : documentIfAny(reply));
   if (reply.status !== 200 || typeof error === 'string') {
     const said = [error, description].filter((part) => typeof part === 'string').join(': ');
     return {
@@ -100,19 +100,19 @@ function tokensIn(reply: HttpReply): Exchanged | Refused {
   return { idToken, accessToken: typeof accessToken === 'string' ? accessToken : '' };
 }
 
-/** As a form would have it (RFC 6749, section 2.3.1). */
+/** Form-encodes a client credential (RFC 6749, section 2.3.1). */
 function encoded(text: string): string {
   return encodeForm({ x: text }).slice(2);
 }
 
-/** More claims of the same person. Throws Fault with why there are none. */
+/** Fetches the user's UserInfo claims. Throws Fault with the reason on failure. */
 export async function userInfo(
-  external: Asking,
+  external: FetchContext,
   { userinfoEndpoint, keys }: Discovery,
   accessToken: string,
   subject: unknown,
 ): Promise<Claims> {
-  const reply = await answerOf(
+  const reply = await fetchWithRetries(
     external,
     {
       method: 'GET',
@@ -124,7 +124,7 @@ export async function userInfo(
   );
   if (reply.status !== 200)
     throw statusFault(reply.status, `status ${reply.status} from ${redactedUrl(userinfoEndpoint)}`);
-  const claims = membersOf(documentOf(reply));
+  const claims = objectFields(documentOf(reply));
   if (claims['sub'] !== subject) throw new Fault('the response is for another subject');
   return claims;
 }

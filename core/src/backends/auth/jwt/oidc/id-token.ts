@@ -1,9 +1,9 @@
-/** What proves a login by browser: the token of the issuer about the person (OpenID Connect Core 1.0, section 3.1.3.7). */
+/** Validates the ID token of a browser login (OpenID Connect Core 1.0, section 3.1.3.7). */
 import { toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import type { DigestAlgorithm } from '../../../../base/crypto.ts';
 import type { Env } from '../../../../base/env.ts';
-import type { Asking } from '../../jose/answer.ts';
-import { unsigned } from '../../jose/key-set.ts';
+import type { FetchContext } from '../../jose/fetch.ts';
+import { signatureError } from '../../jose/key-set.ts';
 import { audiencesOf, type Leeways, NO_LEEWAYS, wrongClaim } from '../../jose/registered-claims.ts';
 import { type Claims, readToken } from '../../jose/signed-token.ts';
 import type { Config } from '../config.ts';
@@ -11,33 +11,38 @@ import type { Discovery } from '../discovery.ts';
 import type { Role } from '../role.ts';
 import type { StartedLogin } from './started.ts';
 
-/** Between the clocks of issuer and server, ms. */
+/** The allowed clock skew between issuer and server, ms. */
 const CLOCK_SKEW_MS = 60_000;
 
 /**
- * A token without `iat` and `nbf` holds at any time before its `exp`, as in Vault. The nonce proves that the issuer made it
- * for this login, so it is no older than that.
+ * A token without `iat` and `nbf` is valid at any time before its `exp`, as in Vault. The nonce proves that it was issued for
+ * this login, so it is no older than that.
  */
 const LEEWAYS: Leeways = { ...NO_LEEWAYS, notBeforeMs: Number.POSITIVE_INFINITY };
 
-export type Proof = {
+/** What an ID token is validated against. */
+export type IdTokenContext = {
   readonly config: Config;
   readonly discovery: Discovery;
   readonly role: Role;
   readonly login: StartedLogin;
-  /** Came along with the token; '' when it did not. */
+  /** The access token that came with the ID token, or ''. */
   readonly accessToken: string;
   readonly code: string;
 };
 
-/** The claims of a token that holds for this login, or why it does not. */
-export async function provenClaims(external: Asking, text: string, proof: Proof): Promise<Claims | string> {
+/** Returns the claims of a token that is valid for this login, or why it is invalid. */
+export async function verifiedClaims(
+  external: FetchContext,
+  text: string,
+  context: IdTokenContext,
+): Promise<Claims | string> {
   const token = readToken(text);
   if (typeof token === 'string') return token;
-  const { config, discovery, role, login } = proof;
+  const { config, discovery, role, login } = context;
   const algorithms = config.algorithms.length > 0 ? config.algorithms : ['RS256'];
   if (!algorithms.includes(token.algorithm)) return `id token signed with unsupported algorithm`;
-  const wrong = await unsigned(external, token, discovery.keys);
+  const wrong = await signatureError(external, token, discovery.keys);
   if (wrong !== undefined) return wrong;
   const { claims } = token;
   if (!claims['exp']) return 'the exp claim is missing';
@@ -46,12 +51,12 @@ export async function provenClaims(external: Asking, text: string, proof: Proof)
     wrongClaim(claims, { ...expected, issuer: discovery.issuer }, external.env.clock.now()) ??
     wrongParty(claims, config.clientId) ??
     wrongLogin(claims, login) ??
-    wrongHash(external.env, token.algorithm, claims, proof) ??
+    wrongHash(external.env, token.algorithm, claims, context) ??
     claims
   );
 }
 
-/** The token has to be for this client, and when it is for others too, has to say that this one asked for it. */
+/** Checks that this client is an audience and, if there are several, the authorized party. */
 function wrongParty(claims: Claims, clientId: string): string | undefined {
   const { sub, azp } = claims;
   if (typeof sub !== 'string' || sub === '') return 'the sub claim is missing';
@@ -79,12 +84,12 @@ const DIGESTS: Readonly<Record<string, DigestAlgorithm>> = {
   512: 'sha2-512',
 };
 
-/** The token may hold the first half of the hashes of what came with it. */
-function wrongHash(env: Env, algorithm: string, claims: Claims, proof: Proof): string | undefined {
+/** Checks the token's optional half-hashes of the code and the access token. */
+function wrongHash(env: Env, algorithm: string, claims: Claims, context: IdTokenContext): string | undefined {
   const digest = DIGESTS[algorithm.slice(2)];
   for (const [name, value] of [
-    ['at_hash', proof.accessToken],
-    ['c_hash', proof.code],
+    ['at_hash', context.accessToken],
+    ['c_hash', context.code],
   ] as const) {
     if (digest === undefined || value === '' || typeof claims[name] !== 'string') continue;
     const hash = env.crypto.digest(digest, utf8(value));

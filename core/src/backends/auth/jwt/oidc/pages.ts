@@ -1,9 +1,9 @@
-/** What a browser sees that brought the answer of an issuer here. */
+/** The HTML pages for a browser that posts an issuer's response here. */
 import { type Bytes, utf8 } from '../../../../base/bytes.ts';
 
 /**
- * Tells the page that began the login to end it. This is the message that the web interfaces of Vault wait for. A window that
- * was cut off from its opener says it on a channel.
+ * Returns a page that signals the window that started the login to finish it, with the message that Vault's web UIs wait for. A
+ * window that has lost its opener sends it on a channel.
  */
 export function postedPage(message: {
   readonly path: string;
@@ -31,7 +31,7 @@ function markupText(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }
 
-/** JSON in which nothing ends the script. */
+/** Returns JSON that is safe inside a script element. */
 function scriptText(value: unknown): string {
   return JSON.stringify(value)
     .replaceAll('<', '\\u003c')

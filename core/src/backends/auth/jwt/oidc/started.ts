@@ -11,52 +11,52 @@ import { ownerOfMount, type PoolSlot } from '../../../../model/logical/instance.
 
 export type StartedLogin = {
   readonly role: string;
-  /** Of the client that began it. */
+  /** The address of the client that started it. */
   readonly remoteAddress: string;
   readonly redirectUri: string;
-  /** What the token of the issuer has to repeat. */
+  /** The value that the ID token must repeat. */
   readonly nonce: string;
-  /** The secret of PKCE (RFC 7636); '' when no code is asked for. */
+  /** The PKCE secret (RFC 7636); '' if no code is requested. */
   readonly verifier: string;
-  /** What the client has to repeat; '' when it gave nothing. */
+  /** The value that the client must repeat; '' if it gave none. */
   readonly clientNonce: string;
-  /** Wall clock, ms: the person has to have logged in to the issuer since; 0 at any time. */
+  /** The user must have authenticated with the issuer after this wall-clock time, ms; 0 for any time. */
   readonly loggedInSince: number;
   /** What the browser posted. */
   readonly posted?: { readonly code: string; readonly idToken: string };
-  /** What the issuer gave for a code before an outage ended the request. It takes a code only once. */
+  /** The tokens for a code that was redeemed before an outage ended the request. The issuer accepts a code only once. */
   redeemed?: { readonly code: string; readonly idToken: string; readonly accessToken: string };
 };
 
 /** `mount` is a UUID: a state is valid only at the mount that issued it. */
-type Kept = StartedLogin & { readonly mount: string; readonly until: number };
+type PendingLogin = StartedLogin & { readonly mount: string; readonly until: number };
 
 type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 
 const LOGIN_MS_MAX = 10 * 60_000;
-/** Of all mounts together: far more than log in within that time. */
+/** The limit for all mounts together: far more than log in within that time. */
 const LOGINS_MAX = 50_000;
 
-const LOGINS_BY_STATE: PoolSlot<SharedCache<Kept>> = {
+const LOGINS_BY_STATE: PoolSlot<SharedCache<PendingLogin>> = {
   create: () => new SharedCache(LOGINS_MAX),
   evict: (logins, uuid) => logins.deleteOwner(uuid),
 };
 
-function keep({ instance }: Mount, state: string, login: Kept): void {
+function keep({ instance }: Mount, state: string, login: PendingLogin): void {
   instance.pool(LOGINS_BY_STATE).set(ownerOfMount(instance, login.remoteAddress), state, login);
 }
 
-function find({ env, instance }: Mount, state: string): Kept | undefined {
+function find({ env, instance }: Mount, state: string): PendingLogin | undefined {
   const login = instance.pool(LOGINS_BY_STATE).get(state);
   return login?.mount === instance.uuid && login.until > env.clock.monotonic() ? login : undefined;
 }
 
-/** An unpredictable text for an address. */
+/** Generates an unpredictable, URL-safe string. */
 export function unguessable(env: Env): string {
   return toBase64Url(env.entropy.bytes(32));
 }
 
-/** Keeps a login that begins, and gives its state. */
+/** Records a new login, and returns its state. */
 export function begin(at: Mount, login: StartedLogin): string {
   const { env, instance } = at;
   const state = `st_${unguessable(env)}`;
@@ -66,7 +66,7 @@ export function begin(at: Mount, login: StartedLogin): string {
   return state;
 }
 
-/** Keeps what the browser posted with a login that has begun; false when there is none. */
+/** Attaches what the browser posted to a started login. Returns false if there is none. */
 export function post(at: Mount, state: string, posted: StartedLogin['posted']): boolean {
   const key = stateOf(state);
   const login = find(at, key);
@@ -75,8 +75,8 @@ export function post(at: Mount, state: string, posted: StartedLogin['posted']): 
   return true;
 }
 
-/** The login of `state`, which is then over. */
-export function end(at: Mount, state: string): Kept | undefined {
+/** Removes and returns the login with this `state`. */
+export function end(at: Mount, state: string): PendingLogin | undefined {
   const key = stateOf(state);
   const login = find(at, key);
   if (login === undefined) return undefined;
@@ -84,12 +84,12 @@ export function end(at: Mount, state: string): Kept | undefined {
   return login;
 }
 
-/** Takes back `end`, for the rest of the login's time. */
-export function resume(at: Mount, state: string, login: Kept): void {
+/** Undoes `end`, for the login's remaining time. */
+export function resume(at: Mount, state: string, login: PendingLogin): void {
   keep(at, stateOf(state), login);
 }
 
-/** A state may come with the namespace that travelled in it. */
+/** Strips the namespace that a state may carry. */
 function stateOf(given: string): string {
   return given.trim().split(',', 1)[0] ?? '';
 }

@@ -1,4 +1,4 @@
-/** Waits for servers outside of this cluster, each for its own time at most. */
+/** HTTP requests to external servers, with a timeout and retries. */
 
 import { isTransientStatus, retryAfterMs } from '@holdfast/api/retry';
 import { isObject } from '@holdfast/api/values';
@@ -10,54 +10,55 @@ import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 
-/** Longest wait for one answer with its retries, ms: below what a whole login has. */
-export const ANSWER_MS_MAX = 25_000;
-/** They take 4 to 6 s. */
+/** The timeout for one request with its retries, ms. It is below that of a whole login. */
+export const FETCH_MS_MAX = 25_000;
+/** These retries take 4 to 6 s in total. */
 const RETRIES_MAX = 4;
 
-export type Asking = Pick<ExternalContext, 'instance' | 'env' | 'outside' | 'signal'>;
+/** The part of the external context that an outbound request needs. */
+export type FetchContext = Pick<ExternalContext, 'instance' | 'env' | 'outside' | 'signal'>;
 
 type Attempt = (signal: Signal) => Promise<HttpReply>;
 
 /**
- * The answer to a question that may be repeated; after the last retry it may still have a passing status. Throws Fault with a
- * reason that may be shown, also when it takes longer than `ms`.
+ * Sends an idempotent request, with retries. The last response may still have a transient error status. Throws Fault with a
+ * reason that may be shown, also if it takes longer than `ms`.
  */
-export function answerOf(
-  external: Asking,
-  question: OutboundRequest,
-  ms = ANSWER_MS_MAX,
-  mayPass = ({ status }: HttpReply): boolean => isTransientStatus(status),
+export function fetchWithRetries(
+  external: FetchContext,
+  request: OutboundRequest,
+  ms = FETCH_MS_MAX,
+  isTransient = ({ status }: HttpReply): boolean => isTransientStatus(status),
 ): Promise<HttpReply> {
-  const attempt: Attempt = (signal) => asked(external, { ...question, isRepeatable: true }, signal);
-  return despiteStatus(external, ms, mayPass, (signal) =>
+  const attempt: Attempt = (signal) => sendRequest(external, { ...request, isRepeatable: true }, signal);
+  return despiteStatus(external, ms, isTransient, (signal) =>
     attempt(signal).catch((failure: unknown) =>
       failure instanceof Unreachable ? attempt(signal) : Promise.reject(failure),
     ),
   );
 }
 
-/** The same for a question that works only once. It is repeated only when the server has turned it away. */
-export function answerOfSingleUse(external: Asking, question: OutboundRequest): Promise<HttpReply> {
+/** Like `fetchWithRetries`, for a request that works only once. It is retried only if the server turned it away. */
+export function fetchSingleUse(external: FetchContext, request: OutboundRequest): Promise<HttpReply> {
   return despiteStatus(
     external,
-    ANSWER_MS_MAX,
+    FETCH_MS_MAX,
     ({ status }) => status === 429 || status === 503,
-    (signal) => asked(external, question, signal),
+    (signal) => sendRequest(external, request, signal),
   );
 }
 
-/** One attempt at a question that may be repeated, for callers whose retries are a setting. */
-export function answerOnce(
-  external: Asking,
-  question: OutboundRequest,
-  ms = ANSWER_MS_MAX,
+/** Sends an idempotent request once, for callers with configurable retries. */
+export function fetchOnce(
+  external: FetchContext,
+  request: OutboundRequest,
+  ms = FETCH_MS_MAX,
 ): Promise<HttpReply> {
-  return within(external, ms, (signal) => asked(external, { ...question, isRepeatable: true }, signal));
+  return within(external, ms, (signal) => sendRequest(external, { ...request, isRepeatable: true }, signal));
 }
 
 function despiteStatus(
-  external: Asking,
+  external: FetchContext,
   ms: number,
   isRetried: (reply: HttpReply) => boolean,
   attempt: Attempt,
@@ -78,7 +79,7 @@ function despiteStatus(
   });
 }
 
-async function within(external: Asking, ms: number, work: Attempt): Promise<HttpReply> {
+async function within(external: FetchContext, ms: number, work: Attempt): Promise<HttpReply> {
   const scope = createScope(external.signal);
   const never = new Promise<never>(() => undefined);
   const late = external.env.timers.sleep(ms, scope.signal).then(
@@ -94,8 +95,12 @@ async function within(external: Asking, ms: number, work: Attempt): Promise<Http
   }
 }
 
-async function asked({ outside }: Asking, question: OutboundRequest, signal: Signal): Promise<HttpReply> {
-  const { caPem, ...others } = question;
+async function sendRequest(
+  { outside }: FetchContext,
+  request: OutboundRequest,
+  signal: Signal,
+): Promise<HttpReply> {
+  const { caPem, ...others } = request;
   const reply = outside.http({ ...others, ...(caPem && { caPem }) }, signal).catch((failure: unknown) => {
     const isFinal = failure instanceof Refusal || (failure instanceof Fault && !(failure instanceof Outage));
     throw isFinal ? failure : new Unreachable(failure instanceof Error ? failure.message : 'no response');
@@ -103,7 +108,7 @@ async function asked({ outside }: Asking, question: OutboundRequest, signal: Sig
   return orAborted(reply, signal);
 }
 
-/** The JSON document of an answer. Throws Fault when it is none. */
+/** Parses a response as JSON. Throws Fault if it is not JSON. */
 export function documentOf(reply: HttpReply, limits: JsonLimits = JSON_BODY_LIMITS): unknown {
   try {
     return parseJsonBody(reply.body, limits);
@@ -113,7 +118,7 @@ export function documentOf(reply: HttpReply, limits: JsonLimits = JSON_BODY_LIMI
   }
 }
 
-/** Undefined when it is no JSON: a gateway refuses with a page of its own. */
+/** Parses a response as JSON, or returns undefined: a gateway may send its own error page. */
 export function documentIfAny(reply: HttpReply, limits?: JsonLimits): unknown {
   try {
     return documentOf(reply, limits);
@@ -123,25 +128,25 @@ export function documentIfAny(reply: HttpReply, limits?: JsonLimits): unknown {
   }
 }
 
-/** The members of a JSON object; none of anything else. */
-export function membersOf(value: unknown): Readonly<Record<string, unknown>> {
+/** Returns the fields of a JSON object, or no fields for any other value. */
+export function objectFields(value: unknown): Readonly<Record<string, unknown>> {
   return isObject(value) ? { ...value } : {};
 }
 
-/** The document at an address. Throws Fault with why there is none. */
+/** Fetches the JSON document at a URL. Throws Fault with the reason on failure. */
 export async function documentAt(
-  external: Asking,
+  external: FetchContext,
   url: string,
   caPem: string,
   ms?: number,
 ): Promise<unknown> {
-  const reply = await answerOf(external, { method: 'GET', url, caPem }, ms);
+  const reply = await fetchWithRetries(external, { method: 'GET', url, caPem }, ms);
   if (reply.status !== 200)
     throw statusFault(reply.status, `status ${reply.status} from ${redactedUrl(url)}`);
   return documentOf(reply);
 }
 
-/** Why something failed, for people; undefined for what is no failure of the world outside. */
+/** Returns a readable reason for a failure of an external service, and undefined for any other error. */
 export function reasonOf(failure: unknown): string | undefined {
   return failure instanceof Fault ? failure.message : undefined;
 }
