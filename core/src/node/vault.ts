@@ -162,7 +162,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     unwrapAtPrimary: deps.unwrapAtPrimary,
     prober: deps.prober,
     pluginBinaries,
-    siteBinaries: () => pluginBinaries.ofSite(),
+    siteBinaries: () => pluginBinaries.siteBinaries(),
     nodeFacts: deps.nodeFacts,
     hookEdge: deps.hookEdge,
     witness: deps.witness,
@@ -190,7 +190,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     ...(deps.backupEdge && {
       logReaders: () => backups.logReaders(),
       backupChecks: () => backups.checks(),
-      healFromBackups: (signal) => backups.heal(signal),
+      repairFromBackups: (signal) => backups.heal(signal),
     }),
     ...(autopilot && { raftChecks: () => autopilot.checks() }),
     ...(deps.hostFacts && { hostFacts: deps.hostFacts }),

@@ -1,7 +1,8 @@
 /**
- * Requests that end an item which a failover or a restore has lost. They succeed, because an unattended client retries a refusal
- * forever. Invariants:
- * - An item that cannot have been lost is refused as Vault does. That includes a malformed identifier, and one that is in use elsewhere.
+ * Handles requests that delete or revoke an item which a failover or a restore has lost. They succeed, because an unattended
+ * client retries a refusal forever. Invariants:
+ * - An item that cannot have been lost is refused as Vault does. That includes a malformed identifier, and one that is in use
+ *   elsewhere.
  * - Such a success has a warning, because a typo looks the same.
  */
 
@@ -23,14 +24,17 @@ import { loadEpochs } from './performance/rows.ts';
 type Cluster = Pick<Context, 'epochs'> & { readonly tx: ReadTx };
 type Deletion = Cluster & Pick<Context, 'mount' | 'useFeature'>;
 
-/** Whether clients may hold items of `area` that this cluster has no trace of. A migrated one lacks what followed the source's snapshot. */
+/**
+ * Whether clients may hold items of `area` that this cluster has no trace of. A migrated cluster lacks the writes after the
+ * source's snapshot.
+ */
 export async function mayLackWrites(cluster: Cluster, area: StorageArea): Promise<boolean> {
   if (await mayHaveLost(cluster, area)) return true;
   return (await inNamespace(cluster.tx, undefined).get(featureKey('local-imported-tokens'))) !== undefined;
 }
 
 /** Whether the deletion of an unknown item may succeed. Older versions refuse it, and their put-back would ignore its mark. */
-export async function mayEndUnknown(call: Deletion): Promise<boolean> {
+export async function mayDeleteUnknown(call: Deletion): Promise<boolean> {
   if (!(await mayHaveLost(call, call.mount))) return mayLackWrites(call, call.mount);
   try {
     await call.useFeature(MARKS_FEATURE);
@@ -41,9 +45,9 @@ export async function mayEndUnknown(call: Deletion): Promise<boolean> {
   }
 }
 
-/** Answers the deletion of an unknown item. */
-export async function endUnknown(call: Deletion, kind: string, refusal: Refusal): Promise<Response> {
-  if (await mayEndUnknown(call)) return warned([lostWarning(kind)]);
+/** Responds to the deletion of an unknown item: with a warning if the item may have been lost, and otherwise with `refusal`. */
+export async function deleteUnknownItem(call: Deletion, kind: string, refusal: Refusal): Promise<Response> {
+  if (await mayDeleteUnknown(call)) return warned([lostWarning(kind)]);
   throw refusal;
 }
 
@@ -53,7 +57,7 @@ export function lostWarning(kind: string): string {
 
 /**
  * All other mounts of the same type that a request may have meant, nearest first. Only a root token gets those of other
- * namespaces, because a refusal tells that an item exists there.
+ * namespaces, because a refusal reveals that an item exists there.
  */
 export async function* siblingMounts({
   tx,
@@ -73,7 +77,7 @@ export async function* siblingMounts({
   }
 }
 
-/** Also after a switchover: the former primary may keep the set of a restore. */
+/** Whether stranded sets may exist. That includes after a switchover, because the former primary may keep the set of a restore. */
 export async function mayHaveStrandedSets({ tx, epochs }: Cluster): Promise<boolean> {
   const root = inNamespace(tx, undefined);
   return epochs().length > 1 || (await lastRestoreTime(root)) > 0 || (await loadEpochs(root)).length > 1;

@@ -29,13 +29,13 @@ import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
 import { examineNode } from './operations/doctor/node.ts';
 import { selfOf } from './operations/facts/peers.ts';
-import { snapshotOf } from './operations/facts/snapshot.ts';
+import { drSnapshotOf } from './operations/facts/snapshot.ts';
 import { sourceDetails } from './operations/facts/source.ts';
 import { createOperations } from './operations/operations.ts';
 import { drSecondariesOf } from './operations/status/topology.ts';
 import { surveyStranded } from './operations/stranded-survey.ts';
 import { promoteDirectly } from './operations/workflows/direct-promote.ts';
-import { follows } from './operations/workflows/steps.ts';
+import { isFollowingPrimary } from './operations/workflows/steps.ts';
 import { checkCluster } from './operations/workflows/workflows.ts';
 import type { NodeDeps } from './performance/deps.ts';
 import { disablingDr, enablingDr, promotingDr } from './performance/dr-commands.ts';
@@ -75,7 +75,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     identity: (setId) => dr.self.identity(setId),
     dr: createDrProtection(dr),
     versionGate,
-    drSecondaries: () => drSecondariesOf(snapshotOf(dr)),
+    drSecondaries: () => drSecondariesOf(drSnapshotOf(dr)),
     recordEvent: (...event) => operations.monitor.history.record(...event),
     treeStatus: () => operations.status.tree(),
   });
@@ -183,7 +183,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     restore: (options) => restorer.restore(options),
     restoreConverted: (options) => restorer.restoreConverted(options),
     authorizeDrOperation: (token, path, body, asked) =>
-      authorizeDrRequest(dr, { token, path, body, ...asked }, () => follows(dr)),
+      authorizeDrRequest(dr, { token, path, body, ...asked }, () => isFollowingPrimary(dr)),
     mayReadStatus: (caller) => mayReadStatus(dr.deps, caller, dr.state.role() === 'primary'),
     strandedSets: () => barrier.read(listStranded),
     strandedChanges: (id, from, limit) => barrier.read((tx) => readStranded(tx, id, from, limit)),

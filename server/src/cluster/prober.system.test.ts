@@ -11,8 +11,11 @@ import { after, test } from 'node:test';
 import { createServer as tlsServer } from 'node:tls';
 import { ALPN_DR, PROTOCOL_VERSION } from '@holdfast/core/replication/dr/protocol/frames';
 import { createSetCa } from '@holdfast/core/replication/link/enroll/ca';
-import { visitApi } from '@holdfast/core/replication/operations/doctor/api-port';
-import { type ClusterVisit, visitCluster } from '@holdfast/core/replication/operations/doctor/cluster-port';
+import { checkApiPort } from '@holdfast/core/replication/operations/doctor/api-port';
+import {
+  type ClusterCheckInput,
+  checkClusterPort,
+} from '@holdfast/core/replication/operations/doctor/cluster-port';
 import type { Findings } from '@holdfast/core/replication/operations/doctor/hops';
 import { testCertificates } from '../http/testing/certificates.ts';
 import { systemClock } from '../process/world.ts';
@@ -70,14 +73,14 @@ function complaints(findings: Findings): string {
 async function api(apiAddress: string, caCert = files.ca, by = clock): Promise<string> {
   const access = { apiAddress, caCert, caFile: '', caPath: '', clientCertPem: '', clientKeyPem: '' };
   return complaints(
-    (await visitApi({ mode: 'dr', prober, clock: by, access, token: undefined, ownClusterId: 'own' }))
+    (await checkApiPort({ mode: 'dr', prober, clock: by, access, token: undefined, ownClusterId: 'own' }))
       .findings,
   );
 }
 
-async function cluster(address: string, more: Partial<ClusterVisit> = {}): Promise<string> {
+async function cluster(address: string, more: Partial<ClusterCheckInput> = {}): Promise<string> {
   return complaints(
-    await visitCluster({
+    await checkClusterPort({
       prober,
       now: Date.now(),
       address,

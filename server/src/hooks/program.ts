@@ -6,7 +6,7 @@ import type { HookEvent } from '@holdfast/api/hooks';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { orAborted } from '@holdfast/core/base/scope';
-import type { Outcome } from '@holdfast/core/replication/operations/hooks/edge';
+import type { HookOutcome } from '@holdfast/core/replication/operations/hooks/edge';
 import type { ExecHookConfig } from '../config/hook-stanza.ts';
 import { tryCloseAllOnExec } from '../process/close-on-exec.ts';
 import { killGroup } from '../process/guard.ts';
@@ -17,14 +17,14 @@ const PASSED = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR'];
 /** A process that the program leaves in the background may keep its output open. */
 const DRAIN_MS_MAX = 200;
 
-export function runProgram(config: ExecHookConfig, event: HookEvent, signal: Signal): Promise<Outcome> {
+export function runProgram(config: ExecHookConfig, event: HookEvent, signal: Signal): Promise<HookOutcome> {
   return run(config, event, signal).catch((error: unknown) => ({
     error: 'the program could not be started',
     output: messageOf(error),
   }));
 }
 
-async function run(config: ExecHookConfig, event: HookEvent, signal: Signal): Promise<Outcome> {
+async function run(config: ExecHookConfig, event: HookEvent, signal: Signal): Promise<HookOutcome> {
   tryCloseAllOnExec();
   const child = spawn(config.program, config.args, { env: environmentOf(config, event), detached: true });
   await once(child, 'spawn');

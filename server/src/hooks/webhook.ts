@@ -10,7 +10,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { Outcome } from '@holdfast/core/replication/operations/hooks/edge';
+import type { HookOutcome } from '@holdfast/core/replication/operations/hooks/edge';
 import type { HttpHookConfig } from '../config/hook-stanza.ts';
 import { streamed } from '../outside/exchange.ts';
 import { keyPair } from '../outside/key-pair.ts';
@@ -26,7 +26,7 @@ export async function postEvent(
   event: HookEvent,
   nowMs: number,
   signal: Signal,
-): Promise<Outcome> {
+): Promise<HookOutcome> {
   try {
     const { key, tls } = readCredentials(config);
     const url = new URL(config.url);

@@ -1,7 +1,7 @@
 /** The receiver of every cluster's hook. It fails some calls, before or after it has taken their event. */
 import { HOOK_EVENT_TYPES, type HookEvent } from '@holdfast/api/hooks';
 import type { Signal } from '@holdfast/core/base/env';
-import type { HookEdge, Outcome } from '@holdfast/core/replication/operations/hooks/edge';
+import type { HookEdge, HookOutcome } from '@holdfast/core/replication/operations/hooks/edge';
 import type { Process } from './process.ts';
 import type { Random } from './random.ts';
 
@@ -23,7 +23,7 @@ export class HookReceiver {
   seenFrom(site: string, process: Process): HookEdge {
     let failed = '';
     const run = (event: HookEvent, signal: Signal) =>
-      new Promise<Outcome>((resolve) => {
+      new Promise<HookOutcome>((resolve) => {
         // Only an outage fails an event twice in a row, so that its delivery is bounded.
         const fails = this.isDown || (failed !== event.id && this.#random.chance(FAILURE_CHANCE));
         if (fails) failed = event.id;

@@ -12,7 +12,7 @@ import type { Env } from '../../base/env.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { holdsPin } from '../link/enroll/registry.ts';
 import type { TlsMaterial } from '../link/network.ts';
-import { linkWithPin, materialOf } from '../link/primary-link.ts';
+import { clientMaterialOf, linkWithPin } from '../link/primary-link.ts';
 import { listSecondaries } from './known-secondaries.ts';
 import type { RoleStore } from './role-store.ts';
 import type { Handover, Link } from './rows.ts';
@@ -167,7 +167,7 @@ export class Forwarding {
     return {
       apiAddress: link.primaryApiAddress,
       address: contact.address,
-      material: materialOf(link),
+      material: clientMaterialOf(link),
       pin: link.primaryPin,
     };
   }

@@ -159,6 +159,10 @@ export async function mayReadStatus(
   });
 }
 
+/**
+ * Whether `acl` grants the operation, directly or through `WORKFLOW_GRANTS`. A rule that names the workflow, or grants it under
+ * constraints that this request breaks, takes precedence.
+ */
 export function isGranted(acl: Acl, question: AccessQuestion, sudo: boolean): boolean {
   const grants = (asked: AccessQuestion) => {
     const answer = acl.decide(asked);

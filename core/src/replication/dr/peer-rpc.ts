@@ -23,7 +23,7 @@ import type { ActivationPayload } from '../link/enroll/activation.ts';
 import { expectFrame } from '../link/frames/channel.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Connection, ReplicationNetwork } from '../link/network.ts';
-import { addressesOf, materialOf, type PrimaryLink } from '../link/primary-link.ts';
+import { addressesOf, clientMaterialOf, type PrimaryLink } from '../link/primary-link.ts';
 import { openSalted, type SaltedKeys, sealSalted } from '../link/salted-aead.ts';
 import { ALPN_DR, type Channel, channelOver } from './protocol/frames.ts';
 import type { RpcFrame } from './protocol/handshake.ts';
@@ -146,7 +146,7 @@ export async function callPrimary<R extends PeerRequest>(
   request: R,
   signal: Signal,
 ): Promise<PeerResponses[R['kind']]> {
-  const options = { material: materialOf(link), alpn: ALPN_DR, timeoutMs: CONNECT_MS_MAX };
+  const options = { material: clientMaterialOf(link), alpn: ALPN_DR, timeoutMs: CONNECT_MS_MAX };
   let failure: unknown;
   for (const address of addressesOf(link)) {
     const connection = await deps.network.connect(address, options, signal).catch((error: unknown) => {

@@ -9,7 +9,7 @@ import { ENROLL_TEXT } from './enroll/texts.ts';
 import { FrameChannel } from './frames/channel.ts';
 import type { AnyFrame, FrameCodec } from './frames/codec.ts';
 import { type Connection, NotServing, type ReplicationNetwork, UnknownAuthority } from './network.ts';
-import { addressesOf, materialOf, type PrimaryLink, retiredLinks } from './primary-link.ts';
+import { addressesOf, clientMaterialOf, type PrimaryLink, retiredLinks } from './primary-link.ts';
 
 /** How long to wait for an address before also dialling the next one, in ms. */
 const NEXT_ADDRESS_MS = 500;
@@ -68,7 +68,7 @@ export async function dial<F extends AnyFrame, Welcome>(
   for (const address of addresses) {
     if (signal.aborted) throw signal.reason;
     try {
-      const options = { material: materialOf(link), alpn: protocol.alpn, timeoutMs: CONNECT_MS_MAX };
+      const options = { material: clientMaterialOf(link), alpn: protocol.alpn, timeoutMs: CONNECT_MS_MAX };
       const connection = await network.connect(address, options, signal);
       return await handshakeOver(env, link, protocol, connection, address, signal);
     } catch (error) {

@@ -1,7 +1,7 @@
 /** Counts bytes over the last `spanMs`. */
 import type { Clock } from '../../base/env.ts';
 
-/** What is added within this time shares one sample. */
+/** Bytes that are added within this time share one sample. */
 const SAMPLE_MS = 25;
 
 export class Meter {
@@ -22,7 +22,7 @@ export class Meter {
     while (time - (this.#samples[0]?.time ?? time) > this.#spanMs) this.#samples.shift();
   }
 
-  /** `ms` is at most the span. */
+  /** Returns the bytes of the last `ms`, which is at most the span. */
   within(ms: number): number {
     const since = this.#clock.monotonic() - ms;
     const first = this.#samples.findLastIndex(({ time }) => time < since) + 1;

@@ -15,14 +15,17 @@ export type TlsMaterial = {
   readonly identity: Certificate;
   /** DER of the one CA that must have signed the peer's certificate. */
   readonly authority: Bytes;
-  /** What a listener presents instead to a caller that trusts one of their CAs. Such a caller may have stolen its certificate. */
+  /**
+   * Retired material, which a listener presents instead to a caller that trusts one of its CAs. Such a caller may have stolen its
+   * certificate.
+   */
   readonly retired?: readonly TlsMaterial[] | undefined;
 };
 
 /** The peer was reached, and has no certificate from the CA that the caller trusts. */
 export class UnknownAuthority extends Fault {}
 
-/** The peer was reached, and does not serve the protocol now. Every healthy standby node answers so. */
+/** The peer was reached, and does not serve the protocol now. Every healthy standby node responds this way. */
 export class NotServing extends Fault {}
 
 /** What a listener presents to a caller that `trusts` one CA. */
@@ -32,9 +35,9 @@ export function materialFor(material: TlsMaterial, trusts: (authority: Bytes) =>
 
 /** Memory that a connection reuses for large frames. A frame that is sent from it is recycled by the connection. */
 export interface FrameBuffers {
-  /** With any content. Undefined for a length that is not worth it. */
+  /** Returns an uninitialized buffer, or undefined for a length that is not worth pooling. */
   take(length: number): Bytes | undefined;
-  /** Nobody reads the received frame that `part` is of any more. Other memory is ignored. */
+  /** Releases the received frame that contains `part`, which must not be read again. Other memory is ignored. */
   recycle(part: Bytes): void;
 }
 
@@ -44,7 +47,7 @@ export interface Connection {
   /** DER of the peer's leaf certificate. */
   readonly peerCertificate: Bytes;
   readonly buffers?: FrameBuffers;
-  /** Resolves when the frame is queued and there is room for another; rejects with Fault once closed. */
+  /** Resolves when the frame is queued and the connection can accept another; rejects with Fault once closed. */
   send(frame: Bytes): Promise<void>;
   /** The next frame, or undefined when the connection has ended. One caller at a time. */
   receive(): Promise<Bytes | undefined>;
@@ -52,7 +55,10 @@ export interface Connection {
   hasFrame(): boolean;
   /** Ends both directions. Idempotent. */
   close(): void;
-  /** Payload bytes that the network has taken and delivered so far. Both grow within a large frame, which tells a slow link from a dead one. */
+  /**
+   * Payload bytes that the network has taken and delivered so far. Both grow within a large frame, which distinguishes a slow
+   * link from a dead one.
+   */
   readonly bytesSent: number;
   readonly bytesReceived: number;
 }

@@ -46,7 +46,7 @@ export function retiredLinks<L extends PrimaryLink>(link: L): readonly L[] {
   return (link.retired ?? []).map((retired) => ({ ...link, ...retired, retired: undefined }));
 }
 
-/** `link` with the credentials under which its primary has, or had, the key `pin`. */
+/** Returns `link` with the credentials under which its primary has, or had, the key `pin`. */
 export function linkWithPin<L extends PrimaryLink>(
   link: L | undefined,
   pin: string | undefined,
@@ -54,7 +54,10 @@ export function linkWithPin<L extends PrimaryLink>(
   return link && [link, ...retiredLinks(link)].find(({ primaryPin }) => primaryPin === pin);
 }
 
-/** `link` with the credentials of `other`, if a renewal has replaced its own by those. A stale copy must not bring them back. */
+/**
+ * Returns `link` with the credentials of `other`, if a renewal has replaced its own with those. A stale copy must not restore the
+ * old ones.
+ */
 export function withRenewalOf<L extends PrimaryLink>(link: L, other: PrimaryLink | undefined): L {
   if (!other?.retired?.some(({ identity }) => identity.certificate === link.identity.certificate))
     return link;
@@ -73,6 +76,6 @@ export function addressesOf(link: PrimaryLink): readonly string[] {
 }
 
 /** The secondary's client certificate, and the CA that must have signed the primary's. */
-export function materialOf(link: Pick<PrimaryLink, 'authority' | 'identity'>): TlsMaterial {
+export function clientMaterialOf(link: Pick<PrimaryLink, 'authority' | 'identity'>): TlsMaterial {
   return { identity: loadCertificate(link.identity), authority: loadBytes(link.authority) };
 }

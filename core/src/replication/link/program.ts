@@ -45,12 +45,12 @@ export const ABILITIES: Abilities = {
 /** Releases that read an older format have only the Shamir seal. */
 export const AUTO_UNSEAL_FORMAT = 3;
 
-/** Two releases call themselves 0.1.0 and send no abilities. The first uses protocol version 1, the second 3. */
+/** Returns a peer's abilities. Two releases call themselves 0.1.0 and send none: the first uses protocol version 1, the second 3. */
 export function abilitiesOf({ version, abilities }: Greeting): Abilities {
   return abilities ?? (version < 3 ? FORMAT_1 : FORMAT_2);
 }
 
-/** Why a node or secondary is refused. */
+/** The message for refusing a node or secondary that lacks features. */
 export function tooOldText(who: string, lacking: Features): string {
   return `this cluster uses features that the version of ${who} lacks (${lacking.join(', ')}): upgrade it`;
 }
@@ -65,7 +65,7 @@ export function buildOf(config: { readonly version: string; readonly build?: str
   return config.build ?? config.version;
 }
 
-/** `0.2.0` of `0.2.0-dev+1a2b3c4d`. */
+/** Extracts `0.2.0` from `0.2.0-dev+1a2b3c4d`. */
 export function versionOf(build: string): string {
   return build.replace(/[-+ ].*/s, '');
 }

@@ -1,6 +1,6 @@
 /**
- * The requests that wait for a response on one connection. A response is matched by its kind and its ID, and in order where it
- * has none. Every request ends with its response, with the failure to send it, or with the connection. None is sent twice.
+ * The requests that wait for a response on one connection. A response is matched by its kind and its ID, or by order if it has no
+ * ID. Every request ends with its response, with the failure to send it, or with the connection. None is sent twice.
  */
 import { MalformedFrame } from './frames/wire.ts';
 
@@ -17,8 +17,11 @@ export class Requests<Response extends AnyResponse> {
   readonly #waiting = new Map<string, Waiting[]>();
   #closedBy: Error | undefined;
 
-  /** Resolves with the response, or with its last part when there are several: `onPart` gets every part, and the reader waits for it. */
-  ask<K extends Response['kind']>(
+  /**
+   * Sends a request and resolves with the response, or with its last part if there are several. `onPart` receives every part, and
+   * the reader waits for it.
+   */
+  request<K extends Response['kind']>(
     expected: { readonly kind: K; readonly id?: number },
     send: () => Promise<void>,
     onPart?: (part: Extract<Response, { readonly kind: K }>) => Promise<void>,

@@ -1,6 +1,7 @@
 /**
- * Tells credentials and peers from before a root key rotation from those after it. The lineage key never changes, so that any two
- * clusters of a set can talk, and whoever had an old root key has it too. A key proof shows that its sender has a later one.
+ * Distinguishes credentials and peers from before a root key rotation from those after it. The lineage key never changes, so that
+ * any two clusters of a replication set can communicate, and any holder of an old root key has it too. A key proof shows that its
+ * sender has a later root key.
  */
 
 import { type Bytes, concat, equalConstantTime, utf8 } from '../../base/bytes.ts';
@@ -20,12 +21,18 @@ export function rotationsOf(barrier: Keys): readonly string[] {
   return [id, ...retired].slice(0, -1);
 }
 
-/** The ID of the root key. Undefined if it was never rotated, as in the stored credentials of that time. */
+/**
+ * The ID of the current root key. Undefined if it was never rotated, as in credentials that were stored before the first
+ * rotation.
+ */
 export function rotationOf(barrier: Keys): string | undefined {
   return rotationsOf(barrier)[0];
 }
 
-/** One for each recent root key, because the receiver may have missed rotations. Undefined before the first rotation. */
+/**
+ * Returns one key proof for each recent root key, because the receiver may have missed rotations. Undefined before the first
+ * rotation.
+ */
 export function keyProofsOf(
   barrier: Keys,
   statement: Bytes,

@@ -19,7 +19,7 @@ export function sealSalted(keys: SaltedKeys, message: object, aad: Bytes): Salte
   return { salt, sealed };
 }
 
-/** Undefined unless the message was sealed with the same keys and `aad`. */
+/** Decrypts a message. Returns undefined unless it was sealed with the same keys and `aad`. */
 export function openSalted<T>(keys: SaltedKeys, { salt, sealed }: Salted, aad: Bytes): T | undefined {
   const plain = keyOf(keys, salt).open(new Uint8Array(NONCE_BYTES), sealed, aad);
   // Only `sealSalted` with this label and MAC key produces what decrypts here.

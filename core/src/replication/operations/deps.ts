@@ -26,7 +26,7 @@ export type HostFacts = {
   readonly disk?: { readonly freeBytes: number } | undefined;
 };
 
-/** What the node runs with. Only the doctor shows it, to a caller with a token. */
+/** The node's effective settings. Only the doctor shows them, to a caller with a token. */
 export type NodeFacts = {
   readonly settings: readonly (Setting & { readonly isSecret: boolean })[];
   readonly certificates: HostFacts['certificates'];
@@ -42,7 +42,7 @@ export type ConfigChanges = { readonly reload: readonly string[]; readonly resta
 
 /** No cause quotes the value of a setting. */
 export type ConfigFacts = {
-  /** Of the last reload. `time` is ms since 1970. */
+  /** Set if the last reload failed. `time` is in ms since 1970. */
   readonly failedReload: { readonly time: number; readonly cause: string } | undefined;
   readonly disk:
     | ({ readonly kind: 'usable' } & ConfigChanges)
@@ -58,13 +58,13 @@ export type OperationsDeps = {
   readonly backupChecks?: () => readonly Check[];
   readonly pluginBinaries?: PluginBinaries;
   /** Repairs damaged entries from the backups, and returns how many. */
-  readonly healFromBackups?: (signal: Signal) => Promise<number>;
+  readonly repairFromBackups?: (signal: Signal) => Promise<number>;
   readonly auditDevices?: () => readonly DeviceState[];
   /** Whether performance replication has this server's cluster port open. */
   readonly performanceListens?: () => boolean;
   /** No audit device without a filter could be opened on this secondary. */
   readonly auditProbeFailed?: () => void;
-  /** Writes a test line, in bounded time. False if no device that would log an ordinary request takes it. */
+  /** Writes a test line, in bounded time. Resolves with false if no device that would log an ordinary request accepts it. */
   readonly takesAuditLine?: () => Promise<boolean>;
   /** Absent outside of a Raft cluster. */
   readonly raftChecks?: () => readonly Check[];

@@ -15,7 +15,7 @@ export function publishValues(metrics: Metrics, kind: ReplicationKind, values: G
     metrics.gauge(`vault.replication.${kind}.${name}`, Number(value ?? UNKNOWN));
 }
 
-/** The worst state of all `checks`, and of those with each of the `names`. */
+/** Publishes the worst state of all `checks`, and of those with each of the `names`. */
 export function publishChecks(
   metrics: Metrics,
   kind: ReplicationKind,

@@ -8,12 +8,12 @@ import { FailoverDriver } from './auto-failover/driver.ts';
 import type { OperationsDeps } from './deps.ts';
 import { FormerPrimaryTracker } from './facts/former-primary.ts';
 import { PeerRegistry } from './facts/peer-registry.ts';
-import { snapshotOf } from './facts/snapshot.ts';
+import { drSnapshotOf } from './facts/snapshot.ts';
 import { atStart, changesBetween } from './history/changes.ts';
 import { type ClusterHistory, HistoryRecorder } from './history/history.ts';
 import { observationOf } from './history/observation.ts';
 import { Hooks } from './hooks/hooks.ts';
-import { Healer } from './maintenance/healer.ts';
+import { DamageRepairer } from './maintenance/damage-repairer.ts';
 import { MerkleChecker } from './maintenance/merkle-check.ts';
 import { Reindexer } from './maintenance/reindex.ts';
 import { Scrubber } from './maintenance/scrubber.ts';
@@ -48,14 +48,14 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const { env, barrier } = dr.deps;
   const history = new HistoryRecorder(env, barrier, {
     prefix: 'own/replication/dr/history/',
-    observe: () => observationOf(snapshotOf(dr)),
+    observe: () => observationOf(drSnapshotOf(dr)),
     changesBetween,
     atStart,
   });
   const peers = new PeerRegistry(dr);
   const hooks = new Hooks(dr, performance, deps.hookEdge);
   const formerPrimary = new FormerPrimaryTracker(dr);
-  const merkle = new MerkleChecker(dr, new Healer(dr, performance, deps));
+  const merkle = new MerkleChecker(dr, new DamageRepairer(dr, performance, deps));
   const reindexer = new Reindexer(dr, performance, merkle);
   const scrubber = new Scrubber(dr, merkle);
   const readiness = new ReadinessChecker(dr, { ...deps, performanceListens: () => performance.listens() });

@@ -10,15 +10,16 @@ import { ownStrandedRows, type StrandedRows, setsIn } from '../skeleton/stranded
 import type { StrandedSet } from '../skeleton/stranded/set.ts';
 import { recordStrandedCount } from './facts/former-primary.ts';
 
-export type KeptSet = {
+/** A stranded set, and the cluster that holds it. */
+export type LocatedStrandedSet = {
   readonly set: StrandedSet;
-  /** Id of the secondary; '' for this cluster. */
+  /** The ID of the secondary that holds the set; '' for this cluster. */
   readonly keeper: string;
   readonly rows: StrandedRows;
 };
 
 export type StrandedSurvey = {
-  readonly sets: readonly KeptSet[];
+  readonly sets: readonly LocatedStrandedSet[];
   readonly unreachable: readonly { readonly secondary: string; readonly reason: string }[];
   /** This cluster was promoted after a crash, and the former primary has not yet reported its stranded writes. */
   readonly awaitsFormerPrimary: boolean;
@@ -26,7 +27,7 @@ export type StrandedSurvey = {
   readonly lacksReportedSet: boolean;
 };
 
-/** A quarantined set is included only by its whole ID. */
+/** Lists the stranded sets. A quarantined set is included only if its full ID is given. */
 export async function surveyStranded(
   dr: Dr,
   performance: Performance,
@@ -80,6 +81,6 @@ async function keptBy(
   keeper: string,
   rows: StrandedRows,
   quarantinedId: string | undefined,
-): Promise<KeptSet[]> {
+): Promise<LocatedStrandedSet[]> {
   return (await setsIn(rows, quarantinedId)).map((set) => ({ set, keeper, rows }));
 }

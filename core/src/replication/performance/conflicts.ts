@@ -1,4 +1,7 @@
-/** What is out of reach on this cluster: hidden by a local mount or device, or retained. The status needs no token, so it is cached. */
+/**
+ * Lists what is inaccessible on this cluster: hidden by a local mount or device, or retained. The status needs no token, so the
+ * list is cached.
+ */
 
 import type { LocalConflict, RetainedData } from '@holdfast/api/performance-status';
 import { paceOf } from '../../base/pace.ts';
@@ -12,7 +15,7 @@ import { IDS } from '../../model/namespaces/registry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { PerformanceDeps } from './deps.ts';
 
-type OutOfReach = {
+type Inaccessible = {
   readonly conflicts?: readonly LocalConflict[];
   readonly retained?: readonly RetainedData[];
 };
@@ -22,13 +25,13 @@ const LISTED_MAX = 100;
 export class Conflicts {
   readonly #deps: Pick<PerformanceDeps, 'env' | 'barrier'>;
   /** The ledger is watched only while there is a list. */
-  #cached: { readonly list: Promise<OutOfReach>; readonly unwatch: (() => void)[] } | undefined;
+  #cached: { readonly list: Promise<Inaccessible>; readonly unwatch: (() => void)[] } | undefined;
 
   constructor(deps: Pick<PerformanceDeps, 'env' | 'barrier'>) {
     this.#deps = deps;
   }
 
-  async list(): Promise<OutOfReach> {
+  async list(): Promise<Inaccessible> {
     const { barrier } = this.#deps;
     this.#cached ??= {
       unwatch: [
@@ -50,7 +53,7 @@ export class Conflicts {
     this.#cached = undefined;
   }
 
-  async #find(tx: ReadTx): Promise<OutOfReach> {
+  async #find(tx: ReadTx): Promise<Inaccessible> {
     const found: LocalConflict[] = [];
     for (const { shared, local } of await auditConflicts(tx))
       found.push({ kind: 'audit-device', path: shared.path, local_path: local.path, reason: 'path' });

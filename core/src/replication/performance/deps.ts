@@ -13,7 +13,7 @@ import type { DrProtection } from '../dr/protection.ts';
 import type { Identity } from '../link/identity.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 
-/** Work that a secondary asks of its primary. */
+/** A call from a secondary to its primary. */
 export type PeerCall = {
   readonly name: string;
   readonly body: Json;
@@ -26,7 +26,10 @@ export type PeerCall = {
 export type PerformanceHooks = {
   /** Writes what a new secondary does not get from its primary, such as the cubbyhole mount. May be retried. */
   prepareSecondary(tx: Tx): Promise<void>;
-  /** Revokes the leases and tokens below a mount's path: `leasesMax` within `tx`, the rest afterwards. False for none. `moved` is the mount, if it still exists. */
+  /**
+   * Revokes the leases and tokens below a mount's path: `leasesMax` within `tx`, the rest afterwards. Returns false if there are
+   * none. `moved` is the mount, if it still exists.
+   */
   revokePrefix(
     tx: Tx,
     prefix: string,
@@ -36,7 +39,7 @@ export type PerformanceHooks = {
   ): Promise<boolean>;
   /** Ends the instance of a shared mount that was disabled or filtered. */
   mountRemoved(mount: MountId): void;
-  /** Runs on the primary. A Refusal reaches the secondary as it is. */
+  /** Runs on the primary. A Refusal reaches the secondary unchanged. */
   serveCall(call: PeerCall): Promise<Json>;
 };
 
@@ -48,7 +51,7 @@ export type NodeDeps = SkeletonDeps & {
   readonly raft?: Pick<RaftCluster, 'lastForcedRecovery' | 'nodesLackingSpace'> | undefined;
 };
 
-/** A cluster, and the link to its primary. Null is unknown. */
+/** A cluster, and the link to its primary. Null means unknown. */
 export type LinkedCluster = {
   readonly clusterName: string;
   readonly apiAddress: string;

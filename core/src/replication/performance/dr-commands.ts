@@ -22,7 +22,7 @@ export function enablingDr(
   });
 }
 
-/** Runs `disable`. A cluster that leaves beside a DR primary is a copy of that one (`restore.ts`). */
+/** Runs `disable`. A cluster that leaves while its DR primary still runs is a copy of that primary (`restore.ts`). */
 export async function disablingDr(
   roles: PerformanceRoleMachine,
   disable: () => Promise<Response>,
@@ -44,7 +44,7 @@ export async function promotingDr(
   return promotion?.planned ? response : warned(response, failoverWarning(mode));
 }
 
-/** For the DR failover of a cluster with this performance role. */
+/** The warning for the DR failover of a cluster with this performance role. */
 export function failoverWarning(mode: Exclude<RoleRow['mode'], 'disabled'>): string {
   return mode === 'primary' ? PERFORMANCE_TEXT.filtersMayBeLost : PERFORMANCE_TEXT.filterMayBeOutdated;
 }

@@ -46,7 +46,7 @@ const MEMBER = struct({
 /** A secondary sends itself, and a primary every member that it knows. */
 export const MEMBERS = frame(66, 'members', {
   members: list(SECONDARIES_MAX + 1, MEMBER),
-  /** Of a primary: every ID with an activation token, whether or not its secondary has connected. */
+  /** Sent by a primary: every ID with an activation token, whether or not its secondary has connected. */
   enrolledIds: defaulted(list(SECONDARIES_MAX, text), []),
 });
 export type Members = Of<typeof MEMBERS>;
@@ -57,13 +57,13 @@ export function ownMember(deps: PerformanceDeps, secondaryId: string): SetMember
   return { secondaryId, clusterName, apiAddress, connected: null, lagSeconds: null, drSecondaries };
 }
 
-/** The member without the states of its links, as it is known after the contact has ended. */
+/** Returns the member without its link states, as it is remembered after the contact has ended. */
 export function remembered(member: SetMember): SetMember {
   const unknown = { connected: null, lagSeconds: null };
   return { ...member, ...unknown, drSecondaries: member.drSecondaries.map((dr) => ({ ...dr, ...unknown })) };
 }
 
-/** One connection's exchange: it sends only changes. */
+/** Exchanges members on one connection, and sends only changes. */
 export class MemberExchange {
   #sent = '';
   #received: readonly SetMember[] = [];

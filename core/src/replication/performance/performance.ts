@@ -22,7 +22,7 @@ import type { PerformanceDeps } from './deps.ts';
 import { undecidedFilters } from './filters/lost-filters.ts';
 import { filterPurge } from './filters/withheld.ts';
 import type { SessionView } from './primary/change-sender.ts';
-import { awaitFilterCover } from './primary/filter-cover.ts';
+import { awaitFilterDurability } from './primary/filter-durability.ts';
 import { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
@@ -48,7 +48,7 @@ export class Performance {
     return this.roles.latest()?.kind ?? this.mode();
   }
 
-  /** Empty outside of a set, and while this cluster is still joining one. */
+  /** The replication set's ID. Empty outside a set, and while this cluster is still joining one. */
   setId(): string {
     const row = this.roles.row();
     return row.mode === 'primary' || row.mode === 'secondary' ? row.setId : '';
@@ -59,7 +59,7 @@ export class Performance {
     return this.roles.secondary()?.applier.isPartial === true;
   }
 
-  /** Whether this is a secondary that hears from its primary. */
+  /** Whether this is a secondary that is receiving from its primary. */
   isConnected(): boolean {
     const session = this.roles.secondary()?.follower?.session;
     return session !== undefined && !session.isSilent && !session.isPaused;
@@ -71,7 +71,7 @@ export class Performance {
     return this.roles.secondary()?.call(name, body, waitMs, completeAt) ?? Promise.reject(new NoPrimary());
   }
 
-  /** The latest of a secondary since this primary started. */
+  /** The latest session of a secondary since this primary started. */
   sessionOf(id: string): SessionView | undefined {
     return this.roles.primary()?.session(id);
   }
@@ -83,7 +83,7 @@ export class Performance {
     );
   }
 
-  /** A primary does, and so does a former one. */
+  /** Whether this cluster listens on the cluster port, as a current or former primary does. */
   listens(): boolean {
     const row = this.roles.row();
     return row.mode === 'primary' || (row.mode === 'secondary' && row.former !== undefined);
@@ -99,7 +99,7 @@ export class Performance {
     return healthOf(this.roles);
   }
 
-  /** The ledger's Merkle index was rebuilt. */
+  /** Call it after the ledger's Merkle index was rebuilt. */
   reindexed(): void {
     const role = this.roles.running();
     if (role?.kind !== 'bootstrapping') role?.resetIndexes();
@@ -110,13 +110,13 @@ export class Performance {
     return this.roles.primary()?.server.followers() ?? [];
   }
 
-  /** As `awaitFilterCover`. */
+  /** As `awaitFilterDurability`. */
   async confirmFilters(ids: readonly string[]): Promise<readonly string[]> {
     const role = this.roles.latest();
     if (role?.kind === 'secondary' && role.row.former !== undefined)
       throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed('the secondaries of this demoted primary'));
     if (role?.kind !== 'primary') return [];
-    return (await Promise.all(ids.map((id) => awaitFilterCover(this.roles.deps, role, id)))).flat();
+    return (await Promise.all(ids.map((id) => awaitFilterDurability(this.roles.deps, role, id)))).flat();
   }
 
   async status(): Promise<PerformanceStatus> {

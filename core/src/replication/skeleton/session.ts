@@ -147,7 +147,7 @@ export class Session<F extends AnyFrame> {
       wait.signal,
     );
     return Promise.race([
-      this.#requests.ask({ kind }, () => this.send(frame)),
+      this.#requests.request({ kind }, () => this.send(frame)),
       silence.then(() => Promise.reject(new Fault(late))),
     ]).finally(() => void wait.end());
   }

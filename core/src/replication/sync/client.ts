@@ -54,7 +54,7 @@ export class SyncRequests<R extends Request = SyncRequest> implements SyncClient
     const id = this.#nextId++;
     // The ID is the one field that `Unnumbered` omits.
     const send = () => this.#send({ ...request, id } as unknown as R);
-    return this.#pending.ask<(typeof RESPONSE_KIND)[K]>(
+    return this.#pending.request<(typeof RESPONSE_KIND)[K]>(
       { kind: RESPONSE_KIND[request.kind], id },
       send,
       onPart,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { HookEvent } from '@holdfast/api/hooks';
 import { createScope } from '@holdfast/core/base/scope';
-import type { HookEdge, Outcome } from '@holdfast/core/replication/operations/hooks/edge';
+import type { HookEdge, HookOutcome } from '@holdfast/core/replication/operations/hooks/edge';
 import { parseConfig } from '../../config/load.ts';
 import { systemEnv } from '../../testing/system-env.ts';
 import { hookEdge } from '../edge.ts';
@@ -37,7 +37,7 @@ export function execStanza(
 }
 
 /** One attempt of the first hook in `text`. */
-export function runHook(text: string, event: Partial<HookEvent> = {}): Promise<Outcome> {
+export function runHook(text: string, event: Partial<HookEvent> = {}): Promise<HookOutcome> {
   const [hook = assert.fail('no hook')] = edgeOf(text).hooks;
   return hook.run({ ...EVENT, ...event }, createScope().signal);
 }

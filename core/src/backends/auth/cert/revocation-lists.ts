@@ -10,7 +10,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { endUnknown } from '../../../replication/lost-items.ts';
+import { deleteUnknownItem } from '../../../replication/lost-items.ts';
 import { roleName } from '../role-name.ts';
 import { deleteList, fetchedList, getOrigin, LISTS, listIn, putList, serialsOf } from './lists.ts';
 
@@ -87,7 +87,7 @@ async function remove(call: Call): Promise<Response> {
   const { view, fields } = call;
   const name = roleName(fields.name);
   const origin = await getOrigin(view, name);
-  if (origin === undefined) return endUnknown(call, 'CRL', badRequest(`no such CRL ${name}`));
+  if (origin === undefined) return deleteUnknownItem(call, 'CRL', badRequest(`no such CRL ${name}`));
   deleteList(view, name, origin);
   return NO_CONTENT;
 }

@@ -5,7 +5,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { endUnknown } from '../../../replication/lost-items.ts';
+import { deleteUnknownItem } from '../../../replication/lost-items.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
 import { autoRotatePeriod, blankKey, type Made, makeKey, type NewKey, putMade } from './create.ts';
@@ -77,7 +77,7 @@ async function remove(call: Call): Promise<Response> {
   const { view, fields } = call;
   const key = await getKey(view, fields.name);
   const refused = (why: string) => userError(`error deleting policy ${fields.name}: ${why}`);
-  if (key === undefined) return endUnknown(call, 'key', refused('could not delete key; not found'));
+  if (key === undefined) return deleteUnknownItem(call, 'key', refused('could not delete key; not found'));
   if (!key.deletionAllowed) throw refused('deletion is not allowed for this key');
   deleteKey(view, key);
   return NO_CONTENT;

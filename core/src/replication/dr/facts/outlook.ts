@@ -8,6 +8,7 @@ import type { SecondaryView } from '../secondary/view.ts';
 import { SOURCE_TEXT } from '../source/texts.ts';
 import { clusterLabel, isPrimaryReachable, type ServingCluster } from './serving.ts';
 
+/** The predicted effect of a promotion. */
 export type Outlook = {
   readonly possible: 'yes' | 'force' | 'no';
   readonly reason: string | undefined;

@@ -11,7 +11,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import { peerPin } from '../../link/dial.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
-import { addressesOf, materialOf } from '../../link/primary-link.ts';
+import { addressesOf, clientMaterialOf } from '../../link/primary-link.ts';
 import { ALPN_DR, channelOver } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { Link } from '../rows.ts';
@@ -26,7 +26,7 @@ export async function originalRuns(
 ): Promise<boolean> {
   const scope = createScope(parent);
   const ask = async (address: string) => {
-    const options = { material: materialOf(link), alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
+    const options = { material: clientMaterialOf(link), alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
     const connection = await network.connect(address, options, scope.signal);
     const pin = peerPin(env, connection);
     const channel = channelOver(connection, env);

@@ -8,7 +8,7 @@ import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { peerPin } from '../../link/dial.ts';
 import type { AlternateIdentity, Connection } from '../../link/network.ts';
-import { linkWithPin, materialOf, retiredLinks } from '../../link/primary-link.ts';
+import { clientMaterialOf, linkWithPin, retiredLinks } from '../../link/primary-link.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { DrParts } from '../parts.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
@@ -92,9 +92,9 @@ export class FormerPeers {
     const { fence, formerly, successorCertificates = [] } = this.#row;
     const former = this.#announcements()[0] ?? (formerly && this.#over(formerly));
     if (fence !== undefined || former === undefined) return undefined;
-    const retired = [...retiredLinks(former.link), ...successorCertificates].map(materialOf);
+    const retired = [...retiredLinks(former.link), ...successorCertificates].map(clientMaterialOf);
     return {
-      material: { ...materialOf(former.link), retired },
+      material: { ...clientMaterialOf(former.link), retired },
       accept: (connection) =>
         this.#scope.run(
           (signal) => this.#answer(former, connection, signal).finally(() => connection.close()),

@@ -14,7 +14,7 @@ import { peerPin, withAnyCredentials } from '../../link/dial.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
-import { materialOf } from '../../link/primary-link.ts';
+import { clientMaterialOf } from '../../link/primary-link.ts';
 import { rotationOf } from '../../link/rotation.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 import { ALPN_DR, type Channel, channelOver } from '../protocol/frames.ts';
@@ -61,7 +61,7 @@ async function callSibling(deps: SiblingDeps, address: string, signal: Signal): 
   const { env, network, barrier, identity, link } = deps;
   const options = { alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
   const connection = await withAnyCredentials(link, async (one) =>
-    network.connectAlternate?.(address, { ...options, material: materialOf(one) }, signal),
+    network.connectAlternate?.(address, { ...options, material: clientMaterialOf(one) }, signal),
   );
   if (connection === undefined) return undefined;
   const channel = channelOver(connection, env);

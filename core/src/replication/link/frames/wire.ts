@@ -65,7 +65,7 @@ export class FrameWriter {
     return this;
   }
 
-  /** The fields, followed by room for `spareBytes`. */
+  /** Returns the encoded fields, followed by `spareBytes` of free space. */
   finish(spareBytes = 0, buffers?: FrameBuffers): Bytes {
     let length = spareBytes;
     for (const part of this.#parts) length += typeof part === 'number' ? 1 : part.length;

@@ -17,35 +17,35 @@ import { reasonOf } from '../../skeleton/words.ts';
 import { selfOf } from '../facts/peers.ts';
 import { preventsServing } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
-import { follows } from '../workflows/steps.ts';
+import { isFollowingPrimary } from '../workflows/steps.ts';
 import { prepareAgreement } from '../workflows/switchover.ts';
-import { readRecords } from './records.ts';
+import { readFailoverRecords } from './records.ts';
 
-/** The routine probe of the host would show the repair of these only after a minute. */
+/** Checks that are probed again early, because the routine host probe would show their repair only after a minute. */
 const REPROBED: readonly CheckName[] = ['audit', 'disk', 'storage'];
 const REPROBE_MS = 3000;
-/** Between two test lines. When a shared cause ends, the primary also notices within this time. */
+/** The interval between audit test lines. When a shared cause ends, the primary also notices within this time. */
 const AUDIT_TEST_MS = 4000;
 
-/** What is known since this role started. */
-type Knowledge = {
+/** The state that was gathered since this role started. */
+type CandidateState = {
   failed?: readonly Check[] | undefined;
-  /** What the primary has confirmed, with the stream in which it did. A primary may restart from an older disk. */
+  /** The agreement that the primary confirmed, and the stream in which it did, because a primary may restart from an older disk. */
   agreed?: string;
   observed?: string;
   agreementError?: string;
   wasFollowing?: boolean;
   /** Monotonic. */
   reprobeAt?: number;
-  /** Since the primary has been unfit. Both are monotonic. */
+  /** Set while the primary is unfit. Both times are monotonic. */
   auditTest?: { readonly nextAt: number; readonly failsUntil: number } | undefined;
 };
 
-export class Candidate {
+export class FailoverCandidate {
   readonly #dr: Dr;
   readonly #readiness: ReadinessChecker;
   readonly #jobs: Jobs;
-  #known: Knowledge = {};
+  #known: CandidateState = {};
 
   constructor(dr: Dr, readiness: ReadinessChecker) {
     this.#dr = dr;
@@ -85,7 +85,7 @@ export class Candidate {
   obstacle(): string | undefined {
     const { failed, agreed, agreementError, auditTest } = this.#known;
     if (failed === undefined) return REASON.unchecked;
-    const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
+    const [first] = isFollowingPrimary(this.#dr) ? failed : failed.filter(preventsServing);
     // Readiness may show the same finding as a mere warning.
     if (first !== undefined)
       return `its readiness check "${first.name}" rules out an automatic failover: ${reasonOf(first.reason)}`;
@@ -93,7 +93,7 @@ export class Candidate {
       return 'its readiness check "audit" rules out an automatic failover: no audit device takes a test entry';
     // The pair arms only after an agreement, which is stored. An unfit primary may be unable to repeat it.
     const isArmed = failoverIn(this.#dr.state.row())?.armedRevision !== undefined;
-    if (agreed !== undefined || isArmed || !follows(this.#dr)) return undefined;
+    if (agreed !== undefined || isArmed || !isFollowingPrimary(this.#dr)) return undefined;
     return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
   }
 
@@ -101,8 +101,8 @@ export class Candidate {
     return this.#known.auditTest === undefined && this.#dr.witness.isPrimaryUnfit();
   }
 
-  /** Both sites have the same audit devices, so what makes the primary unfit may fail here too. */
-  async #testAudit(known: Knowledge): Promise<void> {
+  /** Tests the audit devices. Both sites have the same ones, so what makes the primary unfit may fail here too. */
+  async #testAudit(known: CandidateState): Promise<void> {
     const { clock } = this.#dr.deps.env;
     if (!this.#dr.witness.isPrimaryUnfit() || !this.#isDesignated()) {
       known.auditTest = undefined;
@@ -122,12 +122,12 @@ export class Candidate {
     return isDesignated && settings.mode !== 'off';
   }
 
-  async #check(known: Knowledge): Promise<void> {
+  async #check(known: CandidateState): Promise<void> {
     let checks: readonly Check[] | undefined;
     try {
       if (!this.#isDesignated()) return;
       const { wasFollowing } = known;
-      known.wasFollowing = follows(this.#dr);
+      known.wasFollowing = isFollowingPrimary(this.#dr);
       const now = this.#dr.deps.env.clock.monotonic();
       const isDue =
         now >= (known.reprobeAt ?? now) && known.failed?.some(({ name }) => REPROBED.includes(name));
@@ -140,9 +140,9 @@ export class Candidate {
     }
   }
 
-  async #callPrimary(known: Knowledge, signal: Signal): Promise<void> {
+  async #callPrimary(known: CandidateState, signal: Signal): Promise<void> {
     const row = this.#dr.state.row();
-    if (row.mode !== 'secondary' || row.link === undefined || !follows(this.#dr)) return;
+    if (row.mode !== 'secondary' || row.link === undefined || !isFollowingPrimary(this.#dr)) return;
     if (this.#isDesignated()) {
       await this.#agree(known, row.link, signal).catch((error: unknown) => {
         known.agreementError = reasonOf(error);
@@ -152,7 +152,7 @@ export class Candidate {
   }
 
   /** This side stores the agreement first, so the primary never holds credentials that a promotion would not honour. */
-  async #agree(known: Knowledge, link: Link, signal: Signal): Promise<void> {
+  async #agree(known: CandidateState, link: Link, signal: Signal): Promise<void> {
     const dr = this.#dr;
     const agreement = await prepareAgreement(dr, '');
     const heir = selfOf(dr);
@@ -169,8 +169,8 @@ export class Candidate {
     known.agreed = subject;
   }
 
-  async #sendObservations(known: Knowledge, link: Link, signal: Signal): Promise<void> {
-    const { observations } = await readRecords(this.#dr);
+  async #sendObservations(known: CandidateState, link: Link, signal: Signal): Promise<void> {
+    const { observations } = await readFailoverRecords(this.#dr);
     const subject = `${this.#dr.state.view().streamStarted} ${observations[0]?.time}`;
     if (observations.length === 0 || subject === known.observed) return;
     await callPrimary(this.#dr.deps, link, { kind: 'observations', observations }, signal);

@@ -12,35 +12,35 @@ import type { SettingsChange } from '../../dr/witness/settings.ts';
 import type { Claim, Outage } from '../../dr/witness/view.ts';
 import { utc } from '../../skeleton/words.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
-import { otherOf } from '../facts/peers.ts';
-import { snapshotOf } from '../facts/snapshot.ts';
-import { nameOf } from '../facts/words.ts';
+import { otherPrimaryOf } from '../facts/peers.ts';
+import { drSnapshotOf } from '../facts/snapshot.ts';
+import { clusterNameOf } from '../facts/words.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
-import { Candidate } from './candidate.ts';
-import { addObservations, readRecords } from './records.ts';
+import { FailoverCandidate } from './candidate.ts';
+import { addObservations, readFailoverRecords } from './records.ts';
 import { Rejoiner } from './rejoiner.ts';
-import { statusOf } from './status.ts';
+import { autoFailoverStatusOf } from './status.ts';
 
 export class FailoverDriver {
   readonly #dr: Dr;
   readonly #run: RunWorkflow;
   readonly #jobs: Jobs;
-  readonly #candidate: Candidate;
+  readonly #candidate: FailoverCandidate;
   readonly #rejoiner: Rejoiner;
 
   constructor(dr: Dr, readiness: ReadinessChecker, peers: PeerRegistry, run: RunWorkflow) {
     this.#dr = dr;
     this.#run = run;
     this.#jobs = new Jobs(dr.deps.env, 'replication');
-    this.#candidate = new Candidate(dr, readiness);
+    this.#candidate = new FailoverCandidate(dr, readiness);
     this.#rejoiner = new Rejoiner(dr, peers, run);
   }
 
   start(sealed: Signal): void {
     if (this.#dr.deps.witness !== undefined)
       for (const part of [this.#jobs, this.#candidate]) part.start(sealed);
-    // Only the pair needs a witness.
+    // The rejoiner also runs without a witness, which only the pair needs.
     this.#rejoiner.start(sealed);
   }
 
@@ -53,19 +53,19 @@ export class FailoverDriver {
     this.#rejoiner.roleStarting();
   }
 
-  /** Refusal 400 for settings that cannot be safe. Then nothing has changed. */
+  /** Changes the settings. Unsafe ones get Refusal 400, and nothing changes. */
   async configure(change: SettingsChange): Promise<AutoFailoverStatus> {
     await this.#dr.witness.configure(change);
     return this.status();
   }
 
   async status(): Promise<AutoFailoverStatus> {
-    const records = await readRecords(this.#dr);
+    const records = await readFailoverRecords(this.#dr);
     const view = this.#dr.witness.view();
-    return statusOf(view, records, this.#rejoiner.status());
+    return autoFailoverStatusOf(view, records, this.#rejoiner.status());
   }
 
-  /** What the DR status and the topologies add. */
+  /** The fields that the DR status and the topologies add. */
   async fields(): Promise<{ readonly auto_failover?: AutoFailoverStatus }> {
     const { witness, settings } = this.#dr.witness.view();
     return witness === undefined && settings.mode === 'off' ? {} : { auto_failover: await this.status() };
@@ -85,14 +85,14 @@ export class FailoverDriver {
 
   /** Records what mode `on` would have done. */
   observe({ lastGrant, obstacle }: Outage): void {
-    const snapshot = snapshotOf(this.#dr);
+    const snapshot = drSnapshotOf(this.#dr);
     const outcome =
       obstacle === undefined ? 'would have taken over' : `would not have taken over: ${obstacle}`;
     const observation = {
       time: rfc3339(snapshot.now),
       last_contact: rfc3339(lastGrant),
       would_fail_over: obstacle === undefined,
-      summary: `${nameOf(snapshot.self)} lost contact with ${nameOf(otherOf(snapshot))} at ${utc(lastGrant)}, and ${outcome}.`,
+      summary: `${clusterNameOf(snapshot.self)} lost contact with ${clusterNameOf(otherPrimaryOf(snapshot))} at ${utc(lastGrant)}, and ${outcome}.`,
     };
     this.#jobs.once({
       name: 'store an observation',

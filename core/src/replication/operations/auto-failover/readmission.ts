@@ -38,10 +38,10 @@ export type Readmission =
 
 type Refused = { readonly refused: string };
 
-/** The token is bound to its cluster from the start, and so never expires. This is only the least that is accepted. */
+/** The token is bound to its cluster from the start, and so never expires. This is just the smallest accepted TTL. */
 const TOKEN_TTL_MS = 1000;
 
-/** On the secondary, whose link `former` leads to the replaced primary. */
+/** On the secondary: requests credentials from the new primary. The link `former` leads to the replaced one. */
 export async function requestReadmission(
   dr: DrContext,
   former: Link,
@@ -71,7 +71,10 @@ export async function requestReadmission(
   return { failover, link: withAddressesOf(linkOfPayload(crypto, payload, pair).link, primary) };
 }
 
-/** On the new primary. A repeated request gets the same token, so a delayed one cannot replace credentials that are in use. */
+/**
+ * On the new primary: issues the credentials. A repeated request gets the same token, so a delayed one cannot replace credentials
+ * that are in use.
+ */
 export async function readmit(
   dr: Dr,
   { id, packageKey, keyProofs }: PeerRequestOf<'readmit'>,

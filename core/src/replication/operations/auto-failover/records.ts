@@ -6,25 +6,25 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 
-export type Records = {
+export type FailoverRecords = {
   readonly lastFailover: LastFailover | null;
   /** Newest first. */
   readonly observations: readonly Observation[];
 };
 
 const RECORDS_KEY = 'own/replication/dr/failover-records';
-/** Every DR status carries them. */
+/** The number is limited because every DR status includes them. */
 const OBSERVATIONS_MAX = 20;
-const NONE: Records = { lastFailover: null, observations: [] };
+const NONE: FailoverRecords = { lastFailover: null, observations: [] };
 
-/** Empty during an initial sync, at whose end the barrier closes for a moment. */
-export async function readRecords(dr: DrContext): Promise<Records> {
+/** Loads the records. They are empty during an initial sync, at whose end the barrier closes briefly. */
+export async function readFailoverRecords(dr: DrContext): Promise<FailoverRecords> {
   return dr.state.role() === 'bootstrapping' ? NONE : dr.deps.barrier.read((tx) => load(dr, tx));
 }
 
 /** The automatic failover that made this cluster the primary. Undefined after a manual promotion. */
 export async function currentFailover(dr: DrContext): Promise<LastFailover | undefined> {
-  const { lastFailover } = await readRecords(dr);
+  const { lastFailover } = await readFailoverRecords(dr);
   const promotion = await dr.deps.barrier.read(lastPromotion);
   return lastFailover !== null && lastFailover.epoch === promotion?.epoch.counter ? lastFailover : undefined;
 }
@@ -33,7 +33,7 @@ export async function saveLastFailover(dr: DrContext, tx: Tx, lastFailover: Last
   putJson(tx, RECORDS_KEY, { ...(await load(dr, tx)), setId: setIdOf(dr), lastFailover });
 }
 
-/** Stores those that are new to this cluster, and adds them to its history. */
+/** Stores the observations that are new to this cluster, and adds them to its history. */
 export async function addObservations(dr: DrContext, given: readonly Observation[]): Promise<void> {
   const added = await dr.deps.barrier.transact(async (tx) => {
     const kept = await load(dr, tx);
@@ -50,8 +50,8 @@ export async function addObservations(dr: DrContext, given: readonly Observation
   }
 }
 
-async function load(dr: DrContext, tx: ReadTx): Promise<Records> {
-  const stored = await getJson<Records & { readonly setId: string }>(tx, RECORDS_KEY);
+async function load(dr: DrContext, tx: ReadTx): Promise<FailoverRecords> {
+  const stored = await getJson<FailoverRecords & { readonly setId: string }>(tx, RECORDS_KEY);
   return stored?.setId === setIdOf(dr) ? stored : NONE;
 }
 

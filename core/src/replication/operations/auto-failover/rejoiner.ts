@@ -26,11 +26,11 @@ import { addressesOf } from '../../link/primary-link.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { primaryIn } from '../facts/peers.ts';
-import { nameOf } from '../facts/words.ts';
+import { clusterNameOf } from '../facts/words.ts';
 import { addressesToTry } from '../workflows/join.ts';
 import { readRuns, resumableRun } from '../workflows/journal.ts';
 import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
-import { follows } from '../workflows/steps.ts';
+import { isFollowingPrimary } from '../workflows/steps.ts';
 import { type Readmission, requestReadmission } from './readmission.ts';
 import { saveLastFailover } from './records.ts';
 import { deliverRevocations } from './revocations.ts';
@@ -91,7 +91,8 @@ export class Rejoiner {
   async #advance(signal: Signal): Promise<void> {
     const row = this.#dr.state.row();
     if (this.#dr.deps.witness === undefined && failoverIn(row) === undefined) return;
-    if (row.mode === 'secondary' && row.link && follows(this.#dr)) await this.#deliver(row.link, signal);
+    if (row.mode === 'secondary' && row.link && isFollowingPrimary(this.#dr))
+      await this.#deliver(row.link, signal);
     if (!this.#isReplaced()) await this.#seekSuccessor();
     if (!this.#isReplaced()) return this.#resume();
     const status = await this.#attempt(signal).catch((error: unknown) => this.#failed(error));
@@ -114,7 +115,8 @@ export class Rejoiner {
     const response = await (former
       ? requestReadmission(dr, former, this.#peers.known(), signal)
       : this.#askSuccessor(credentials, signal));
-    if ('refused' in response) return stopped(`${nameOf(response.primary)} ${response.refused}. ${BY_HAND}`);
+    if ('refused' in response)
+      return stopped(`${clusterNameOf(response.primary)} ${response.refused}. ${BY_HAND}`);
     const { link, failover } = response;
     await dr.deps.barrier.transact((tx) => saveLastFailover(dr, tx, failover));
     this.#mayResume = true;
@@ -122,7 +124,10 @@ export class Rejoiner {
     return RUNNING;
   }
 
-  /** A failure does not hold up the rejoin, which the new primary may need for its write lease. Release 0.3.0 always declines. */
+  /**
+   * Delivers this cluster's revocations. A failure does not delay the rejoin, which the new primary may need for its write lease.
+   * Release 0.3.0 always declines.
+   */
   async #deliver(link: Link, signal: Signal): Promise<void> {
     const { clock } = this.#dr.deps.env;
     const delivery = this.#delivery;
@@ -144,8 +149,8 @@ export class Rejoiner {
   }
 
   /**
-   * The role asks only some nodes of its siblings, and only without a link. But any node may be active, a second failover leads
-   * back to the first site, and a replaced primary may keep its link.
+   * Searches all known nodes for the successor. The role asks only some nodes of its siblings, and only without a link. But any
+   * node may be active, a second failover leads back to the first site, and a replaced primary may keep its link.
    */
   async #seekSuccessor(): Promise<void> {
     const dr = this.#dr;
@@ -171,7 +176,7 @@ export class Rejoiner {
     return (await this.#lostRekey()) ?? { state: 'retrying', reason };
   }
 
-  /** Once an operator has chosen the key shares, the rejoin continues. */
+  /** Returns the status of a rejoin that has stopped at a lost rekey. It continues once an operator has chosen the key shares. */
   async #lostRekey(): Promise<RejoinStatus | undefined> {
     const conflict = await currentConflict(this.#dr);
     if (conflict?.state !== 'open') return undefined;
@@ -182,7 +187,7 @@ export class Rejoiner {
   /** A secondary catches up without the workflow. This finishes its report. */
   async #resume(): Promise<void> {
     const dr = this.#dr;
-    if (!this.#mayResume || !follows(dr)) return;
+    if (!this.#mayResume || !isFollowingPrimary(dr)) return;
     this.#mayResume = resumableRun(dr.deps.barrier.ledger, await readRuns(dr))?.automatic === true;
     if (this.#mayResume) await this.#follow(undefined);
   }
@@ -191,7 +196,7 @@ export class Rejoiner {
     await this.#run({
       ...automaticRequest('follow', { link }),
       authorize: async () => {
-        if (link === undefined ? !follows(this.#dr) : !this.#isReplaced())
+        if (link === undefined ? !isFollowingPrimary(this.#dr) : !this.#isReplaced())
           throw badRequest('the role of this cluster or its link has changed meanwhile');
       },
     });
@@ -206,12 +211,16 @@ export class Rejoiner {
     this.#dr.observer.event('rejoin-stopped', 'warn', text);
   }
 
-  /** This cluster or its primary. A secondary that is in a Merkle sync finishes it first, if it can. */
+  /** Whether this cluster or its primary was replaced. A secondary that is in a Merkle sync finishes it first, if it can. */
   #isReplaced(): boolean {
     const { state, deps } = this.#dr;
     if (state.role() === 'fenced') return deps.witness !== undefined;
     const epoch = this.#secondaryRow()?.succession?.epoch;
-    return epoch !== undefined && !hasReachedEpoch(deps.barrier.ledger.epochs(), epoch) && !follows(this.#dr);
+    return (
+      epoch !== undefined &&
+      !hasReachedEpoch(deps.barrier.ledger.epochs(), epoch) &&
+      !isFollowingPrimary(this.#dr)
+    );
   }
 
   #isBehindWitness(): boolean {
@@ -222,7 +231,10 @@ export class Rejoiner {
     return epoch > deps.barrier.ledger.head().epoch.counter && holder !== link.primaryClusterId;
   }
 
-  /** Of a secondary whose primary uses automatic failover. It may have missed the change from `observe` to `on`. */
+  /**
+   * The role row, if this is a secondary whose primary uses automatic failover. It may have missed the change from `observe` to
+   * `on`.
+   */
   #secondaryRow(): SecondaryRow | undefined {
     const row = this.#dr.state.row();
     const isConfigured = (failoverIn(row)?.mode ?? 'off') !== 'off';

@@ -22,7 +22,7 @@ import type { Connection } from '../../link/network.ts';
 
 const PATH = 'sys/replication/dr/primary/revoke-secondary';
 
-/** On a former primary, whose `link` leads to the present one. */
+/** On a former primary: sends its revocations over `link` to the current one. */
 export async function deliverRevocations({ deps }: DrContext, link: Link, signal: Signal): Promise<void> {
   const pins = await deps.barrier.read(readRevocations);
   if (pins.length === 0) return;
@@ -30,7 +30,7 @@ export async function deliverRevocations({ deps }: DrContext, link: Link, signal
   await deps.barrier.transact((tx) => forgetRevocations(tx, pins));
 }
 
-/** On the new primary. The caller repeats its request after any failure. */
+/** On the new primary: applies a former primary's revocations. The caller repeats its request after any failure. */
 export async function applyRevocations(dr: Dr, pins: readonly string[], from: Connection): Promise<void> {
   const { env, barrier, relay } = dr.deps;
   const callerPin = peerPin(env, from);

@@ -7,7 +7,7 @@ import type { FailoverView, WitnessView } from '../../dr/witness/view.ts';
 import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
 import type { GaugeValues } from '../gauges.ts';
 import { go, warn } from '../readiness/check.ts';
-import type { Records } from './records.ts';
+import type { FailoverRecords } from './records.ts';
 
 const OBSERVING = 'the mode is "observe": a failover would only be recorded';
 const REPAIR = 'Repair the witness, the route to it, or the "witness" block.';
@@ -17,9 +17,9 @@ const RECREATE = {
     'Run "holdfast operator dr auto-failover configure -mode=observe" on the primary, while its secondaries are connected.',
 } as const;
 
-export function statusOf(
+export function autoFailoverStatusOf(
   view: FailoverView,
-  records: Records,
+  records: FailoverRecords,
   rejoin: RejoinStatus | null,
 ): AutoFailoverStatus {
   const { settings, witness } = view;
@@ -44,7 +44,7 @@ export function statusOf(
   };
 }
 
-/** They only warn: a manual failover remains possible. */
+/** The readiness checks of automatic failover. They only warn, because a manual failover remains possible. */
 export function autoFailoverChecks(view: FailoverView, role: Role): readonly Check[] {
   const { settings, secondaryWitnessError } = view;
   if (settings.mode === 'off') return [];

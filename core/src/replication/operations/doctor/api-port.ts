@@ -11,17 +11,17 @@ import {
   failed,
   go,
   hasFailed,
-  outOfDate,
   skipped,
   stop,
-  transportOf,
+  transportFindings,
+  validityFinding,
   warn,
   wrongAddress,
 } from './hops.ts';
 import { MODES } from './modes.ts';
 import type { ApiAccess, ApiReply, Handshake, Prober, TraceFailure } from './prober.ts';
 
-export type ApiVisit = {
+export type ApiCheckInput = {
   readonly mode: ReplicationKind;
   readonly prober: Prober;
   readonly clock: Clock;
@@ -49,11 +49,11 @@ const ACTIVATION_PATHS: Readonly<Record<ReplicationKind, RegExp>> = {
   performance: /^sys\/replication\/(?:performance\/)?primary\/secondary-token$/,
 };
 
-export async function visitApi(visit: ApiVisit): Promise<ApiResult> {
+export async function checkApiPort(visit: ApiCheckInput): Promise<ApiResult> {
   const trace = await visit.prober.traceApi(visit.access);
   const { handshake, failure } = trace;
   const transport = {
-    ...transportOf('api', trace),
+    ...transportFindings('api', trace),
     ...(failure === undefined && securityOf(handshake, visit.clock.now())),
   };
   if (hasFailed(transport)) return { findings: transport, pin: handshake?.pin };
@@ -73,7 +73,7 @@ function securityOf(handshake: Handshake | undefined, now: number): Findings {
   }
   if (handshake.issuer.startsWith('rep-'))
     return { address: wrongAddress('api', "This is the primary's cluster port, not its API.") };
-  return { certificate: outOfDate(handshake, now) ?? trustOf(handshake) };
+  return { certificate: validityFinding(handshake, now) ?? trustOf(handshake) };
 }
 
 function trustOf({ distrust, issuer, names, subject, notAfter }: Handshake): Finding {
@@ -90,7 +90,7 @@ function trustOf({ distrust, issuer, names, subject, notAfter }: Handshake): Fin
   return go(`The certificate is trusted, and valid until ${utc(notAfter)}.`);
 }
 
-async function queryPrimary(visit: ApiVisit): Promise<ApiResult> {
+async function queryPrimary(visit: ApiCheckInput): Promise<ApiResult> {
   const { mode, prober, access, clock } = visit;
   const asked = clock.now();
   const health = await prober.read(access, 'sys/health');
@@ -106,8 +106,8 @@ async function queryPrimary(visit: ApiVisit): Promise<ApiResult> {
         : `The proxy "${health.via}" forwards requests.`,
     ),
     role: roleOf(health.body, status, visit),
-    // The primary read its clock at some moment of the call: only what lies outside of that is skew.
-    clock: clockOf(Math.max(0, seconds * 1000 - answered) + Math.min(0, (seconds + 1) * 1000 - asked)),
+    // The primary read its clock at some moment during the call, so only the offset beyond that interval is skew.
+    clock: clockFinding(Math.max(0, seconds * 1000 - answered) + Math.min(0, (seconds + 1) * 1000 - asked)),
   };
   if (hasFailed({ role: findings.role })) return { findings };
   const clusterAddress =
@@ -161,7 +161,7 @@ function ofOtherService({ status, via }: ApiReply, access: ApiAccess): Findings 
   };
 }
 
-function roleOf(health: Json, status: Json, { mode, ownClusterId }: ApiVisit): Finding {
+function roleOf(health: Json, status: Json, { mode, ownClusterId }: ApiCheckInput): Finding {
   const name = textOf(health['cluster_name']) || 'The cluster';
   const elsewhere = 'Use the address of the current primary.';
   if (health['initialized'] === false) return stop('The server there is not initialized.', elsewhere);
@@ -205,7 +205,8 @@ function versionOf(status: Json, own: number): Finding {
   );
 }
 
-export function clockOf(aheadMs: number): Finding {
+/** Rates the clock skew of the primary. */
+export function clockFinding(aheadMs: number): Finding {
   const skewMs = Math.abs(aheadMs);
   if (skewMs < SKEW_WARN_MS) return go('The clocks agree.');
   const reason = `The primary's clock is about ${goDuration(Math.round(skewMs / 1000) * 1000)} ${aheadMs > 0 ? 'ahead of' : 'behind'} this host's.`;
@@ -215,7 +216,7 @@ export function clockOf(aheadMs: number): Finding {
   );
 }
 
-async function tokenOf({ mode, prober, access, token }: ApiVisit): Promise<Finding> {
+async function tokenOf({ mode, prober, access, token }: ApiCheckInput): Promise<Finding> {
   if (token === undefined) return skipped('There is no token to look up.');
   const reply = await prober.read(access, 'sys/wrapping/lookup', token);
   if ('hop' in reply || reply.status > 403)
@@ -236,7 +237,7 @@ function objectOf(value: unknown): Json {
   return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 
-/** An untrusted server may have sent it, and it is shown in a terminal. */
+/** Sanitizes a value, because an untrusted server may have sent it and a terminal will show it. */
 function textOf(value: unknown): string {
   return typeof value === 'string' ? value.slice(0, 300).replace(/\p{C}/gu, '') : '';
 }

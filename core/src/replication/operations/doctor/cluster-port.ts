@@ -6,31 +6,31 @@ import {
   type Findings,
   go,
   hasFailed,
-  outOfDate,
   PASS_THROUGH,
   stop,
-  transportOf,
+  transportFindings,
+  validityFinding,
   warn,
   wrongAddress,
 } from './hops.ts';
 import type { Handshake, Prober } from './prober.ts';
 
-export type ClusterVisit = {
+export type ClusterCheckInput = {
   readonly prober: Prober;
   readonly now: number;
   readonly address: string;
   readonly alpn: string;
-  /** What is known of the primary: its set, the key of its cluster port, the key of its API. */
+  /** What is known of the primary: its replication set, and the keys of its cluster port and its API. */
   readonly setId: string | undefined;
   readonly pin: string | undefined;
   readonly apiPin: string | undefined;
 };
 
-/** Several, because a load balancer may lead only some to the active node. */
+/** Several connections are tried, because a load balancer may route only some to the active node. */
 const CONNECTIONS = 4;
 const LOOPBACK = /^(?:127\.|localhost:|\[::1\])/i;
 
-export async function visitCluster(visit: ClusterVisit): Promise<Findings> {
+export async function checkClusterPort(visit: ClusterCheckInput): Promise<Findings> {
   const address = dialAddress(visit.address);
   if (address === undefined)
     return { address: wrongAddress('cluster', 'The cluster address is not in host:port form.') };
@@ -55,12 +55,12 @@ function withLoopbackHint(address: string, findings: Findings): Findings {
   };
 }
 
-async function connection(visit: ClusterVisit, address: string): Promise<Findings> {
+async function connection(visit: ClusterCheckInput, address: string): Promise<Findings> {
   const trace = await visit.prober.traceCluster(address, visit.alpn);
-  return { ...transportOf('cluster', trace), ...(trace.handshake && endOf(visit, trace.handshake)) };
+  return { ...transportFindings('cluster', trace), ...(trace.handshake && endOf(visit, trace.handshake)) };
 }
 
-function endOf(visit: ClusterVisit, handshake: Handshake): Findings {
+function endOf(visit: ClusterCheckInput, handshake: Handshake): Findings {
   const { subject, issuer, alpn, pin } = handshake;
   if (!subject.startsWith('primary-') || !issuer.startsWith('rep-')) {
     const reason =
@@ -71,7 +71,7 @@ function endOf(visit: ClusterVisit, handshake: Handshake): Findings {
   }
   return {
     proxy: go('No proxy terminates TLS.'),
-    certificate: outOfDate(handshake, visit.now) ?? identityOf(visit, handshake),
+    certificate: validityFinding(handshake, visit.now) ?? identityOf(visit, handshake),
     alpn:
       alpn === visit.alpn
         ? go(`The port speaks ${visit.alpn}.`)
@@ -79,7 +79,7 @@ function endOf(visit: ClusterVisit, handshake: Handshake): Findings {
   };
 }
 
-function identityOf({ setId, pin }: ClusterVisit, shown: Handshake): Finding {
+function identityOf({ setId, pin }: ClusterCheckInput, shown: Handshake): Finding {
   if (setId && shown.subject !== `primary-${setId}`) {
     return stop(
       'The primary of another replication set answers here.',

@@ -1,4 +1,4 @@
-/** Whether a node runs with what its files say. It only warns, because the node serves for as long as it runs. */
+/** Checks whether a node runs with the settings in its files. It only warns, because the node serves for as long as it runs. */
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import { utc } from '@holdfast/api/time';
 import type { ConfigFacts } from '../deps.ts';

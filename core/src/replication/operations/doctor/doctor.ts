@@ -19,10 +19,10 @@ import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import type { ReplicationKind } from '../../skeleton/kind.ts';
 import { canWrap, hasAutoSeal } from '../../skeleton/own-seal.ts';
 import { witnessCheck } from '../auto-failover/status.ts';
-import { snapshotOf } from '../facts/snapshot.ts';
+import { drSnapshotOf } from '../facts/snapshot.ts';
 import { ownSealCheck, peerSealChecks } from '../readiness/seal-checks.ts';
-import { type ApiResult, visitApi } from './api-port.ts';
-import { visitCluster } from './cluster-port.ts';
+import { type ApiResult, checkApiPort } from './api-port.ts';
+import { checkClusterPort } from './cluster-port.ts';
 import {
   type Finding,
   type Findings,
@@ -38,7 +38,7 @@ import {
 import { drLinks, type LinkRow, performanceLinks } from './links.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
-import { visitSource } from './source.ts';
+import { checkSourceAddress } from './source.ts';
 
 export type DoctorOptions = ConnectOptions & { readonly primaryClusterAddr: string };
 
@@ -73,7 +73,9 @@ export async function doctor(
     mode === 'dr' &&
     !(options.token || options.primaryApiAddr || options.primaryClusterAddr)
   ) {
-    const visits = source.settings.addresses.map(async (at) => rowsOf('api', at, await visitSource(dr, at)));
+    const visits = source.settings.addresses.map(async (at) =>
+      rowsOf('api', at, await checkSourceAddress(dr, at)),
+    );
     const rows = (await Promise.all(visits)).flat().filter(({ state }) => state !== 'skipped');
     return { data: reportOf(rows, await sealChecks(parts, mode)) };
   }
@@ -99,7 +101,7 @@ export async function doctor(
               : skipped('No API address was given.'),
           },
         }
-      : await visitApi({
+      : await checkApiPort({
           mode,
           prober,
           clock: env.clock,
@@ -115,7 +117,13 @@ export async function doctor(
     cluster:
       address === ''
         ? withoutAddress(api)
-        : await visitCluster({ prober, now: env.clock.now(), address, alpn: MODES[mode].alpn, ...expected }),
+        : await checkClusterPort({
+            prober,
+            now: env.clock.now(),
+            address,
+            alpn: MODES[mode].alpn,
+            ...expected,
+          }),
   });
   // After an election at the primary, a secondary finds the active node at one of the other addresses.
   const others = known && !options.primaryClusterAddr.trim() ? addressesOf(known.link).slice(1) : [];
@@ -153,7 +161,7 @@ export async function witnessRows(dr: Dr, signal: Signal): Promise<readonly Row[
   return [{ port: 'witness', hop: 'record', target: witness?.location ?? '', ...finding }];
 }
 
-/** Tries this cluster's auto seal now. A cluster that is no secondary yet cannot become one while that fails. */
+/** Tests this cluster's auto seal now. A cluster cannot become a secondary while that fails. */
 async function sealChecks(
   { dr, performance }: DoctorParts,
   mode: ReplicationKind,
@@ -161,7 +169,7 @@ async function sealChecks(
   const { seal } = dr.deps;
   if (hasAutoSeal(seal)) await seal?.checkNow();
   const report = sealReportOf(seal);
-  const peers = mode === 'dr' ? peerSealChecks(snapshotOf(dr)) : [];
+  const peers = mode === 'dr' ? peerSealChecks(drSnapshotOf(dr)) : [];
   const role = mode === 'dr' ? dr.state.role() : performance.mode();
   if (report === undefined) return peers;
   const own = ownSealCheck(report);
@@ -169,7 +177,10 @@ async function sealChecks(
   return [blocksEnable ? { ...own, state: 'stop' } : own, ...peers];
 }
 
-/** The link in a sealed token, which opens without being spent; without a token or an address, that of this secondary. */
+/**
+ * Returns the link in a sealed token, which opens without being spent. Without a token or an address, returns this secondary's
+ * link.
+ */
 async function knownLink(
   { dr, performance }: DoctorParts,
   mode: ReplicationKind,
@@ -235,7 +246,7 @@ function otherAddress(tried: string, named = ''): Findings {
   };
 }
 
-/** A known link works without the API. */
+/** Downgrades a failure to a warning, because a known link works without the API. */
 function asWarning(row: Row): Row {
   if (row.state !== 'stop' || OF_PRIMARY.includes(row.hop)) return row;
   return {

@@ -3,7 +3,10 @@
 import { utc } from '@holdfast/api/time';
 import type { Handshake, Trace, TraceFailure } from './prober.ts';
 
-/** In connection order. On the cluster port a proxy that terminates TLS causes a wrong certificate, so it comes first. */
+/**
+ * The hops in connection order. On the cluster port a proxy that terminates TLS causes a wrong certificate, so the proxy comes
+ * first.
+ */
 export const HOPS = {
   api: ['address', 'dns', 'route', 'tls', 'certificate', 'proxy', 'role', 'version', 'clock', 'token'],
   cluster: ['address', 'dns', 'route', 'tls', 'proxy', 'certificate', 'alpn'],
@@ -12,6 +15,7 @@ export const HOPS = {
 export type Port = keyof typeof HOPS;
 export type Hop = (typeof HOPS)[Port][number];
 
+/** The result of checking one hop. `go` means pass, and `stop` means fail. */
 export type Finding = {
   readonly state: 'go' | 'warn' | 'stop' | 'skipped';
   readonly reason: string;
@@ -55,8 +59,8 @@ export function wrongAddress(port: Port, reason: string): Finding {
   return stop(reason, OF_PORT[port].address);
 }
 
-/** Address, DNS, route and TLS, up to the first that failed. */
-export function transportOf(port: Port, { addresses, connectMs, handshake, failure }: Trace): Findings {
+/** Returns the findings for address, DNS, route and TLS, up to the first that failed. */
+export function transportFindings(port: Port, { addresses, connectMs, handshake, failure }: Trace): Findings {
   return {
     address: go('The address is well formed.'),
     ...(addresses.length > 0 && { dns: go(`The host is ${addresses.join(', ')}.`) }),
@@ -109,8 +113,8 @@ export function failed(port: Port, { hop, cause, reason }: TraceFailure): Findin
   }
 }
 
-/** Undefined while the certificate is valid by this host's clock. */
-export function outOfDate({ notBefore, notAfter }: Handshake, now: number): Finding | undefined {
+/** Returns a finding if the certificate is expired or not yet valid by this host's clock. */
+export function validityFinding({ notBefore, notAfter }: Handshake, now: number): Finding | undefined {
   if (now > notAfter)
     return stop(`The certificate expired at ${utc(notAfter)}.`, "Renew it, or correct this host's clock.");
   if (now < notBefore)

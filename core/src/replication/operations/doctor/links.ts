@@ -1,4 +1,4 @@
-/** What the heartbeats say of each replication link that is up: its round trip, and its throughput beside the write rate. */
+/** Reports each replication link that is up, from its heartbeats: the round trip, and the throughput compared with the write rate. */
 import type { Dr } from '../../dr/dr.ts';
 import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import type { Performance } from '../../performance/performance.ts';
@@ -30,7 +30,7 @@ export function drLinks({ state, deps }: Dr): readonly LinkRow[] {
   ];
 }
 
-/** That of a secondary. The doctor has nothing to check on a primary. */
+/** Reports the link of a performance secondary. The doctor has nothing to check on a primary. */
 export function performanceLinks({ roles }: Performance): readonly LinkRow[] {
   const role = roles.running();
   const receiver = role?.kind === 'primary' ? undefined : role?.follower?.session;

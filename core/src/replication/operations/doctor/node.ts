@@ -1,4 +1,4 @@
-/** What one node, active or standby, finds from where it stands. It dials only the addresses that it knows itself. */
+/** The doctor's checks on one node, active or standby. It dials only the addresses that it knows itself. */
 
 import {
   type DoctorPeer,
@@ -28,7 +28,7 @@ import type { PublicAddress } from '../hooks/edge.ts';
 import { checkPublicAddress } from '../hooks/public-address.ts';
 import { go, stop, warn } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
-import { certificateCheck, checksOf } from '../readiness/host-checks.ts';
+import { certificateCheck, probeChecks } from '../readiness/host-checks.ts';
 import { ownSealCheck, wouldStaySealed } from '../readiness/seal-checks.ts';
 import { configurationChecks } from './configuration.ts';
 import { witnessRows } from './doctor.ts';
@@ -39,7 +39,7 @@ export type NodeFindings = Omit<NodeReport, 'time' | 'token_is_portable'>;
 
 type Parts = { readonly dr: Dr; readonly host: OperationsDeps; readonly readiness: ReadinessChecker };
 
-/** Readiness checks that the doctor makes on every node, under its own names. */
+/** Readiness checks that the doctor runs on every node, under its own names. */
 const COVERED: readonly Check['name'][] = ['certificate', 'witness', 'backup', 'plugins'];
 const FINGERPRINT_LABEL = 'holdfast doctor fingerprint v1\n';
 const FINGERPRINT_DIGITS = 12;
@@ -61,7 +61,7 @@ export async function examineNode(
     .filter((at) => at !== cluster_address);
   const settings = settingsOf(dr, facts);
   const peers = await peersOf(dr);
-  // A standby node runs no role, whose signal it could use.
+  // A standby node runs no role, so there is no role signal to use.
   const { signal, end } = createScope();
   const checks = await Promise.all([
     routeChecks(dr, host.prober, siblings, peers),
@@ -89,7 +89,10 @@ export async function examineNode(
   };
 }
 
-/** A revoked secondary and a replaced primary are left out: they may no longer be trusted with a token. */
+/**
+ * Lists the peers to check. A revoked secondary and a replaced primary are left out, because they may no longer be trusted with a
+ * token.
+ */
 async function peersOf({ state, deps: { barrier } }: Dr): Promise<readonly DoctorPeer[]> {
   const shown = (peer: Peer, authenticated: boolean): DoctorPeer => ({
     ...clusterView(peerOf(peer)),
@@ -215,7 +218,7 @@ async function readinessChecks(
       ...findingsIn(checks),
     ];
   }
-  const ofHost = checksOf(await readiness.host.probeNow(), {
+  const ofHost = probeChecks(await readiness.host.probeNow(), {
     now: deps.env.clock.now(),
     clockSkewMs: undefined,
   });

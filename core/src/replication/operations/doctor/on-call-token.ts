@@ -1,4 +1,4 @@
-/** Whether a token can do what the runbook asks of the on-call token, by the data of this node. */
+/** Checks, against this node's data, whether a token can do what the runbook requires of the on-call token. */
 
 import { THRESHOLDS } from '@holdfast/api/conditions/condition';
 import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
@@ -25,19 +25,19 @@ const FAILOVER = {
 const PATHS_SHOWN_MAX = 4;
 const replace = (role: string) => `Have an administrator create a new token with the token role "${role}".`;
 
-/** Only such a token is valid on a DR secondary. */
+/** Whether this is an orphan batch token. Only such a token is valid on a DR secondary. */
 export function isPortable({ type, parent }: TokenEntry): boolean {
   return type === 'batch' && parent === '';
 }
 
-/** The caller is undefined with a DR operation token. */
+/** Checks the caller's own token as the on-call token. `caller` is undefined with a DR operation token. */
 export function ownTokenChecks(caller: Caller | undefined, now: number): readonly NodeCheck[] {
   if (caller !== undefined && isPortable(caller.token)) return onCallTokenChecks(caller, now);
   const reason = 'Your token is not an orphan batch token, so it cannot be the on-call token.';
   return [unknownCheck('token', reason, 'Use the on-call token, or add -on-call-token.')];
 }
 
-/** The holder is undefined if this node does not accept the token. */
+/** Checks the on-call token. `holder` is undefined if this node does not accept it. */
 export function onCallTokenChecks(holder: Caller | undefined, now: number): readonly NodeCheck[] {
   if (holder === undefined)
     return [
@@ -65,13 +65,16 @@ export function onCallTokenChecks(holder: Caller | undefined, now: number): read
   return findings.length > 0 ? findings : [go('token', '', `The token covers ${covered}, and ${end}.`)];
 }
 
-/** Readiness warns of recovery keys that were never used, because it cannot know whether a batch token was prepared. */
+/**
+ * Appends the token's checks. If they pass, it drops the warning about unused recovery keys, which readiness gives only because
+ * it cannot know whether a batch token was prepared.
+ */
 export function withTokenChecks(
   checks: readonly NodeCheck[],
-  ofToken: readonly NodeCheck[],
+  tokenChecks: readonly NodeCheck[],
 ): readonly NodeCheck[] {
-  const isPrepared = ofToken.every(({ state }) => state === 'go');
-  return [...checks.filter(({ code }) => !(isPrepared && code === 'recovery-keys-untested')), ...ofToken];
+  const isPrepared = tokenChecks.every(({ state }) => state === 'go');
+  return [...checks.filter(({ code }) => !(isPrepared && code === 'recovery-keys-untested')), ...tokenChecks];
 }
 
 function rightsChecks(acl: Acl, role: string): readonly NodeCheck[] {

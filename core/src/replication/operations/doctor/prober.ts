@@ -1,4 +1,7 @@
-/** What the doctor asks of the network. The edge reports facts; the files beside this one judge them. */
+/**
+ * The network probes that the doctor needs. The server's implementation reports facts, and the files beside this one evaluate
+ * them.
+ */
 
 import type { Json } from '../../../model/logical/request.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
@@ -29,7 +32,7 @@ export type TraceFailure = {
   readonly reason: string;
 };
 
-/** One connection, as far as it came. */
+/** The trace of one connection attempt, as far as it got. */
 export type Trace = {
   readonly addresses: readonly string[];
   readonly connectMs?: number;
@@ -47,9 +50,9 @@ export type ApiReply = {
 };
 
 export interface Prober {
-  /** Refusal 400 for authorities or a client certificate that cannot be read. */
+  /** Traces a connection to the API. Refusal 400 for CA certificates or a client certificate that cannot be read. */
   traceApi(access: ApiAccess): Promise<Trace>;
-  /** Calls `host:port` as a secondary does, but shows no certificate and sends nothing. */
+  /** Calls `host:port` as a secondary does, but presents no certificate and sends nothing. */
   traceCluster(address: string, alpn: string): Promise<Trace>;
   /** GET below /v1/, only to a server that `access` trusts. */
   read(access: ApiAccess, path: string, token?: string): Promise<ApiReply | TraceFailure>;

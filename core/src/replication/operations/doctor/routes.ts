@@ -3,7 +3,7 @@ import { type DoctorPeer, type NodeCheck, unknownCheck } from '@holdfast/api/doc
 import type { DrContext } from '../../dr/context.ts';
 import { addressesOf } from '../../link/primary-link.ts';
 import { go, stop, warn } from '../readiness/check.ts';
-import { visitCluster } from './cluster-port.ts';
+import { checkClusterPort } from './cluster-port.ts';
 import { failed, hasFailed } from './hops.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
@@ -55,7 +55,9 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
     pin: row.link.primaryPin,
     apiPin: undefined,
   };
-  const all = await Promise.all(addressesOf(row.link).map((address) => visitCluster({ ...visit, address })));
+  const all = await Promise.all(
+    addressesOf(row.link).map((address) => checkClusterPort({ ...visit, address })),
+  );
   if (!all.every(hasFailed)) return [go('network', '', 'The active node of the primary responds.')];
   // A wrong certificate, or a handshake that times out, says more than one that a standby node refuses.
   const cause = all

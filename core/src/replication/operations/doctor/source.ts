@@ -1,10 +1,10 @@
 /** Checks one address of a warm standby's source, with the calls that the follower makes. */
 import type { Dr } from '../../dr/dr.ts';
 import { isUnsealed } from '../../dr/source/follower.ts';
-import { clockOf } from './api-port.ts';
+import { clockFinding } from './api-port.ts';
 import { type Findings, go, stop } from './hops.ts';
 
-export async function visitSource(dr: Dr, address: string): Promise<Findings> {
+export async function checkSourceAddress(dr: Dr, address: string): Promise<Findings> {
   const { source, credential } = dr.source.access();
   const reader = await dr.deps.loadSourceReader?.();
   if (reader === undefined) return {};
@@ -24,7 +24,7 @@ export async function visitSource(dr: Dr, address: string): Promise<Findings> {
   return {
     route,
     role: go(`It is ${seen.kind === 'active' ? 'the active' : 'a standby'} node of the source.`),
-    clock: clockOf(seen.clockSkewMs),
+    clock: clockFinding(seen.clockSkewMs),
     token:
       problem === undefined
         ? go('The credential may read snapshots.')

@@ -1,7 +1,7 @@
 /**
- * The final cost of a promotion. Only the former primary knows which WAL entries it never sent, and it reports their number
- * once it rejoins. The new primary stores that number with the promotion, so it survives a restart and the removal of the
- * stranded set. Status shows only what is stored.
+ * Tracks how many writes a promotion finally lost. Only the former primary knows which WAL entries it never sent, and it reports
+ * their number once it rejoins. The new primary stores that number with the promotion, so it survives a restart and the removal
+ * of the stranded set. Status shows only what is stored.
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -54,7 +54,9 @@ export function reportedStranded(
   sessions: readonly SessionView[],
 ): number | undefined {
   const former = row.mode === 'primary' ? row.formerly?.primaryClusterId : undefined;
-  const reported = sessions.find((one) => one.clusterId === former && holds(one, epoch))?.strandedRecords;
+  const reported = sessions.find(
+    (one) => one.clusterId === former && hasEpochData(one, epoch),
+  )?.strandedRecords;
   // A former primary that came back from an old disk reports zero, whatever it lost.
   const isZeroReliable = planned || forced || formerReturned === true || strandedRecords !== undefined;
   return reported === 0 && !isZeroReliable ? undefined : reported;
@@ -66,7 +68,8 @@ export function isCountPending(
   promotion: Promotion | undefined,
   row: RoleRow,
 ): boolean {
-  if (!session.connected || promotion?.planned !== false || holds(session, promotion.epoch)) return false;
+  if (!session.connected || promotion?.planned !== false || hasEpochData(session, promotion.epoch))
+    return false;
   const isFormer = row.mode === 'primary' && session.clusterId === row.formerly?.primaryClusterId;
   // The long initial sync of a new secondary is no reason to doubt the count.
   return session.phase !== 'compare' || (isFormer && promotion.strandedRecords === undefined);
@@ -93,7 +96,7 @@ export async function recordStrandedCount({ deps, state }: DrContext): Promise<P
   });
 }
 
-/** As of its last heartbeat. Until a secondary has the data of this epoch, it has not saved its stranded set. */
-function holds({ held }: SessionView, epoch: Promotion['epoch']): boolean {
+/** Whether a secondary had the data of `epoch` at its last heartbeat. Until then it has not saved its stranded set. */
+function hasEpochData({ held }: SessionView, epoch: Promotion['epoch']): boolean {
   return held !== undefined && held.epoch.counter >= epoch.counter;
 }

@@ -1,6 +1,6 @@
 /** The replication lag of a secondary in time. Pure. */
 import { type ServingFacts, successionOf } from '../../dr/facts/serving.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { DrSnapshot } from './snapshot.ts';
 
 /**
  * The current RPO: writes that the primary acknowledged in this many seconds may be missing here. It is also correct for an
@@ -15,14 +15,14 @@ export function lagSeconds(facts: Omit<ServingFacts, 'self'>): number | null {
     : Math.max(seconds, (facts.now - promoted) / 1000);
 }
 
-function secondsBehindItsPrimary(facts: Pick<Snapshot, 'view' | 'monotonic'>): number | null {
+function secondsBehindItsPrimary(facts: Pick<DrSnapshot, 'view' | 'monotonic'>): number | null {
   const { fresh, contact } = facts.view;
   if (contact?.sealed === true) return 0;
   return fresh === undefined ? null : Math.max(0, Math.round(facts.monotonic - fresh.monotonic) / 1000);
 }
 
-/** Now, minus the primary's clock at the last moment when nothing was missing here. */
-export function canaryAgeMs(facts: Pick<Snapshot, 'view' | 'now'>): number {
+/** Returns the current time minus the primary's clock at the last moment when this cluster had every write. */
+export function canaryAgeMs(facts: Pick<DrSnapshot, 'view' | 'now'>): number {
   const { fresh } = facts.view;
   return fresh === undefined ? 0 : Math.max(0, Math.round(facts.now - fresh.primaryTime));
 }

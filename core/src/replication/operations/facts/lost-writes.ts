@@ -3,10 +3,10 @@ import type { LostWrites } from '@holdfast/api/failover';
 import type { Promotion } from '../../dr/rows.ts';
 import { utc, walEntries } from '../../skeleton/words.ts';
 import { isCountPending, reportedStranded, strandedKept } from './former-primary.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { DrSnapshot } from './snapshot.ts';
 
-/** Null when no write is missing, and on a cluster that is not an active primary. */
-export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): LostWrites | null {
+/** Returns the known lost writes. Null if none is missing, and on a cluster that is not an active primary. */
+export function lostWritesOf(snapshot: DrSnapshot, last: Promotion | undefined): LostWrites | null {
   const { row, ledger, sessions, stranded } = snapshot;
   if (row.mode !== 'primary' || row.fence !== undefined) return null;
   // The source of a warm standby never rejoins, so its report is final.
@@ -44,7 +44,7 @@ function leastLost(promotion: Promotion): number {
 }
 
 function whyUnknown(
-  { sessions, row }: Snapshot,
+  { sessions, row }: DrSnapshot,
   promotion: Promotion,
   former: string,
   formerId: string | undefined,

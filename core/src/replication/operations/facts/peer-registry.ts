@@ -13,11 +13,11 @@ import { servingClusterOf } from '../../dr/facts/serving.ts';
 import { callPrimary } from '../../dr/peer-rpc.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { peerOf, primaryIn, selfOf } from './peers.ts';
-import { type Snapshot, type SnapshotSource, snapshotOf } from './snapshot.ts';
+import { type DrSnapshot, drSnapshotOf, type SnapshotSource } from './snapshot.ts';
 
 export type PeerList = { readonly setId: string; readonly self: Peer; readonly peers: readonly Peer[] };
 
-/** Each one is queried when a client asks which cluster is the primary. */
+/** The number is limited because each peer is queried when a client asks which cluster is the primary. */
 const PEERS_MAX = 16;
 
 export class PeerRegistry {
@@ -72,13 +72,13 @@ export class PeerRegistry {
     });
   }
 
-  /** The remembered peers, with what the role knows now in front. */
+  /** The remembered peers, preceded by those that the role knows now. */
   #merged(): PeerList | undefined {
     const row = this.#dr.state.row();
     if (row.mode === 'disabled') return undefined;
     const self = selfOf(this.#dr);
     const remembered = this.#list?.setId === row.setId ? this.#list.peers : [];
-    const all = [...peersOfRole(snapshotOf(this.#dr)), ...remembered];
+    const all = [...peersOfRole(drSnapshotOf(this.#dr)), ...remembered];
     const peers = all.filter(
       (peer, at) => !isSame(peer, self) && all.findIndex((one) => isSame(one, peer)) === at,
     );
@@ -117,7 +117,7 @@ export class PeerRegistry {
   }
 }
 
-/** Readable while the barrier is sealed. The row is not authenticated, so a corrupt one counts as absent. */
+/** Loads the stored list, even while the barrier is sealed. The row is not authenticated, so a corrupt one counts as absent. */
 export async function storedPeerList(ledger: Reading): Promise<PeerList | undefined> {
   try {
     const bytes = await ledger.begin().get(PEERS_KEY);
@@ -129,7 +129,7 @@ export async function storedPeerList(ledger: Reading): Promise<PeerList | undefi
   }
 }
 
-function peersOfRole(snapshot: Snapshot): readonly Peer[] {
+function peersOfRole(snapshot: DrSnapshot): readonly Peer[] {
   const { row, sessions } = snapshot;
   const link = row.mode === 'primary' ? row.announceTo : row.mode === 'secondary' ? row.link : undefined;
   return [servingClusterOf(snapshot), ...sessions, link && primaryIn(link)]

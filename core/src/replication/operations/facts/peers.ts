@@ -4,7 +4,7 @@ import type { DrContext } from '../../dr/context.ts';
 import { servingClusterOf } from '../../dr/facts/serving.ts';
 import type { Link, Peer } from '../../dr/rows.ts';
 import { primaryAddresses } from '../../link/primary-link.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { DrSnapshot } from './snapshot.ts';
 
 /** Copies only the fields of a Peer, and coerces each to its type: the value may come from another cluster. */
 export function peerOf({ clusterId, clusterName, apiAddress, clusterAddresses }: Peer): Peer {
@@ -30,7 +30,7 @@ export function primaryIn(link: Link): Peer {
 }
 
 /** The primary that this cluster would replace or follow. */
-export function otherOf(snapshot: Snapshot): Peer | undefined {
+export function otherPrimaryOf(snapshot: DrSnapshot): Peer | undefined {
   const serving = servingClusterOf(snapshot);
   if (serving !== undefined) return serving.thisCluster ? undefined : peerOf(serving);
   const { row } = snapshot;

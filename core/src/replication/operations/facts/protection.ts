@@ -5,7 +5,7 @@ import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { DrSnapshot } from './snapshot.ts';
 
 /** A busy secondary counts as caught up while it lags by at most this much of the primary's writes. */
 const BEHIND_MS_MAX = 5000;
@@ -19,7 +19,7 @@ export type Protection = {
 };
 
 export function protectionOf(
-  snapshot: Pick<Snapshot, 'sessions' | 'monotonic'> & { readonly ledger: Pick<Ledger, 'head'> },
+  snapshot: Pick<DrSnapshot, 'sessions' | 'monotonic'> & { readonly ledger: Pick<Ledger, 'head'> },
   knownSecondaries: readonly string[],
 ): Protection {
   const { monotonic } = snapshot;

@@ -10,20 +10,20 @@ import type { VerifyProgress } from '../../dr/secondary/unverified-copy.ts';
 
 export type SnapshotSource = DrContext & Pick<Dr, 'stranded' | 'copy'>;
 
-export type Snapshot = ServingFacts & {
+export type DrSnapshot = ServingFacts & {
   readonly role: Role;
   /** Empty unless this cluster is a primary. */
   readonly sessions: readonly SessionView[];
-  /** What this cluster keeps. */
+  /** The stranded sets that this cluster keeps. */
   readonly stranded: { readonly sets: number; readonly records: number };
   /** Defined while the data of a file copy is not yet verified. */
   readonly unverified?: VerifyProgress | undefined;
   readonly isDamaged?: boolean;
-  /** After an export, no cluster of the set serves, whatever its role. */
+  /** After an export, no cluster of the replication set serves, whatever its role. */
   readonly isExported?: boolean;
 };
 
-export function snapshotOf(dr: SnapshotSource): Snapshot {
+export function drSnapshotOf(dr: SnapshotSource): DrSnapshot {
   const { state } = dr;
   return {
     ...servingFacts(dr),

@@ -51,7 +51,7 @@ export function sourceWords(source: SourceView): Words {
   }
 }
 
-/** With what a promotion would not serve. */
+/** Summarizes the state, including what a promotion would not serve. */
 export function sourceSummary(source: SourceView): string {
   const closed = source.applied?.closed;
   return sourceWords(source).summary + (closed ? ` ${SOURCE_TEXT.closed(closed)}` : '');

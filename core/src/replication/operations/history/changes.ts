@@ -1,4 +1,4 @@
-/** The events between two observations. They are derived, so no command has to report a change of role or link. Pure. */
+/** Derives the events between two observations. So no command has to report a change of role or link. Pure. */
 import { sourceWords } from '../facts/source.ts';
 import type { Change } from './events.ts';
 import type { Observation } from './observation.ts';

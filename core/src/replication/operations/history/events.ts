@@ -10,7 +10,7 @@ export type ClusterEvent = {
   readonly time: number;
   readonly kind: string;
   readonly level: EventLevel;
-  /** Callers without a token read it: it names no secret and no path of this host. */
+  /** Callers without a token can read it, so it contains no secret and no path of this host. */
   readonly text: string;
 };
 
@@ -21,7 +21,7 @@ export const EVENT_CHARACTERS_MAX = 400;
 
 const EVENTS_KEY = 'events';
 
-/** The stored events, then those of `unsaved` that no commit has added meanwhile. */
+/** Returns the stored events, followed by those of `unsaved` that no commit has added meanwhile. */
 export async function readEvents(
   tx: ReadTx,
   unsaved: readonly ClusterEvent[],

@@ -20,17 +20,17 @@ import {
 } from './events.ts';
 import { HOUR_MS, type LagPoint, MINUTE_MS, readHour, saveLag, stepOf, worstBy } from './lag.ts';
 
-/** An event as subscribers get it. `details` are not stored. */
+/** An event as subscribers receive it. `details` are not stored. */
 export type Notice = Omit<ClusterEvent, 'time'> & {
   readonly details?: Readonly<Record<string, string>> | undefined;
 };
 
 export interface ClusterHistory {
-  /** Never throws. `text` is a sentence that callers without a token may read. */
+  /** Records an event, and never throws. `text` is a sentence that callers without a token may read. */
   record(kind: string, level: EventLevel, text: string, details?: Notice['details']): void;
-  /** Only tells the watchers: for what is too frequent to keep, or needs a token. */
+  /** Notifies the watchers without storing anything, for events that are too frequent to keep or need a token. */
   announce(notice: Notice): void;
-  /** `watcher` gets each event from now on, until the result is called. */
+  /** Passes each event to `watcher` until the returned function is called. */
   watch(watcher: (notice: Notice) => void): () => void;
   /** Records the lag, and an event for each change since the last sample. */
   sample(): void;
@@ -48,19 +48,22 @@ export type Sample = {
   readonly lags: readonly LagPoint[];
 };
 
-/** One kind of replication. */
-export type Observed<Observation> = {
-  /** Of its rows. */
+/** What the recorder needs to observe one kind of replication. */
+export type HistorySource<Observation> = {
+  /** The storage prefix of its rows. */
   readonly prefix: string;
   /** `last` is undefined at a start. */
   observe(last: Observation | undefined): Observation;
-  /** Except secondaries that connect or disconnect, which the recorder reports itself. */
+  /** Returns the changes, except secondaries that connect or disconnect, which the recorder reports itself. */
   changesBetween(before: Observation, now: Observation): readonly Change[];
   atStart?(first: Observation): readonly Change[];
 };
 
 const SAVE_INTERVAL_MS = 5000;
-/** A secondary that lacks nothing learns so with each heartbeat, and shows the time since as its lag. */
+/**
+ * The largest lag of an up-to-date secondary. It learns that it is current with each heartbeat, and shows the time since then as
+ * its lag.
+ */
 const IDLE_LAG_SECONDS_MAX = (2 * HEARTBEAT_MS) / 1000;
 /** One hour of this many secondaries is a row of 200 KB. */
 const SECONDARIES_SAMPLED_MAX = 32;
@@ -70,7 +73,7 @@ const UNSAVED_POINTS_MAX = 1000;
 export class HistoryRecorder<Observation extends Sample> implements ClusterHistory {
   readonly #env: Env;
   readonly #store: Store;
-  readonly #observed: Observed<Observation>;
+  readonly #observed: HistorySource<Observation>;
   readonly #jobs: Jobs;
   readonly #watchers = new Set<(notice: Notice) => void>();
   #unsavedEvents: readonly ClusterEvent[] = [];
@@ -78,7 +81,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
   /** Undefined on a sealed or standby node. */
   #lastSample: Observation | undefined;
 
-  constructor(env: Env, store: Store, observed: Observed<Observation>) {
+  constructor(env: Env, store: Store, observed: HistorySource<Observation>) {
     this.#env = env;
     this.#store = store;
     this.#observed = observed;

@@ -26,7 +26,7 @@ export function stepOf(time: number, stepMs: number): number {
   return time - (time % stepMs);
 }
 
-/** One point for each secondary and step, with the worst values in it. Duplicate points are harmless. */
+/** Returns one point for each secondary and step, with the worst values in it. Duplicate points are harmless. */
 export function worstBy(stepMs: number, points: readonly LagPoint[]): readonly LagPoint[] {
   const steps = new Map<string, LagPoint>();
   for (const point of points) {
@@ -61,7 +61,7 @@ export async function saveLag(tx: Tx, unsaved: readonly LagPoint[]): Promise<voi
   }
 }
 
-/** The longest window touches one hour more than it lasts. */
+/** The storage key of an hour. The longest window touches one more hour than it lasts. */
 function keyOf(hour: number): string {
   return `${LAG_PREFIX}${(hour / HOUR_MS) % (LAG_HOURS_MAX + 1)}`;
 }

@@ -7,7 +7,7 @@ import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { Role } from '../../dr/role.ts';
 import type { SourceView } from '../../dr/source/follower.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
 import type { Sample } from './history.ts';
 import type { LagPoint } from './lag.ts';
 
@@ -22,7 +22,7 @@ export type Observation = Sample & {
   readonly source?: SourceView | undefined;
 };
 
-export function observationOf(facts: Snapshot): Observation {
+export function observationOf(facts: DrSnapshot): Observation {
   const serving = servingClusterOf(facts);
   const primary = primaryOf(facts);
   const lags = facts.role === 'primary' ? facts.sessions.map((session) => lagOf(session, facts)) : [];
@@ -38,7 +38,7 @@ export function observationOf(facts: Snapshot): Observation {
   };
 }
 
-function primaryOf(facts: Snapshot): Observation['primary'] {
+function primaryOf(facts: DrSnapshot): Observation['primary'] {
   const { row, view } = facts;
   if (view.source?.applied !== undefined) {
     const { serves } = view.source;
@@ -53,7 +53,7 @@ function primaryOf(facts: Snapshot): Observation['primary'] {
     : 'unreachable';
 }
 
-function ownLag(facts: Snapshot, connected: boolean): readonly LagPoint[] {
+function ownLag(facts: DrSnapshot, connected: boolean): readonly LagPoint[] {
   const seconds = lagSeconds(facts);
   // A new secondary has no lag before the first heartbeat.
   if (seconds === null && !connected) return [];
@@ -63,7 +63,7 @@ function ownLag(facts: Snapshot, connected: boolean): readonly LagPoint[] {
   ];
 }
 
-function lagOf(session: SessionView, { ledger, now, monotonic }: Snapshot): LagPoint {
+function lagOf(session: SessionView, { ledger, now, monotonic }: DrSnapshot): LagPoint {
   const silence = monotonic - session.lastHeardMonotonic;
   const records = session.applied === undefined ? null : Math.max(0, ledger.head().index - session.applied);
   const behindMs = records === 0 ? 0 : Math.max(0, session.canaryAgeMs + session.clockSkewMs) + silence;

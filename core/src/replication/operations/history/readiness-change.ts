@@ -7,7 +7,7 @@ const WORDS = { go: ['pass', 'info'], warn: ['warn', 'warn'], stop: ['fail', 'er
 /** Undefined without replication. */
 export type ReadinessSample = Pick<Readiness<string>, 'state' | 'summary' | 'checks'> | undefined;
 
-/** The result takes each sample. A change is another state, or other checks that do not pass. */
+/** Returns a function to call with each sample, which announces changes: another state, or other checks that do not pass. */
 export function readinessAnnouncer(history: ClusterHistory): (sample: ReadinessSample) => void {
   let last: { readonly state: CheckState; readonly checks: string } | undefined;
   return (sample) => {

@@ -1,9 +1,9 @@
-/** The hooks of the configuration file. The edge makes one attempt; the files beside this one decide when. */
+/** The hooks of the configuration file. The server's implementation runs one attempt, and the files beside this one decide when. */
 import type { HookEvent, HookSummary } from '@holdfast/api/hooks';
 import type { Signal } from '../../../base/env.ts';
 import type { HttpReply } from '../../../base/outside.ts';
 
-export type Outcome = {
+export type HookOutcome = {
   /** Null on success. It is shown without a token, so it names no host or path, and quotes no output. */
   readonly error: string | null;
   /** For the log and for authorized callers. */
@@ -11,8 +11,8 @@ export type Outcome = {
 };
 
 export type Hook = HookSummary & {
-  /** Never rejects. It ends at the hook's timeout, and at once when `signal` is aborted. */
-  run(event: HookEvent, signal: Signal): Promise<Outcome>;
+  /** Runs the hook once, and never rejects. It ends at the hook's timeout, and at once when `signal` is aborted. */
+  run(event: HookEvent, signal: Signal): Promise<HookOutcome>;
 };
 
 export type PublicAddress = {

@@ -1,13 +1,16 @@
 /**
- * A cluster that is restored on a new server counts on from the epoch of its snapshot, and repeats numbers that a receiver has
- * seen. These facts let the receiver tell it from a former primary. Pure.
+ * A cluster that is restored on a new server continues counting from the epoch of its snapshot, and repeats numbers that a
+ * receiver has seen. These facts let the receiver tell it from a former primary. Pure.
  */
 import type { HookEvent } from '@holdfast/api/hooks';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 
 export type EpochOrigin = Required<Pick<HookEvent, 'epoch_time_ms' | 'restored'>>;
 
-/** Of the last epoch in `history`, as the cluster `clusterId` reports it. It has restored data in the epochs `restoredIn`. */
+/**
+ * Returns the origin of the last epoch in `history`, as the cluster `clusterId` reports it. It has restored data in the epochs
+ * `restoredIn`.
+ */
 export function epochOrigin(
   history: readonly Epoch[],
   clusterId: string,

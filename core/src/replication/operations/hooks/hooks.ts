@@ -1,5 +1,5 @@
 /**
- * Tells the configured hooks of each role change of this cluster. Without a hook it stores and runs nothing.
+ * Notifies the configured hooks of each role change of this cluster. Without a hook it stores and runs nothing.
  *
  *   stored role ─▶ event (role-change.ts) ─▶ journal.ts ─▶ one sender.ts for each hook ─▶ edge.ts
  */
@@ -12,18 +12,21 @@ import { rfc3339 } from '../../../base/time.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { Performance } from '../../performance/performance.ts';
 import type { HookEdge } from './edge.ts';
-import { type Entry, HookJournal, isOpen } from './journal.ts';
+import { HookJournal, type HookJournalEntry, isDeliveryOpen } from './journal.ts';
 import { checkPublicAddress } from './public-address.ts';
 import { drRole } from './role-change.ts';
 import { HookSender, type SenderParts } from './sender.ts';
 import { deliveriesOf } from './views.ts';
 
-/** For the changes that no command makes, such as a secondary's arrival in a new epoch, and after a failed commit. */
+/**
+ * The polling interval for changes that no command makes, such as a secondary's arrival in a new epoch, and for retrying a failed
+ * commit.
+ */
 const RECORD_INTERVAL_MS = 1000;
 const GAUGES = /^vault\.replication\.hook\./;
 
 type EventFacts = Pick<HookEvent, 'id' | 'type' | 'set' | 'epoch' | 'sequence' | 'role'> &
-  Pick<Entry, 'time'>;
+  Pick<HookJournalEntry, 'time'>;
 
 export class Hooks {
   readonly #dr: Dr;
@@ -73,7 +76,10 @@ export class Hooks {
     if (journal !== undefined) this.#dr.deps.env.metrics.withdraw(GAUGES);
   }
 
-  /** Adopts the edge's present hooks. The journal knows a hook by its name, so open deliveries continue with its new settings. */
+  /**
+   * Loads the current hook configuration. The journal identifies a hook by name, so pending deliveries continue with its new
+   * settings.
+   */
   reload(): void {
     if (this.#needsJournal()) this.#jobs.once({ ...this.#record, run: () => this.#openJournal() });
     if (this.#senders === undefined) return;
@@ -97,8 +103,8 @@ export class Hooks {
     return changed;
   }
 
-  /** Oldest first, with the role change that has just ended. */
-  async entries(): Promise<readonly Entry[]> {
+  /** Returns the journal's entries, oldest first, including the role change that has just ended. */
+  async entries(): Promise<readonly HookJournalEntry[]> {
     // The periodic task reports a failure.
     await this.#journal?.record().catch(() => undefined);
     return this.#journal?.entries() ?? [];
@@ -117,7 +123,7 @@ export class Hooks {
     return this.#edge.publicAddress?.url;
   }
 
-  /** Undefined without `public_addr` or DR replication. */
+  /** Checks where `public_addr` leads. Undefined without `public_addr` or DR replication. */
   async publicAddress(): Promise<PublicAddressCheck | undefined> {
     return drRole(this.#dr).role === 'disabled' ? undefined : this.#checkPublicAddress();
   }
@@ -187,7 +193,7 @@ export class Hooks {
       () => Number.POSITIVE_INFINITY,
     );
     if (this.#journal !== journal) return;
-    const eventOf = (entry: Entry) => this.#eventOf(entry);
+    const eventOf = (entry: HookJournalEntry) => this.#eventOf(entry);
     const parts = { dr: this.#dr, performance: this.#performance, edge, journal, inherited, eventOf };
     this.#senders = { parts, names: new Set() };
     this.#jobs.every(RECORD_INTERVAL_MS, this.#record);
@@ -208,7 +214,7 @@ export class Hooks {
         run: (signal) => sender.run(signal),
       });
     }
-    for (const { hook, event } of deliveriesOf(parts.journal.entries()).filter(isOpen)) {
+    for (const { hook, event } of deliveriesOf(parts.journal.entries()).filter(isDeliveryOpen)) {
       if (!configured.has(hook))
         this.#dr.log.write('warn', 'an event is pending for a hook that is no longer configured', {
           hook,
@@ -217,7 +223,7 @@ export class Hooks {
     }
   }
 
-  /** The addresses are those of the moment: the node that journalled the event may be gone. */
+  /** Builds the event with the current addresses, because the node that journalled it may be gone. */
   #eventOf({ id, type, time, set, epoch, sequence, role }: EventFacts): HookEvent {
     const { clusterId, clusterName = '', apiAddress, clusterAddresses } = this.#dr.self.identity(set);
     return {

@@ -1,6 +1,6 @@
 /**
- * The role changes of this cluster and their deliveries, in one row. It is below `own/`, so every node of this cluster has
- * it and no other cluster does. It is outside `own/replication/`, so an initial sync carries it over.
+ * The role changes of this cluster and their deliveries, in one row. It is below `own/`, so every node of this cluster has it and
+ * no other cluster does. It is outside `own/replication/`, so it survives an initial sync.
  *
  * Invariants
  *   -  An event is the difference between the stored role and the role that this row saw last. So a crash or an election after
@@ -21,7 +21,7 @@ import { type EpochOrigin, epochOrigin } from './epoch-origin.ts';
 import { changeBetween, isSameEpoch, type RoleInEpoch, type Roles, readRoles } from './role-change.ts';
 
 const JOURNAL_KEY = 'own/hooks/journal';
-/** As many as there are reports. Only the events of the current epochs are still retried. */
+/** As many as there are workflow reports. Only the events of the current epochs are still retried. */
 const EVENTS_MAX = 64;
 
 export type Delivery = Pick<HookDelivery, 'hook' | 'state' | 'attempts' | 'error'> & {
@@ -29,7 +29,7 @@ export type Delivery = Pick<HookDelivery, 'hook' | 'state' | 'attempts' | 'error
   readonly lastAttempt?: number;
 };
 
-export type Entry = RoleInEpoch & {
+export type HookJournalEntry = RoleInEpoch & {
   readonly id: string;
   readonly kind: ReplicationKind;
   readonly type: HookEventType;
@@ -39,7 +39,7 @@ export type Entry = RoleInEpoch & {
   readonly deliveries: readonly Delivery[];
 };
 
-type Row = { readonly roles: Roles; readonly entries: readonly Entry[] };
+type Row = { readonly roles: Roles; readonly entries: readonly HookJournalEntry[] };
 
 export class HookJournal {
   /** Woken by each commit. */
@@ -47,13 +47,13 @@ export class HookJournal {
   readonly #dr: DrContext;
   readonly #edge: HookEdge;
   readonly #mutex = new Mutex();
-  /** As it is stored: only the active node writes it. */
+  /** A copy of the stored row, which only the active node writes. */
   #row: Row | undefined;
   /** Read once: the restore of another cluster's snapshot seals the node. */
   #restoredIn: readonly string[] = [];
   #roleChanges = 0;
 
-  /** One for each time that a node becomes active. */
+  /** A new journal is created each time a node becomes active. */
   constructor(dr: DrContext, edge: HookEdge) {
     this.changes = new Wakeup(dr.deps.env.timers);
     this.#dr = dr;
@@ -61,11 +61,11 @@ export class HookJournal {
   }
 
   /** Oldest first. */
-  entries(): readonly Entry[] {
+  entries(): readonly HookJournalEntry[] {
     return this.#row?.entries ?? [];
   }
 
-  /** Of a DR epoch in this cluster's history. */
+  /** Returns the origin of a DR epoch in this cluster's history. */
   originOf({ set, epoch }: Pick<RoleInEpoch, 'set' | 'epoch'>): EpochOrigin {
     const { deps, self } = this.#dr;
     const history = deps.barrier.ledger.epochs().filter(({ counter }) => counter <= epoch);
@@ -98,7 +98,7 @@ export class HookJournal {
     );
   }
 
-  async #write(change?: (delivery: Delivery, entry: Entry) => Delivery): Promise<void> {
+  async #write(change?: (delivery: Delivery, entry: HookJournalEntry) => Delivery): Promise<void> {
     const { barrier } = this.#dr.deps;
     this.#row ??= await barrier.read(async (tx): Promise<Row> => {
       this.#restoredIn = await epochsWithRestore(tx);
@@ -120,7 +120,10 @@ export class HookJournal {
     this.changes.wake();
   }
 
-  /** A snapshot has no journal, and the restored primary may open its epoch before this row is first written. */
+  /**
+   * Infers the role before a restore. A snapshot has no journal, and the restored primary may open its epoch before this row is
+   * first written.
+   */
   #roleInSnapshot(now: RoleInEpoch | undefined): RoleInEpoch | undefined {
     return now?.role === 'primary' && this.originOf(now).restored ? { ...now, epochId: '' } : undefined;
   }
@@ -142,13 +145,16 @@ export class HookJournal {
   }
 }
 
-export function isOpen({ state }: Pick<Delivery, 'state'>): boolean {
+export function isDeliveryOpen({ state }: Pick<Delivery, 'state'>): boolean {
   return state === 'pending' || state === 'retrying';
 }
 
-/** A claim to be the primary ends with that role. Any other event gets one attempt, because a switchover outruns it. */
-function isObsolete(entry: Entry, delivery: Delivery, now: RoleInEpoch | undefined): boolean {
+/**
+ * Whether to cancel a delivery. A claim to be the primary ends with that role. Any other event gets one attempt, because a
+ * switchover outruns it.
+ */
+function isObsolete(entry: HookJournalEntry, delivery: Delivery, now: RoleInEpoch | undefined): boolean {
   const isCurrent = now !== undefined && isSameEpoch(entry, now);
-  if (entry.role === 'primary') return isOpen(delivery) && !(isCurrent && now.role === 'primary');
+  if (entry.role === 'primary') return isDeliveryOpen(delivery) && !(isCurrent && now.role === 'primary');
   return delivery.state === 'retrying' && !isCurrent;
 }

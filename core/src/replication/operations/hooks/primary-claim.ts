@@ -1,7 +1,7 @@
 /**
- * Whether this cluster may tell a hook that it is the primary. One that was down or partitioned may have been replaced without
- * knowing it, and its event would draw the clients back. So a late event needs evidence: an exclusive write lease, or a new
- * heartbeat from each secondary that could have been promoted. After a failover there is no secondary to wait for.
+ * Decides whether this cluster may tell a hook that it is the primary. One that was down or partitioned may have been replaced
+ * without knowing it, and its event would draw the clients back. So a late event needs evidence: an exclusive write lease, or a
+ * new heartbeat from each secondary that could have been promoted. After a failover there is no secondary to wait for.
  */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -15,7 +15,10 @@ export const HEARTBEAT_AGE_MS_MAX: number = 3 * HEARTBEAT_MS;
 
 type Session = { readonly connected: boolean; readonly lastHeardMonotonic: number };
 
-/** What the claim waits for; undefined when it may be made. `lateSince`: the monotonic time at which a late event became due. */
+/**
+ * Returns what the claim must wait for, or undefined if it may be sent. `lateSince` is the monotonic time at which a late event
+ * became due.
+ */
 export async function obstacleToClaim(
   { deps, state, guard, roles }: Dr,
   performance: Performance,

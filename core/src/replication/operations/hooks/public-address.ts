@@ -1,4 +1,7 @@
-/** Where the address that clients use leads now. The response is not authenticated, so it is shown, and can at most delay a hook. */
+/**
+ * Checks which cluster the clients' address leads to now. The response is not authenticated, so it is only displayed, and can at
+ * most delay a hook.
+ */
 
 import type { PublicAddressCheck } from '@holdfast/api/hooks';
 import { type Bytes, text } from '../../../base/bytes.ts';
@@ -11,7 +14,7 @@ import { drRole, type RoleInEpoch } from './role-change.ts';
 type Finding = readonly [state: PublicAddressCheck['state'], text: string];
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The active node, a standby node and a performance standby. */
+/** The health statuses of an active node, a standby node and a performance standby node. */
 const SERVING_STATUSES = [200, 429, 473];
 
 export async function checkPublicAddress(

@@ -1,4 +1,4 @@
-/** The roles of this cluster as hooks know them, and the event that lies between two of them. */
+/** This cluster's roles as hooks see them, and the event for a change from one to another. */
 import type { HookRole } from '@holdfast/api/hooks';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
@@ -53,7 +53,10 @@ export function isSameEpoch(one: RoleInEpoch, other: RoleInEpoch): boolean {
   return one.set === other.set && one.epochId === other.epochId;
 }
 
-/** An initial sync changes no role until it has finished. A cluster that has left a replication set still names it. */
+/**
+ * Reads the current roles. An initial sync changes no role until it has finished. A cluster that has left a replication set still
+ * names it.
+ */
 export async function readRoles(dr: DrContext, before: Roles): Promise<Roles> {
   const role = dr.state.role();
   // Only a serving cluster runs its performance role. A DR failover moves that role and does not change it.

@@ -10,24 +10,27 @@ import type { Signal } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { Performance } from '../../performance/performance.ts';
-import type { Hook, HookEdge, Outcome } from './edge.ts';
-import { type Delivery, type Entry, type HookJournal, isOpen } from './journal.ts';
+import type { Hook, HookEdge, HookOutcome } from './edge.ts';
+import { type Delivery, type HookJournal, type HookJournalEntry, isDeliveryOpen } from './journal.ts';
 import { HEARTBEAT_AGE_MS_MAX, obstacleToClaim } from './primary-claim.ts';
 import { reachesRival } from './public-address.ts';
 
-const RIVAL_SERVES: Outcome = {
+const RIVAL_SERVES: HookOutcome = {
   error: 'not run, because this cluster was restored and public_addr reaches another primary',
   output: '',
 };
 
 const BACKOFF_MS_MIN = 1000;
 const BACKOFF_MS_MAX = 30_000;
-/** At least a day, at the longest backoff. */
+/** Enough attempts for at least a day, at the longest backoff. */
 const ATTEMPTS_MAX = 3000;
 const CLAIM_POLL_MS = 100;
-/** A first attempt counts as late after so long. It may have waited for the previous event's timeout. */
+/** A first attempt counts as late after this long. It may have waited for the previous event's timeout. */
 const PROMPT_MS_MAX = 60_000;
-/** No attempt at a promotion of this process is late for so long: the former primary is often shut down after a switchover. */
+/**
+ * For this long after a promotion in this process, no attempt counts as late, because the former primary is often shut down after
+ * a switchover.
+ */
 const PROMOTED_MS_MAX = 900_000;
 /** Longer than the timeout of any hook. */
 const WAIT_MS_MAX = 600_000;
@@ -39,10 +42,10 @@ export type SenderParts = {
   readonly journal: HookJournal;
   /** The events up to this sequence number happened before this node became active. */
   readonly inherited: number;
-  eventOf(entry: Entry): HookEvent;
+  eventOf(entry: HookJournalEntry): HookEvent;
 };
 
-type Due = { readonly hook: Hook; readonly entry: Entry; readonly delivery: Delivery };
+type Due = { readonly hook: Hook; readonly entry: HookJournalEntry; readonly delivery: Delivery };
 
 export class HookSender {
   readonly #name: string;
@@ -53,7 +56,7 @@ export class HookSender {
     this.#parts = parts;
   }
 
-  /** Ends when `signal` is aborted and the journal's waiters are woken. It is idle while no hook has its name. */
+  /** Delivers events until `signal` is aborted and the journal's waiters are woken. It is idle while no hook has its name. */
   async run(signal: Signal): Promise<void> {
     const { dr, journal } = this.#parts;
     while (!signal.aborted) {
@@ -80,7 +83,7 @@ export class HookSender {
     const hook = this.#hook();
     if (hook === undefined) return undefined;
     for (const entry of this.#parts.journal.entries()) {
-      const delivery = entry.deliveries.find((one) => one.hook === this.#name && isOpen(one));
+      const delivery = entry.deliveries.find((one) => one.hook === this.#name && isDeliveryOpen(one));
       if (delivery !== undefined) return { hook, entry, delivery };
     }
     return undefined;
@@ -96,7 +99,9 @@ export class HookSender {
     if (isOutdated()) return;
     const attempts = delivery.attempts + 1;
     const lastAttempt = dr.deps.env.clock.now();
-    await this.#update(entry, (stored) => (isOpen(stored) ? { ...stored, attempts, lastAttempt } : stored));
+    await this.#update(entry, (stored) =>
+      isDeliveryOpen(stored) ? { ...stored, attempts, lastAttempt } : stored,
+    );
     if (isOver()) return;
     const outcome = await this.#attempt(due, signal, () => attempts > 1 && isOver());
     // The next active node repeats an attempt that was cut short, unless it was superseded.
@@ -128,12 +133,12 @@ export class HookSender {
     }
   }
 
-  /** Undefined when it was cancelled. */
+  /** Runs one attempt. Returns undefined if it was cancelled. */
   async #attempt(
     { hook, entry }: Due,
     signal: Signal,
     isCancelled: () => boolean,
-  ): Promise<Outcome | undefined> {
+  ): Promise<HookOutcome | undefined> {
     const { dr, edge, journal, eventOf } = this.#parts;
     const attempt = createScope(signal);
     void journal.changes.until(() => attempt.signal.aborted || isCancelled(), WAIT_MS_MAX).then(attempt.end);
@@ -153,11 +158,11 @@ export class HookSender {
     }
   }
 
-  #update({ sequence }: Entry, change: (stored: Delivery) => Delivery): Promise<void> {
+  #update({ sequence }: HookJournalEntry, change: (stored: Delivery) => Delivery): Promise<void> {
     return this.#parts.journal.update(sequence, this.#name, change);
   }
 
-  #report({ entry, delivery }: Due, state: Delivery['state'], { error, output }: Outcome): void {
+  #report({ entry, delivery }: Due, state: Delivery['state'], { error, output }: HookOutcome): void {
     const { deps, log, observer } = this.#parts.dr;
     const hook = this.#name;
     const fields = { hook, event: entry.type, epoch: entry.epoch, state };

@@ -1,7 +1,7 @@
 /** The journal as the status and the reports show it. Pure. */
 import type { HookDelivery } from '@holdfast/api/hooks';
 import { timeOrNull } from '../../skeleton/words.ts';
-import type { Entry } from './journal.ts';
+import type { HookJournalEntry } from './journal.ts';
 
 /** A workflow run. `until` is the start of the next one. Times are ms since 1970. */
 type Span = {
@@ -10,7 +10,7 @@ type Span = {
   readonly epochId: string | undefined;
 };
 
-export function deliveriesOf(entries: readonly Entry[]): readonly HookDelivery[] {
+export function deliveriesOf(entries: readonly HookJournalEntry[]): readonly HookDelivery[] {
   return entries.flatMap(({ type, epoch, sequence, deliveries }) =>
     deliveries.map(({ lastAttempt, ...delivery }) => ({
       ...delivery,
@@ -22,8 +22,11 @@ export function deliveriesOf(entries: readonly Entry[]): readonly HookDelivery[]
   );
 }
 
-/** The promotion that opened `epochId`, or else the events that led to a rejoin. */
-export function entriesOfRun(entries: readonly Entry[], { started, until, epochId }: Span): readonly Entry[] {
+/** Returns the events of a run: the promotion that opened `epochId`, or else those that led to a rejoin. */
+export function entriesOfRun(
+  entries: readonly HookJournalEntry[],
+  { started, until, epochId }: Span,
+): readonly HookJournalEntry[] {
   if (epochId !== undefined)
     return entries.filter((one) => one.type === 'dr.promote' && one.epochId === epochId);
   const during = entries.filter(

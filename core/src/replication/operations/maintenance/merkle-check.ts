@@ -1,4 +1,4 @@
-/** `merkle-check`: compares all data with the Merkle index, has what differs repaired, and stores the result. */
+/** `merkle-check`: compares all data with the Merkle index, repairs what differs, and stores the result. */
 
 import { backoffMs } from '@holdfast/api/retry';
 import { Mutex } from '../../../base/mutex.ts';
@@ -11,32 +11,35 @@ import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { mustAllow } from '../../dr/role.ts';
 import { CHECK_KEY } from '../../dr/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
-import type { Healer } from './healer.ts';
+import type { DamageRepairer } from './damage-repairer.ts';
 import { isCorrupted, merkleReport } from './merkle-report.ts';
 
-/** Each round compares all data. Another follows only one that has repaired something. */
+/** Each round compares all data. Another round follows only if the last one repaired something. */
 const ROUNDS_MAX = 8;
-/** The pause before all sources are tried again doubles from the first to the second. */
+/** The pause before all sources are tried again. It doubles from this minimum up to the maximum. */
 const SEARCH_PAUSE_MS_MIN = 30_000;
 const SEARCH_PAUSE_MS_MAX = 3_600_000;
-/** The other Raft nodes throttle their scrubs. They get this long, and this many times what this node's check took. */
+/**
+ * How long to wait for the other Raft nodes, which throttle their scrubs: `ms`, and `factor` times the duration of this node's
+ * check.
+ */
 const MEMBERS_WAIT = { ms: 15_000, factor: 8 } as const;
 const NAMED_ENTRIES_MAX = 100;
 
 export class MerkleChecker {
   readonly #dr: Dr;
-  readonly #healer: Healer;
-  readonly #turn = new Mutex();
+  readonly #repairer: DamageRepairer;
+  readonly #mutex = new Mutex();
   /** The last result that this node stored. */
   #wasCorrupted = false;
   #lastSearch = { monotonic: 0, retries: 0 };
 
-  constructor(dr: Dr, healer: Healer) {
+  constructor(dr: Dr, healer: DamageRepairer) {
     this.#dr = dr;
-    this.#healer = healer;
+    this.#repairer = healer;
   }
 
-  /** The report shows what was found. The scrubber repairs it afterwards. */
+  /** Runs the check. The report shows what was found, and the scrubber repairs it afterwards. */
   async check(): Promise<Response> {
     const { deps, state } = this.#dr;
     const { ledger } = deps.barrier;
@@ -52,7 +55,7 @@ export class MerkleChecker {
     const waitMs = MEMBERS_WAIT.ms + MEMBERS_WAIT.factor * (deps.env.clock.monotonic() - begun);
     const nodes = await members?.(waitMs, state.signal());
     const warnings = [
-      ...(corrupted ? [this.#healer.hasPrimary ? WARNING.selfRepair : WARNING.repair] : []),
+      ...(corrupted ? [this.#repairer.hasPrimary ? WARNING.selfRepair : WARNING.repair] : []),
       ...(Object.values(nodes ?? {}).some((node) => node !== 'intact') ? [WARNING.raftNodes] : []),
     ];
     return {
@@ -65,10 +68,10 @@ export class MerkleChecker {
     };
   }
 
-  /** Repairs the data as far as intact copies exist, and the stored index. `Ledger.integrity` has what remains. */
+  /** Repairs the data as far as intact copies exist, and the stored index. `Ledger.integrity` has the remaining damage. */
   async repair(): Promise<void> {
     const { ledger } = this.#dr.deps.barrier;
-    await this.#turn.run(async () => {
+    await this.#mutex.run(async () => {
       await this.#repairData();
       if (this.#awaitsCopy()) return;
       await ledger.repairIndex(() => undefined);
@@ -77,9 +80,9 @@ export class MerkleChecker {
     await this.#resyncIfUnlocated();
   }
 
-  /** The same for the data alone. */
+  /** Like `repair`, for the data alone. */
   repairData(): Promise<void> {
-    return this.#turn.run(() => this.#repairData());
+    return this.#mutex.run(() => this.#repairData());
   }
 
   /** Searches again for what is still damaged, and checks all data once nothing is. */
@@ -91,11 +94,11 @@ export class MerkleChecker {
     const isDue =
       monotonic - this.#lastSearch.monotonic >= backoffMs(retries, SEARCH_PAUSE_MS_MIN, SEARCH_PAUSE_MS_MAX);
     if (isDue) this.#lastSearch = { monotonic, retries: retries + 1 };
-    await this.#turn.run(() => (isDue ? this.#healer.fromAnywhere() : this.#healer.fromPeers()));
+    await this.#mutex.run(() => (isDue ? this.#repairer.fromAnywhere() : this.#repairer.fromPeers()));
     if (!ledger.integrity.isDamaged && !ledger.repairing()) await this.repair();
   }
 
-  /** Stores the result of a check of all data. A good one also ends the verification of a file copy. */
+  /** Stores the result of a check of all data. A clean result also ends the verification of a file copy. */
   async record(corrupted: boolean): Promise<LastCheck> {
     const { deps, state, copy } = this.#dr;
     const check = { time: deps.env.clock.now(), corrupted };
@@ -116,7 +119,7 @@ export class MerkleChecker {
     const { integrity } = ledger;
     if (this.#awaitsCopy()) return;
     // A client is waiting for the entries that are known already.
-    await this.#healer.fromPeers();
+    await this.#repairer.fromPeers();
     for (let round = 1; ; round++) {
       await ledger.verify();
       if (!integrity.isDamaged || this.#awaitsCopy()) return;
@@ -125,19 +128,25 @@ export class MerkleChecker {
         observer.event('damage-found', 'error', 'The stored data is damaged.');
         await this.record(true);
       }
-      if (round === ROUNDS_MAX || (await this.#healer.fromAnywhere()) === 0) break;
+      if (round === ROUNDS_MAX || (await this.#repairer.fromAnywhere()) === 0) break;
     }
     this.#lastSearch = { monotonic: deps.env.clock.monotonic(), retries: 0 };
     if (integrity.isDamaged)
       log.write('error', 'found no intact copy of the damaged data; retrying', { entries: integrity.count });
   }
 
-  /** The cluster's data is intact then, and nothing that follows from this node's damage may reach the Raft log. */
+  /**
+   * Whether this node is waiting for a copy from another Raft node. The cluster's data is then intact, and no effect of this
+   * node's damage may reach the Raft log.
+   */
   #awaitsCopy(): boolean {
     return this.#dr.deps.barrier.ledger.member?.awaitsCopy() === true;
   }
 
-  /** Without hashes no entry can be fetched by itself. A resync prevents a promotion, so it begins only with the primary in reach. */
+  /**
+   * Resyncs if the damage cannot be located, because without hashes no single entry can be fetched. A resync prevents a
+   * promotion, so it starts only while the primary is reachable.
+   */
   async #resyncIfUnlocated(): Promise<void> {
     const { deps, state } = this.#dr;
     const { isUnlocated, isIndexLost } = deps.barrier.ledger.integrity;

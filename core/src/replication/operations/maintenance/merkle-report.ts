@@ -8,7 +8,7 @@ import { ROOT_BYTES } from '../../sync/shown-root.ts';
 
 type Verification = Awaited<ReturnType<Ledger['verify']>>;
 
-/** `corrupted` of the ledger's result as page (two digits of the path) and subpage (the next two). */
+/** Maps the ledger's `corrupted` paths to pages (the first two digits) and subpages (the next two). */
 function pagesOf(corrupted: readonly string[], keyClass: 'shared' | 'local'): Json | null {
   const pages = new Map<number, Set<number>>();
   for (const entry of corrupted) {
@@ -47,7 +47,10 @@ export function isCorrupted(result: Verification): boolean {
   return result.corrupted.length > 0;
 }
 
-/** `result` was computed while writes went on, so what differs is what it lists, not a head that moved on. */
+/**
+ * Builds the report. `result` was computed while writes continued, so only what it lists counts as a difference, and not a head
+ * that has advanced.
+ */
 export function merkleReport(result: Verification, head: Head, checked: number): Json {
   const bad = isCorrupted(result);
   const of = (keyClass: 'shared' | 'local') =>

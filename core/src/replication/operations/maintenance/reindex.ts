@@ -123,13 +123,13 @@ export class Reindexer {
     }
   }
 
-  /** Every other Raft node would replace its data with a copy of the adopted damage. */
+  /** Why the damage must not be adopted: every other Raft node would replace its data with a copy of it. */
   #whyNotAdopt(force: boolean): string | undefined {
     if (this.#dr.deps.barrier.ledger.member?.untried().length) return TEXT.reindexMember;
     return force ? undefined : TEXT.reindexDamaged;
   }
 
-  /** The first note covers a crash, and the second the writes made meanwhile. */
+  /** Adopts the remaining damage. The first note covers a crash, and the second the writes made meanwhile. */
   async #adopt(report: (done: number, total: number) => void): Promise<void> {
     const { deps, log } = this.#dr;
     const { barrier } = deps;
@@ -149,7 +149,10 @@ export class Reindexer {
   }
 }
 
-/** Any other entry stays unreadable: without a policy or a mount table, a restriction or more data would be lost. */
+/**
+ * Whether `key` belongs to a secrets engine. Any other entry stays unreadable: without a policy or a mount table, a restriction
+ * or more data would be lost.
+ */
 function isOfEngine(key: string): boolean {
   const uuid = /^\w+\/logical\/([^/]+)\//.exec(key)?.[1];
   return uuid !== undefined && parseBuiltinUuid(uuid) === undefined;

@@ -20,6 +20,7 @@ import type { MerkleChecker } from './merkle-check.ts';
 const RETRY_MS = 10_000;
 const GAUGE_MS = 5000;
 
+/** Runs the background scrub of all stored data, and starts repairs of the damage that it finds. */
 export class Scrubber {
   readonly #dr: Dr;
   readonly #merkle: MerkleChecker;
@@ -37,7 +38,7 @@ export class Scrubber {
     this.#waiters = new Wakeup(dr.deps.env.timers);
   }
 
-  /** Damage that was known before counts until a check says otherwise. */
+  /** Starts scrubbing. Previously known damage counts until a check clears it. */
   async start(sealed: Signal): Promise<void> {
     const { env, barrier } = this.#dr.deps;
     const { integrity } = barrier.ledger;
@@ -104,7 +105,7 @@ export class Scrubber {
     }
   }
 
-  /** A file copy is unverified, or a secondary waits for this primary's check. */
+  /** Whether a check is awaited: a file copy is unverified, or a secondary waits for this primary's check. */
   #isAwaited(): boolean {
     const { deps, copy } = this.#dr;
     const { ledger } = deps.barrier;

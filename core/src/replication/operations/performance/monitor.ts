@@ -18,11 +18,11 @@ import { rootKeyChecks } from '../readiness/root-key-check.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
 import { publishGauges } from './gauges.ts';
 import { changesBetween, DORMANT, type Observation, observe } from './observation.ts';
-import { readinessOf } from './readiness.ts';
+import { performanceReadinessOf } from './readiness.ts';
 import { membersOf, storeMembers, topologyOf } from './topology.ts';
 
-/** A promotion reports these as what it may have lost. */
-const OF_LOSS: readonly PerformanceCheckName[] = ['link', 'epoch', 'lag', 'equality'];
+/** The checks that a promotion reports as its possible loss. */
+const LOSS_CHECKS: readonly PerformanceCheckName[] = ['link', 'epoch', 'lag', 'equality'];
 
 export class PerformanceMonitor {
   readonly history: HistoryRecorder<Observation>;
@@ -65,7 +65,7 @@ export class PerformanceMonitor {
     });
   }
 
-  /** A sealed or standby node knows none of the gauges, and the last values must not pass for current. */
+  /** Clears the gauges. A sealed or standby node knows none of them, and the last values must not be mistaken for current ones. */
   async stop(): Promise<void> {
     await this.#jobs.stop();
     await this.history.stop();
@@ -76,12 +76,12 @@ export class PerformanceMonitor {
     return this.#readinessOf(await this.#performance.status());
   }
 
-  /** The commit of the promotion refuses for a newer epoch, partial data and a filter. Other findings become warnings. */
+  /** Promotes this cluster. The commit refuses for a newer epoch, partial data or a filter. Other findings become warnings. */
   async promote(options: PromoteOptions): Promise<Response> {
     const { checks } = await this.readiness();
     const response = await this.#performance.promote(options);
     const findings = checks
-      .filter(({ name, state }) => state !== 'go' && !OF_LOSS.includes(name))
+      .filter(({ name, state }) => state !== 'go' && !LOSS_CHECKS.includes(name))
       .map(({ name, subject, reason }) => `Readiness check ${name}${subject && ` ${subject}`}: ${reason}`);
     return { ...response, warnings: [...(response.warnings ?? []), ...findings] };
   }
@@ -100,7 +100,7 @@ export class PerformanceMonitor {
     const isReadable = status.mode === 'primary' || (status.mode === 'secondary' && !status.partial);
     const lacking = isReadable ? await barrier.read((tx) => lackingMounts(tx, paceOf(env))) : [];
     const { clusterName = '', software } = identity('');
-    return readinessOf({
+    return performanceReadinessOf({
       status,
       clusterName,
       build: software,

@@ -26,7 +26,7 @@ const NOTHING = {
 } as const;
 export const DORMANT: Observation = { role: 'dormant', ...NOTHING };
 
-/** A role change keeps the `last` one. */
+/** Samples the role. During a role change it repeats the `last` sample. */
 export function observe(roles: PerformanceRoleMachine, last: Observation): Observation {
   if (!roles.isStarted()) return { ...last, lags: [] };
   const role = roles.running();

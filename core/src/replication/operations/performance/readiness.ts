@@ -27,7 +27,7 @@ export type ReadinessFacts = {
   readonly audit: readonly DeviceState[];
   readonly keyChecks: readonly PerformanceCheck[];
   readonly pluginChecks: readonly PerformanceCheck[];
-  /** Of a secondary. */
+  /** What a promotion may lose. Only a secondary has it. */
   readonly loss: Loss | undefined;
   readonly completeAt: number | undefined;
 };
@@ -39,7 +39,7 @@ const LAG_SECONDS_MAX = 5;
 const SKEW_MS_MAX = 5000;
 const UPDATE_PRIMARY = 'Run secondary/update-primary with an activation token of the current primary.';
 
-export function readinessOf(facts: ReadinessFacts): PerformanceReadiness {
+export function performanceReadinessOf(facts: ReadinessFacts): PerformanceReadiness {
   const { status, clusterName, loss } = facts;
   const order = ({ name }: PerformanceCheck) => PERFORMANCE_CHECK_NAMES.indexOf(name);
   const checks = [...checksOf(facts), ...facts.keyChecks, ...facts.pluginChecks].toSorted(
@@ -185,7 +185,7 @@ function lagCheck(subject: string, seconds: number | null): PerformanceCheck {
   return seconds <= LAG_SECONDS_MAX ? go('lag', subject, reason) : warn('lag', subject, reason, remedy);
 }
 
-/** Merkle roots, version and clock, as far as the last contact tells. */
+/** Merkle roots, version and clock, as of the last contact. */
 function peerChecks(
   subject: string,
   peer: PerformancePeer,

@@ -17,7 +17,7 @@ import type { PerformanceRoleMachine } from '../../performance/role-machine.ts';
 import { SECONDARIES } from '../../performance/rows.ts';
 import type { PerformanceSecondaryRole } from '../../performance/secondary/secondary-role.ts';
 
-/** The primary comes first. A member with a `secondaryId` follows it. */
+/** A cluster of the replication set. In a list the primary comes first, and a member with a `secondaryId` follows it. */
 export type Member = SetMember & {
   readonly mode: ReplicationCluster['performance_mode'];
   readonly isOwn: boolean;
@@ -57,7 +57,7 @@ export async function membersOf(roles: PerformanceRoleMachine): Promise<readonly
   return [{ ...ownMember(deps, ''), mode: 'primary', isOwn: true }, ...secondaries];
 }
 
-/** Writes only when a cluster has come, gone or changed its role. */
+/** Stores the list, but only if a cluster has joined, left or changed its role. */
 export function storeMembers(store: Store, members: readonly Member[]): Promise<void> {
   const isInSet = members.some(({ mode }) => mode !== 'disabled');
   const list = isInSet ? members.map((member) => ({ ...member, ...remembered(member) })) : undefined;
@@ -68,7 +68,7 @@ export function storeMembers(store: Store, members: readonly Member[]): Promise<
   });
 }
 
-/** `own` is this cluster's DR replication set, its primary first. Pure. */
+/** Builds the topology. `own` is this cluster's DR replication set, its primary first. Pure. */
 export function topologyOf(
   members: readonly Member[],
   own: readonly TopologyCluster[],

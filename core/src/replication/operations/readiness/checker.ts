@@ -19,7 +19,7 @@ import { lastPromotion } from '../facts/former-primary.ts';
 import { lastDrill } from '../facts/last-drill.ts';
 import { storedPeerList } from '../facts/peer-registry.ts';
 import { promotionWaitMs } from '../facts/promotion-wait.ts';
-import { snapshotOf } from '../facts/snapshot.ts';
+import { drSnapshotOf } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
 import { fitnessChecks } from './fitness-checks.ts';
 import { FormatCensus } from './format-census.ts';
@@ -78,18 +78,21 @@ export class ReadinessChecker {
     return this.#plugins?.nextSteps() ?? [];
   }
 
-  /** The cluster that serves reports them. */
+  /** The checks for interrupted calls to external systems. Only the cluster that serves clients reports them. */
   async interruptions(): Promise<readonly Check[]> {
     return ['primary', 'disabled'].includes(this.#dr.state.role()) ? interruptionChecks(this.#dr) : [];
   }
 
-  /** Waits for a host probe first, if the last one is out of date. */
+  /** Returns the readiness, after a new host probe if the last one is out of date. */
   async refreshed(): Promise<Readiness> {
     await this.host.refresh();
     return this.current();
   }
 
-  /** Stricter than for an operator, who can weigh a warning: a cluster that could serve nothing must not promote itself. */
+  /**
+   * The checks for automatic failover. They are stricter than for an operator, who can weigh a warning: a cluster that could
+   * serve nothing must not promote itself.
+   */
   async forAutoFailover(): Promise<readonly Check[]> {
     const { checks } = await this.refreshed();
     const causes = this.#dr.deps.unfitCauses?.() ?? [];
@@ -104,7 +107,7 @@ export class ReadinessChecker {
     ];
   }
 
-  /** Uses the latest host probe. Also works on a sealed node. */
+  /** Returns the readiness by the latest host probe. Also works on a sealed node. */
   async current(): Promise<Readiness> {
     const dr = this.#dr;
     const { deps, state, guard } = dr;
@@ -131,7 +134,7 @@ export class ReadinessChecker {
         autoSeal !== undefined,
       );
     return readinessOf({
-      snapshot: snapshotOf(dr),
+      snapshot: drSnapshotOf(dr),
       stored,
       probe: this.host.results(),
       otherChecks: [...checks, ...(this.#backupChecks?.() ?? []), ...(this.#raftChecks?.() ?? [])],
@@ -161,7 +164,10 @@ export class ReadinessChecker {
     ]);
   }
 
-  /** Monitors poll a secondary many times a second, so it skips the listing, which needs a thread of the pool. */
+  /**
+   * Reads the stored facts. Monitors poll a secondary many times a second, so there it skips the listing, which needs a pool
+   * thread.
+   */
   #readStored(): Promise<StoredFacts | undefined> {
     const isPrimary = this.#dr.state.row().mode === 'primary';
     const read = async (tx: ReadTx): Promise<StoredFacts> => ({

@@ -7,7 +7,7 @@ import { addAuditEntry, newAuditEntry } from '../../../model/audit/table.ts';
 import { pairInSync, promote } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 import type { HostFacts } from '../deps.ts';
-import { checksOf } from './host-checks.ts';
+import { probeChecks } from './host-checks.ts';
 
 const DAY_MS = 86_400_000;
 const NOW = 1_800_000_000_000;
@@ -20,7 +20,7 @@ const FINE: HostFacts = {
 };
 
 const found = (host: HostFacts, clockSkewMs = 3) =>
-  checksOf({ audit: [{ path: 'file/', problem: undefined }], host }, { now: NOW, clockSkewMs });
+  probeChecks({ audit: [{ path: 'file/', problem: undefined }], host }, { now: NOW, clockSkewMs });
 
 test('a host that has everything passes every check, and needs no remedy', () => {
   const checks = found(FINE);

@@ -7,7 +7,7 @@ import type { Check } from '@holdfast/api/failover';
 import { CAUSES } from '../../../model/ha/fitness.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import type { HostFacts } from '../deps.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
 import { go, stop, warn } from './check.ts';
 
 /** A replicated audit device, opened as a promotion would open it. */
@@ -17,7 +17,7 @@ export type AuditProbe = {
   /** It opens, but its disk is full. */
   readonly isFull?: boolean;
   readonly hasFilter?: boolean;
-  /** It timed out, and the result of the previous probe stands. */
+  /** The probe timed out, and the previous result remains. */
   readonly isLate?: boolean;
 };
 
@@ -39,7 +39,7 @@ const DISK_WARN_BYTES: number = 1024 ** 3;
 const DISK_STOP_BYTES: number = 64 * 1024 ** 2;
 const NO_OTHER_DEVICE = 'No other device works, so every request would fail after a promotion.';
 
-export function checksOf(
+export function probeChecks(
   probe: ProbeResults,
   facts: { readonly now: number; readonly clockSkewMs: number | undefined },
 ): readonly Check[] {
@@ -53,9 +53,9 @@ export function checksOf(
   ];
 }
 
-/** From the last probe and the current state of the link. Undefined before the first probe. */
+/** Returns the checks from the last probe and the current state of the link. Undefined before the first probe. */
 export function hostChecks(
-  { view, now }: Snapshot,
+  { view, now }: DrSnapshot,
   probe: ProbeResults | undefined,
 ): readonly Check[] | undefined {
   const clockSkewMs = view.heardMonotonic === undefined ? undefined : view.clockSkewMs;
@@ -64,7 +64,7 @@ export function hostChecks(
     check.name === 'clock' && measured !== undefined
       ? { ...check, reason: `${check.reason} Last measured at ${utc(measured, now)}.` }
       : check;
-  return probe && checksOf(probe, { now, clockSkewMs }).map(dated);
+  return probe && probeChecks(probe, { now, clockSkewMs }).map(dated);
 }
 
 /** Why every request would fail after a promotion; undefined when an audit device works, or none is enabled. */
@@ -74,13 +74,16 @@ export function auditFailure(audit: readonly AuditProbe[]): string | undefined {
   return failing.map(({ path, problem }) => `${path} (${problem})`).join(', ');
 }
 
-/** There are devices without a filter, and none of them would take an entry. */
+/** Whether there are devices without a filter, and none of them would accept an entry. */
 export function lacksGeneralDevice(audit: readonly AuditProbe[]): boolean {
   const general = audit.filter(({ hasFilter }) => !hasFilter);
   return general.length > 0 && !general.some(works);
 }
 
-/** Fails if no request at all would be served. `isUnfit`: the node's own test line has failed. */
+/**
+ * The audit checks for automatic failover. They fail if no request at all would be served. `isUnfit`: the node's own test line
+ * has failed.
+ */
 export function unattendedAuditChecks(audit: readonly AuditProbe[], isUnfit: boolean): readonly Check[] {
   const filtered = audit.filter(({ hasFilter }) => hasFilter);
   const servesSome = filtered.length === audit.length || filtered.some(works);

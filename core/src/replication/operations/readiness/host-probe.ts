@@ -33,7 +33,7 @@ type Source = Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>;
 const PROBE_INTERVAL_MS = 60_000;
 /** A network disk may not respond at all. */
 const PROBE_MS_MAX = 5000;
-/** An overloaded host is slow too, so only this long a wait fails an audit device. */
+/** An overloaded host is slow too, so an audit device fails only after this long. */
 const AUDIT_MS_MAX = 20_000;
 const TIMED_OUT = 'it did not open in time';
 const FULL = 'its disk is full';
@@ -73,7 +73,7 @@ export class HostProbe {
     return this.#period.mode === this.#dr.state.row().mode ? this.#period.results : undefined;
   }
 
-  /** Never rejects, and takes a bounded time. */
+  /** Probes now. It never rejects, and takes a bounded time. */
   probeNow(): Promise<ProbeResults> {
     return this.#probe(this.#currentPeriod(), false);
   }
@@ -136,7 +136,7 @@ export class HostProbe {
     // A cluster that serves clients has its audit devices open.
     const serves = ['primary', 'disabled'].includes(state.role());
     const [audit, host, commit, keyringOpens] = await Promise.all([
-      // The audit table may be unreadable during a Merkle sync. Then the previous result stands.
+      // The audit table may be unreadable during a Merkle sync. Then the previous result remains.
       serves ? [] : this.#probeAudit(before).catch(() => before?.audit ?? []),
       this.#probeHost(),
       writes || before?.commit === 'failed' ? testWrite(deps) : before?.commit,
@@ -209,7 +209,10 @@ function problemOf(probe: Promise<void>): Promise<string | undefined> {
   );
 }
 
-/** This program writes the messages of refusals and faults. Any other message may name a path on the host. */
+/**
+ * Returns a reason that is safe to show without a token. This program writes the messages of refusals and faults, but any other
+ * message may name a path on the host.
+ */
 function publicReasonOf(error: unknown): string {
   return error instanceof Refusal || error instanceof Fault ? error.message : 'it failed; see the server log';
 }

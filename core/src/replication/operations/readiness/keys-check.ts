@@ -5,7 +5,7 @@ import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import { daysAgo, daysSince } from '../facts/words.ts';
 import { go, warn } from './check.ts';
 
-/** Half a year: people leave, and their shares with them. */
+/** Half a year, because key holders leave and take their shares with them. */
 const QUORUM_AGE_DAYS_MAX = 183;
 const REMEDY =
   'With a valid token, a failover needs no key holders. To test the shares at another time, have them run "holdfast operator dr token" on this cluster.';

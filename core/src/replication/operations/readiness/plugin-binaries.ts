@@ -1,5 +1,5 @@
 /**
- * Whether every node that may take over has the binaries of the plugin catalog. Each node checks its own files, tries a start,
+ * Whether every node that may take over has the binaries of the plugin catalog. Each node checks its own files, test-starts them,
  * and reports in its heartbeat. A DR secondary passes the results on in its pings. A report counts only for the catalog that it
  * was made for.
  *
@@ -37,11 +37,11 @@ type Finding = SiteBinaries['findings'][number];
 type State = BinaryState | 'no-start';
 type PluginCheck = Check<'plugins'>;
 
-/** An older report says nothing about the present. */
+/** A report older than this is ignored. */
 const REPORT_MS_MAX = 15_000;
-/** An operator's request waits so long for the files of this node. */
+/** How long an operator's request waits for the check of this node's files. */
 const WAIT_MS_MAX = 3000;
-/** Between two searches for the plugins in use. They run only while a binary is unusable. */
+/** The interval between searches for the plugins in use. They run only while a binary is unusable. */
 const USAGE_MS = 10_000;
 const NAMED_MAX = 4;
 
@@ -90,7 +90,7 @@ export class PluginBinaries {
     return this.#probing;
   }
 
-  /** The same for an operator, in bounded time. */
+  /** Like `probe`, for an operator, in bounded time. */
   async refresh(): Promise<void> {
     if (!this.#isNeeded()) return;
     await withDeadline(this.#deps.env.timers, WAIT_MS_MAX, 'timed out', async () => {
@@ -106,14 +106,14 @@ export class PluginBinaries {
       );
   }
 
-  /** For this node's heartbeat. */
+  /** Returns the report for this node's heartbeat. */
   report(): BinaryReport | undefined {
     const last = this.#last;
     return last && this.#isRecent(last.endedMonotonic) ? last.report : undefined;
   }
 
   /** The nodes of this cluster that are not known to have every binary. Undefined with an empty catalog. */
-  ofSite(): SiteBinaries | undefined {
+  siteBinaries(): SiteBinaries | undefined {
     const catalog = this.#catalog;
     if (!catalog?.entries.length) return undefined;
     const { config, otherNodes, raft } = this.#deps;
@@ -134,9 +134,9 @@ export class PluginBinaries {
     return { catalog: catalog.id, findings: findings.slice(0, PLUGIN_NODES_MAX) };
   }
 
-  /** Of this cluster, and on a primary of the DR secondaries in `sessions`. */
+  /** The checks of this cluster and, on a primary, of the DR secondaries in `sessions`. */
   checks(sessions: readonly SessionView[] = []): readonly PluginCheck[] {
-    const own = this.ofSite();
+    const own = this.siteBinaries();
     if (own === undefined) return [];
     const ofSecondaries = sessions.flatMap(({ id, connected, lastHeardMonotonic, plugins }) =>
       connected && this.#isRecent(lastHeardMonotonic) && plugins?.catalog === own.catalog
@@ -150,20 +150,20 @@ export class PluginBinaries {
       : findings.map(checkOf);
   }
 
-  /** For the report of a promotion. */
+  /** The next steps for the report of a promotion. */
   nextSteps(): readonly string[] {
-    return (this.ofSite()?.findings ?? [])
+    return (this.siteBinaries()?.findings ?? [])
       .filter(({ problems }) => problems.startsWith(IN_USE))
       .map(
         ({ node, problems }) => `Install the registered binaries in plugin_directory on ${node}. ${problems}`,
       );
   }
 
-  /** For the doctor, which visits every node. */
+  /** The checks for the doctor, which visits every node. */
   async examine(): Promise<readonly NodeCheck[]> {
     const { env, startChecks } = this.#deps;
     const repeating = startChecks?.repeat(this.#catalog?.entries ?? []);
-    // The last result stands in for a slow trial.
+    // If the test start is slow, the last result is used.
     if (repeating)
       await Promise.allSettled([withDeadline(env.timers, WAIT_MS_MAX, 'timed out', () => repeating)]);
     await this.refresh();
@@ -211,7 +211,7 @@ export class PluginBinaries {
     this.#last = { report, endedMonotonic: env.clock.monotonic() };
     env.metrics.gauge('vault.plugin.unusable_binaries', states.filter((state) => state !== 'ok').length);
     this.#log(entries, states, problems);
-    if (!this.ofSite()?.findings.some(({ problems }) => problems !== '')) {
+    if (!this.siteBinaries()?.findings.some(({ problems }) => problems !== '')) {
       this.#unused = new Set();
       this.#searchDueMonotonic = 0;
     } else if (env.clock.monotonic() >= this.#searchDueMonotonic)

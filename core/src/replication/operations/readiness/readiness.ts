@@ -15,9 +15,9 @@ import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.
 import type { LastDrill } from '../facts/last-drill.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf, protectionText } from '../facts/protection.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
 import { sourceSummary } from '../facts/source.ts';
-import { daysAgo, daysSince, nameOf, OR_BATCH_TOKEN } from '../facts/words.ts';
+import { clusterNameOf, daysAgo, daysSince, OR_BATCH_TOKEN } from '../facts/words.ts';
 import { DAMAGE_REMEDY, go, stop, warn, worstOf } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
@@ -35,7 +35,7 @@ export type StoredFacts = {
 };
 
 export type ReadinessFacts = {
-  readonly snapshot: Snapshot;
+  readonly snapshot: DrSnapshot;
   /** Undefined when the storage cannot be read, and during the initial sync. */
   readonly stored: StoredFacts | undefined;
   readonly probe: ProbeResults | undefined;
@@ -103,7 +103,7 @@ function primarySummary({ snapshot, isOutOfService }: ReadinessFacts, checks: re
   const leading = checks.filter(({ state }, at) => at === 0 || state === 'stop').map(({ reason }) => reason);
   return {
     can_take_over: null,
-    summary: `${nameOf(snapshot.self)} ${isOutOfService || snapshot.isExported ? 'is out of service' : 'is serving clients'}. ${leading.join(' ')}`,
+    summary: `${clusterNameOf(snapshot.self)} ${isOutOfService || snapshot.isExported ? 'is out of service' : 'is serving clients'}. ${leading.join(' ')}`,
   };
 }
 
@@ -120,7 +120,7 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   const complete = behind === undefined && source === undefined ? undefined : lastComplete;
   const since = lagUnknownSince(snapshot);
   const until = complete === undefined ? '' : `Complete until ${utc(complete, now)}`;
-  // The source goes on, or went on, without this cluster.
+  // The source continues, or has continued, without this cluster.
   const isStale =
     source?.state === 'blocked' || (source?.serves && !['starting', 'following'].includes(source.state));
   const yes = source
@@ -128,7 +128,7 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
     : `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now), isRefusedByPrimary(view))}`;
   return {
     can_take_over: failed === undefined,
-    summary: `${nameOf(self)} can take over: ${failed === undefined ? yes + wait : `no. ${failed.reason}`}`,
+    summary: `${clusterNameOf(self)} can take over: ${failed === undefined ? yes + wait : `no. ${failed.reason}`}`,
     complete_until: timeOrNull(complete),
     records_behind: lagRecords(snapshot) ?? null,
     lag_unknown_since: timeOrNull(since),
@@ -163,7 +163,7 @@ function protectionCheck(protection: Protection): Check {
   return caughtUp > 0 && absent === '' ? go('link', '', reason) : warn('link', '', reason, remedy);
 }
 
-/** What only a cluster that may be promoted needs. */
+/** The checks that only a promotable cluster needs. */
 function takeOverChecks(facts: ReadinessFacts): readonly Check[] {
   const { stored, probe, quorumTime } = facts;
   const { now } = facts.snapshot;

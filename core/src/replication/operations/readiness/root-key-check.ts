@@ -7,7 +7,10 @@ import { warn } from './check.ts';
 
 export const ROOT_KEY_SUBJECT = 'sys/rotate/root';
 
-/** `awaited` is the ID of a root key that the seal cannot wrap. It only warns: the cluster can take over with the keys that it has. */
+/**
+ * Checks for a retired root key. `awaited` is the ID of a root key that the seal cannot wrap. It only warns, because the cluster
+ * can take over with the keys that it has.
+ */
 export async function rootKeyChecks(
   barrier: BarrierControl,
   awaited: string | undefined,

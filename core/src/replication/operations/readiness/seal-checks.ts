@@ -5,7 +5,7 @@
 import type { Check } from '@holdfast/api/failover';
 import { isPrimaryReachable, SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import type { SealCondition, SealReport } from '../../dr/protocol/seal-report.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
 import { go, warn } from './check.ts';
 
 type Problem = { readonly reason: string; readonly remedy: string };
@@ -54,8 +54,8 @@ export function ownSealCheck(report: SealReport): Check {
   return sealCheck('', 'this cluster', report);
 }
 
-/** One check for each peer with an auto seal. Of a peer that is unreachable now, only a failure is worth reporting. */
-export function peerSealChecks(snapshot: Snapshot): readonly Check[] {
+/** One check for each peer with an auto seal. For a peer that is unreachable now, only a failure is reported. */
+export function peerSealChecks(snapshot: DrSnapshot): readonly Check[] {
   const { sessions, view, monotonic } = snapshot;
   const secondaries = sessions.map(({ id, seal, connected, lastHeardMonotonic }) => ({
     subject: id,

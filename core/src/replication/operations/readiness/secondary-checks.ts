@@ -4,8 +4,8 @@ import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { isPrimaryReachable, servingClusterOf, silentMs } from '../../dr/facts/serving.ts';
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
-import { nameAndAddressOf, nameOf } from '../facts/words.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
+import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
 import { go, stop, warn } from './check.ts';
 import { sourceChecks } from './source-checks.ts';
 
@@ -25,13 +25,13 @@ const LINK_REMEDIES = {
   replaced: UNREACHABLE,
 };
 
-export function secondaryChecks(facts: Snapshot): readonly Check[] {
+export function secondaryChecks(facts: DrSnapshot): readonly Check[] {
   if (facts.view.source !== undefined) return sourceChecks(facts.view.source, facts.now);
   return [linkCheck(facts), epochCheck(facts), lagCheck(facts), equalityCheck(facts)];
 }
 
 /** A lost link only warns: that is the case a failover is for. */
-function linkCheck(facts: Snapshot): Check {
+function linkCheck(facts: DrSnapshot): Check {
   const { row, view, role, now } = facts;
   const link = row.mode === 'secondary' || row.mode === 'bootstrapping' ? row.link : undefined;
   if (link === undefined || role === 'replaced')
@@ -54,7 +54,7 @@ function linkCheck(facts: Snapshot): Check {
   return warn('link', '', error === undefined ? lastContact : `${lastContact} Last error: ${error}.`, remedy);
 }
 
-function epochCheck(facts: Snapshot): Check {
+function epochCheck(facts: DrSnapshot): Check {
   const { role, ledger, view } = facts;
   const mine = ledger.head().epoch.counter;
   if (role === 'fenced' || role === 'replaced') {
@@ -67,11 +67,11 @@ function epochCheck(facts: Snapshot): Check {
   }
   const theirs = view.contact?.head.epoch.counter ?? mine;
   if (theirs <= mine) return go('epoch', '', `Epoch ${mine} is the latest known to this cluster.`);
-  const reason = `The data is of epoch ${mine}, and ${nameOf(servingClusterOf(facts))} writes in epoch ${theirs}.`;
+  const reason = `The data is of epoch ${mine}, and ${clusterNameOf(servingClusterOf(facts))} writes in epoch ${theirs}.`;
   return warn('epoch', '', reason, 'Wait until this cluster has caught up.');
 }
 
-function lagCheck(facts: Snapshot): Check {
+function lagCheck(facts: DrSnapshot): Check {
   const { role, view, monotonic } = facts;
   if (role === 'syncing' || role === 'bootstrapping') {
     return stop(
@@ -106,7 +106,7 @@ function lagCheck(facts: Snapshot): Check {
   return warn('lag', '', `${behind} the last known WAL index. ${later}`, remedy);
 }
 
-function equalityCheck({ view, now, ledger, role }: Snapshot): Check {
+function equalityCheck({ view, now, ledger, role }: DrSnapshot): Check {
   const equal = role === 'syncing' ? undefined : view.contact?.equal;
   const remedy = 'Merkle roots are compared automatically once this cluster has caught up.';
   if (equal === undefined)

@@ -6,7 +6,7 @@ import { durationText, utc } from '../../skeleton/words.ts';
 import { sourceWords } from '../facts/source.ts';
 import { go, stop, warn } from './check.ts';
 
-/** Beyond two intervals, as in the alert rule. */
+/** The lag that is tolerated beyond two intervals, as in the alert rule. */
 const LAG_MS_MAX = 30_000;
 const CREDENTIAL_MS_MIN = 7 * 86_400_000;
 

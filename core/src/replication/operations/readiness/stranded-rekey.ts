@@ -1,5 +1,5 @@
 /**
- * A rekey lost by release 0.1.0. That release rejoins a primary without comparing key shares, so the primary searches its
+ * Finds a rekey that release 0.1.0 lost. That release rejoins a primary without comparing key shares, so the primary searches its
  * stranded sets for a rekey. The search runs in the background: a readiness check never waits for the network.
  */
 import type { Check } from '@holdfast/api/failover';
@@ -90,7 +90,7 @@ export class StrandedRekeySearch {
   }
 }
 
-/** For the report of a failover, until the former primary rejoins. */
+/** The notice for the report of a failover, until the former primary rejoins. */
 export async function upgradeNotice({ state, deps }: DrContext): Promise<string | undefined> {
   const row = state.row();
   if (row.mode !== 'primary' || row.announceTo === undefined) return undefined;

@@ -64,7 +64,7 @@ export async function secondaryVersionChecks(
   return checks;
 }
 
-/** On a secondary. `readable` is false during a partial sync and during the initial sync. */
+/** Checks a secondary's own version. `readable` is false during a partial sync and during the initial sync. */
 export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise<Check> {
   const { barrier, config } = dr.deps;
   const used = readable ? await barrier.read(inUse).catch(() => undefined) : undefined;
@@ -123,7 +123,7 @@ function gapsOf({ format, types }: Abilities, used: InUse): readonly string[] {
   ];
 }
 
-/** Jumps from type to type in the order by type, so many mounts cost no more than few. */
+/** Lists what is in use. It skips from type to type in the index by type, so the cost does not grow with the number of mounts. */
 async function inUse(tx: ReadTx): Promise<InUse> {
   const types = new Set<string>();
   let pagedTable = false;

@@ -8,7 +8,10 @@ import { TEXT } from '../../dr/texts.ts';
 /** The commands under sys/replication. A restore is under sys/storage. */
 const REPLICATION_COMMANDS = COMMANDS.filter((command) => command !== 'restore');
 
-/** `detail` says more about what can be forced, `fenced` why a fenced cluster is refused. A warm standby's source serves at `sourceAt`. */
+/**
+ * Lists each command with its decision. `detail` explains a refusal that can be forced, and `fenced` why a fenced cluster is
+ * refused. A warm standby's source serves at `sourceAt`.
+ */
 export function commandViews(
   role: Role,
   detail: (command: Command) => string = () => '',

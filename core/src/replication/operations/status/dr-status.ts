@@ -70,13 +70,13 @@ import { canaryAgeMs, lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { clusterView } from '../facts/peers.ts';
 import { protectionOf, protectionView } from '../facts/protection.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
 import { sourcePromotion, sourceStatus } from '../facts/source.ts';
 import { treeStatus } from '../facts/tree-status.ts';
 import { auditFailure, hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 import { commandViews } from './commands.ts';
 
-export type StatusFacts = Snapshot & {
+export type StatusFacts = DrSnapshot & {
   readonly knownSecondaries: readonly string[];
   readonly promotion: Promotion | undefined;
   readonly lastCheck: LastCheck | undefined;

@@ -11,13 +11,13 @@ import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { knownLost, type Promotion } from '../../dr/rows.ts';
 import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import type { WriteGuard } from '../../dr/safety/write-guard.ts';
-import { readRecords } from '../auto-failover/records.ts';
+import { readFailoverRecords } from '../auto-failover/records.ts';
 import { autoFailoverGauges } from '../auto-failover/status.ts';
 import { lastPromotion, strandedKept } from '../facts/former-primary.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf } from '../facts/protection.ts';
-import { type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { type DrSnapshot, drSnapshotOf, type SnapshotSource } from '../facts/snapshot.ts';
 import { type GaugeValues, PUBLISH_INTERVAL_MS, publishChecks, publishValues } from '../gauges.ts';
 import type { ClusterHistory } from '../history/history.ts';
 import { type ReadinessSample, readinessAnnouncer } from '../history/readiness-change.ts';
@@ -58,10 +58,13 @@ export class Gauges {
     });
   }
 
-  /** A sealed or standby node knows none of these values, and the last ones must not pass for current. */
+  /**
+   * Clears the gauges. A sealed or standby node knows none of these values, and the last ones must not be mistaken for current
+   * ones.
+   */
   async stop(): Promise<void> {
     await this.#jobs.stop();
-    this.#publish({ ...NOT_A_SECONDARY, ...ofPrimary(undefined), ...ofPromotion(undefined) });
+    this.#publish({ ...NOT_A_SECONDARY, ...primaryGauges(undefined), ...promotionGauges(undefined) });
     this.#publish({
       write_lease_held: undefined,
       durability_required: undefined,
@@ -79,18 +82,18 @@ export class Gauges {
 
   async #publishAll(): Promise<void> {
     const { deps, guard } = this.#dr;
-    const snapshot = snapshotOf(this.#dr);
+    const snapshot = drSnapshotOf(this.#dr);
     const { mode } = snapshot.row;
     const isSecondary = mode === 'secondary' || mode === 'bootstrapping';
     publishVaultGauges(deps.env.metrics, snapshot);
-    this.#publish(await ofSafety(guard, mode === 'primary'));
-    this.#publish(isSecondary ? ofSecondary(snapshot, this.#readiness.host.results()) : NOT_A_SECONDARY);
-    this.#publish(ofPrimary(mode === 'primary' ? await this.#protection() : undefined));
+    this.#publish(await safetyGauges(guard, mode === 'primary'));
+    this.#publish(isSecondary ? secondaryGauges(snapshot, this.#readiness.host.results()) : NOT_A_SECONDARY);
+    this.#publish(primaryGauges(mode === 'primary' ? await this.#protection() : undefined));
     const promotion = mode === 'bootstrapping' ? undefined : await deps.barrier.read(lastPromotion);
     const serves = snapshot.role === 'primary' && !stopsReads(guard);
     const isAway = promotion && lostWritesOf(snapshot, promotion)?.state === 'unknown';
     this.#publish({
-      ...ofPromotion(promotion),
+      ...promotionGauges(promotion),
       serving_epoch: serves ? snapshot.ledger.head().epoch.counter : undefined,
       former_primary_away_seconds: isAway
         ? Math.max(0, Math.round((snapshot.now - promotion.time) / 1000))
@@ -115,12 +118,15 @@ export class Gauges {
 
   async #protection(): Promise<Protection> {
     const ids = (await this.#dr.deps.barrier.read(listSecondaries)).map(({ id }) => id);
-    return protectionOf(snapshotOf(this.#dr), ids);
+    return protectionOf(drSnapshotOf(this.#dr), ids);
   }
 
-  /** An age, because a counter that begins at 1 on a newly active node shows no increase. Only the promoted cluster has it. */
-  async #sinceAutoFailover({ ledger, self, now }: Snapshot): Promise<number | undefined> {
-    const { lastFailover } = await readRecords(this.#dr);
+  /**
+   * The time since the last automatic failover, which only the promoted cluster has. It is an age, because a counter that begins
+   * at 1 on a newly active node shows no increase.
+   */
+  async #sinceAutoFailover({ ledger, self, now }: DrSnapshot): Promise<number | undefined> {
+    const { lastFailover } = await readFailoverRecords(this.#dr);
     const epoch = ledger.epochs().find(({ counter }) => counter === lastFailover?.epoch);
     if (lastFailover === null || epoch?.clusterId !== self.clusterId) return undefined;
     return Math.max(0, Math.round((now - Date.parse(lastFailover.time)) / 1000));
@@ -141,7 +147,7 @@ export class Gauges {
   }
 }
 
-function publishVaultGauges(metrics: Metrics, { row, ledger }: Snapshot): void {
+function publishVaultGauges(metrics: Metrics, { row, ledger }: DrSnapshot): void {
   const { index } = ledger.head();
   metrics.gauge('vault.replication.wal.last_wal', index);
   metrics.gauge('vault.replication.wal.last_dr_wal', index);
@@ -149,7 +155,7 @@ function publishVaultGauges(metrics: Metrics, { row, ledger }: Snapshot): void {
   if (row.mode === 'secondary') metrics.gauge('vault.replication.fsm.last_remote_wal', index);
 }
 
-async function ofSafety(guard: WriteGuard, isPrimary: boolean): Promise<GaugeValues> {
+async function safetyGauges(guard: WriteGuard, isPrimary: boolean): Promise<GaugeValues> {
   const required = isPrimary ? await guard.mostWanted() : 0;
   const lease = guard.lease();
   return {
@@ -160,7 +166,7 @@ async function ofSafety(guard: WriteGuard, isPrimary: boolean): Promise<GaugeVal
   };
 }
 
-function ofSecondary(snapshot: Snapshot, probe: ProbeResults | undefined) {
+function secondaryGauges(snapshot: DrSnapshot, probe: ProbeResults | undefined) {
   const checks = hostChecks(snapshot, probe);
   const { source } = snapshot.view;
   const count = (state: CheckState) => checks?.filter((check) => check.state === state).length;
@@ -178,7 +184,7 @@ function ofSecondary(snapshot: Snapshot, probe: ProbeResults | undefined) {
   };
 }
 
-const NOT_A_SECONDARY: { readonly [name in keyof ReturnType<typeof ofSecondary>]: undefined } = {
+const NOT_A_SECONDARY: { readonly [name in keyof ReturnType<typeof secondaryGauges>]: undefined } = {
   connected: undefined,
   seconds_since_contact: undefined,
   lag_records: undefined,
@@ -191,7 +197,7 @@ const NOT_A_SECONDARY: { readonly [name in keyof ReturnType<typeof ofSecondary>]
   source_needs_keys: undefined,
 };
 
-function ofPrimary(protection: Protection | undefined): GaugeValues {
+function primaryGauges(protection: Protection | undefined): GaugeValues {
   return {
     protected: protection && Number(protection.caughtUp > 0),
     connected_secondaries: protection?.connected,
@@ -199,7 +205,7 @@ function ofPrimary(protection: Protection | undefined): GaugeValues {
   };
 }
 
-function ofPromotion(promotion: Promotion | undefined): GaugeValues {
+function promotionGauges(promotion: Promotion | undefined): GaugeValues {
   return {
     known_lost_records: promotion && knownLost(promotion),
     stranded_records: promotion && strandedKept(promotion),

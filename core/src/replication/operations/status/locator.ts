@@ -15,7 +15,7 @@ import { isUnsealed } from '../../dr/source/follower.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { type PeerRegistry, storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, selfOf } from '../facts/peers.ts';
-import { isSealed, type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { type DrSnapshot, drSnapshotOf, isSealed, type SnapshotSource } from '../facts/snapshot.ts';
 import { NodeProbe } from './node-probe.ts';
 import type { StatusReader } from './reader.ts';
 import { topologyOf } from './topology.ts';
@@ -30,7 +30,7 @@ type Round = {
 };
 
 const RESPONSE_MS_MAX = 2000;
-/** The endpoint needs no token, so callers share one round, and its result for this long. */
+/** How long a result is cached. The endpoint needs no token, so callers share one round of queries. */
 const CACHED_MS = 1000;
 
 export class PrimaryLocator {
@@ -57,21 +57,21 @@ export class PrimaryLocator {
       const stored = await storedPeerList(dr.deps.barrier.ledger);
       return whoServes([self, ...(await this.#queryAll(stored?.peers ?? [], stored?.setId ?? ''))]);
     }
-    const source = dr.state.view().source && servingClusterOf(snapshotOf(dr));
-    if (source !== undefined) return whoServes([self, await sightSource(dr, source)]);
+    const source = dr.state.view().source && servingClusterOf(drSnapshotOf(dr));
+    if (source !== undefined) return whoServes([self, await observeSource(dr, source)]);
     const row = dr.state.row();
     const others = await this.#queryAll(this.#peers.known(), row.mode === 'disabled' ? '' : row.setId);
-    return whoServes([self, ...(isSealed(dr) ? others : withLinkedPrimary(others, snapshotOf(dr)))]);
+    return whoServes([self, ...(isSealed(dr) ? others : withLinkedPrimary(others, drSnapshotOf(dr)))]);
   }
 
   async topology(): Promise<readonly TopologyCluster[]> {
     const { clusters } = await this.locate();
     // The other clusters may have taken seconds to respond.
     if (this.#dr.deps.identity() === undefined) throw sealedRefusal();
-    return topologyOf(snapshotOf(this.#dr), this.#peers.known(), clusters);
+    return topologyOf(drSnapshotOf(this.#dr), this.#peers.known(), clusters);
   }
 
-  /** Undefined on a sealed node that belongs to no replication set. */
+  /** Describes this cluster. Undefined on a sealed node that belongs to no replication set. */
   async ownSighting(): Promise<ObservedCluster | undefined> {
     const dr = this.#dr;
     if (isSealed(dr)) {
@@ -112,7 +112,7 @@ export class PrimaryLocator {
   }
 }
 
-async function sightSource(dr: Source, source: Peer): Promise<ObservedCluster> {
+async function observeSource(dr: Source, source: Peer): Promise<ObservedCluster> {
   const seen = await dr.source.sharedSight(dr.state.signal());
   const sighting = observedClusterOf(clusterView(source), seen.kind === 'sealed' ? 'sealed' : undefined);
   return isUnsealed(seen)
@@ -120,10 +120,13 @@ async function sightSource(dr: Source, source: Peer): Promise<ObservedCluster> {
     : sighting;
 }
 
-/** Many sites open only the cluster port to each other. A primary that responds there is running, even if it rejects this cluster. */
+/**
+ * Adds what the replication link shows, since many sites open only the cluster port to each other. A primary that responds there
+ * is running, even if it rejects this cluster.
+ */
 function withLinkedPrimary(
-  sightings: readonly ObservedCluster[],
-  snapshot: Snapshot,
+  observed: readonly ObservedCluster[],
+  snapshot: DrSnapshot,
 ): readonly ObservedCluster[] {
   const { row, role, view } = snapshot;
   const responds =
@@ -131,7 +134,7 @@ function withLinkedPrimary(
     role !== 'replaced' &&
     (isPrimaryReachable(snapshot) || isRefusedByPrimary(view));
   const primary = responds ? servingClusterOf(snapshot) : undefined;
-  return sightings.map((seen) =>
+  return observed.map((seen) =>
     seen.state === 'unreachable' && seen.cluster_id === primary?.clusterId
       ? { ...seen, state: 'serving', serves: true, epoch: primary.epoch ?? null }
       : seen,
@@ -139,8 +142,8 @@ function withLinkedPrimary(
 }
 
 /**
- * TLS is not verified, because a sealed node has no CA for a private certificate. The request carries no secret, and the
- * response only selects among the addresses that are stored here.
+ * Reads a peer's public status. TLS is not verified, because a sealed node has no CA for a private certificate. The request
+ * carries no secret, and the response only selects among the addresses that are stored here.
  */
 async function query(
   outside: OperationsDeps['outside'],

@@ -10,7 +10,7 @@ import { lastPromotion } from '../facts/former-primary.ts';
 import { canaryAgeMs } from '../facts/lag.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { promotionWaitMs } from '../facts/promotion-wait.ts';
-import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { drSnapshotOf, type SnapshotSource } from '../facts/snapshot.ts';
 import { treeStatus } from '../facts/tree-status.ts';
 import type { Reindexer } from '../maintenance/reindex.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
@@ -49,7 +49,7 @@ export class StatusReader {
     // Facts of the old mode beside the new role would show a replaced primary as active.
     if (state.row().mode !== mode) return this.read();
     return drStatus({
-      ...snapshotOf(this.#dr),
+      ...drSnapshotOf(this.#dr),
       ...stored,
       readiness: current,
       safety,

@@ -7,14 +7,14 @@ import type { Peer } from '../../dr/rows.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
 import type { LinkedCluster } from '../../performance/deps.ts';
 import { timeOrNull } from '../../skeleton/words.ts';
-import type { Snapshot } from '../facts/snapshot.ts';
+import type { DrSnapshot } from '../facts/snapshot.ts';
 import type { LagPoint } from '../history/lag.ts';
 import { observationOf } from '../history/observation.ts';
 
 type LinkFacts = { readonly lag: LagPoint | undefined; readonly rootsMatched: number | undefined };
 
 /** The DR secondaries that have connected to this cluster since its start. */
-export function drSecondariesOf(snapshot: Snapshot): readonly LinkedCluster[] {
+export function drSecondariesOf(snapshot: DrSnapshot): readonly LinkedCluster[] {
   const { lags } = observationOf(snapshot);
   return (snapshot.role === 'primary' ? snapshot.sessions : []).map(
     ({ id, clusterName = id, apiAddress }) => {
@@ -30,13 +30,13 @@ export function drSecondariesOf(snapshot: Snapshot): readonly LinkedCluster[] {
 }
 
 export function topologyOf(
-  snapshot: Snapshot,
+  snapshot: DrSnapshot,
   known: readonly Peer[],
-  sightings: readonly ObservedCluster[],
+  observed: readonly ObservedCluster[],
 ): readonly TopologyCluster[] {
   const peers = [snapshot.self, ...known];
   const primaryId =
-    servingClusterOf(snapshot)?.clusterId ?? sightings.find(({ state }) => state === 'serving')?.cluster_id;
+    servingClusterOf(snapshot)?.clusterId ?? observed.find(({ state }) => state === 'serving')?.cluster_id;
   const { lags } = observationOf(snapshot);
 
   const linkOf = ({ this_cluster, cluster_id }: ObservedCluster): LinkFacts | undefined => {
@@ -47,7 +47,7 @@ export function topologyOf(
     return { lag: lags.find(({ standby }) => standby === session?.id), rootsMatched: session?.provedEqual };
   };
 
-  const clusters = sightings.map((seen): TopologyCluster => {
+  const clusters = observed.map((seen): TopologyCluster => {
     const { cluster_name, cluster_id, api_address, this_cluster, state } = seen;
     const primary = cluster_id === primaryId;
     const link = primary ? undefined : linkOf(seen);

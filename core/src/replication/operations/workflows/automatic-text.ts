@@ -4,10 +4,10 @@ import type { AutomaticFailover } from '@holdfast/api/auto-failover';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Claim } from '../../dr/witness/view.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
-import { nameOf } from '../facts/words.ts';
-import type { Run } from './journal.ts';
+import { clusterNameOf } from '../facts/words.ts';
+import type { WorkflowRun } from './journal.ts';
 
-export function automaticFailoverOf(run: Run, claim: Claim): AutomaticFailover {
+export function automaticFailoverOf(run: WorkflowRun, claim: Claim): AutomaticFailover {
   return {
     reason: causeOf(run, claim),
     delay: claim.delayMs / 1000,
@@ -16,7 +16,7 @@ export function automaticFailoverOf(run: Run, claim: Claim): AutomaticFailover {
   };
 }
 
-export function automaticRows(run: Run, claim: Claim): readonly (readonly string[])[] {
+export function automaticRows(run: WorkflowRun, claim: Claim): readonly (readonly string[])[] {
   const bound =
     claim.maxLossMs === 0
       ? 'No acknowledged write is lost (max_loss is 0).'
@@ -31,16 +31,16 @@ export function automaticRows(run: Run, claim: Claim): readonly (readonly string
   ];
 }
 
-function causeOf({ self, other }: Run, { delayMs, isUnfit }: Claim): string {
-  if (isUnfit) return `No node of ${nameOf(other)} could serve clients for ${durationText(delayMs)}.`;
-  return `${nameOf(other)} renewed its write lease neither with ${nameOf(self)} nor at the witness for ${durationText(delayMs)}.`;
+function causeOf({ self, other }: WorkflowRun, { delayMs, isUnfit }: Claim): string {
+  if (isUnfit) return `No node of ${clusterNameOf(other)} could serve clients for ${durationText(delayMs)}.`;
+  return `${clusterNameOf(other)} renewed its write lease neither with ${clusterNameOf(self)} nor at the witness for ${durationText(delayMs)}.`;
 }
 
 function timelineOf(
-  run: Run,
+  run: WorkflowRun,
   { lastGrant, claimed, isUnfit }: Claim,
 ): readonly (readonly [number, string])[] {
-  const [self, other] = [nameOf(run.self), nameOf(run.other)];
+  const [self, other] = [clusterNameOf(run.self), clusterNameOf(run.other)];
   const { promotion } = run;
   return [
     [

@@ -5,8 +5,8 @@ import type { Response } from '../../../model/logical/request.ts';
 import { type Preflight, promote } from '../../dr/commands/promote.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { TEXT } from '../../dr/texts.ts';
-import { otherOf, peerOf } from '../facts/peers.ts';
-import { snapshotOf } from '../facts/snapshot.ts';
+import { otherPrimaryOf, peerOf } from '../facts/peers.ts';
+import { drSnapshotOf } from '../facts/snapshot.ts';
 import { failuresIn } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { auditFailure } from '../readiness/host-checks.ts';
@@ -32,14 +32,14 @@ export function promoteDirectly(
     if (failure !== undefined && !force) throw badRequest(TEXT.noAuditDevice(failure));
     if (dr.deps.barrier.ledger.integrity.isDamaged && !force) throw new Refusal(503, TEXT.promoteDamaged);
     const { checks } = await readiness.current();
-    const snapshot = snapshotOf(dr);
+    const snapshot = drSnapshotOf(dr);
     const run = {
       started,
       orderedBy,
       holder: options.holder,
       skipped: force ? failuresIn(checks) : [],
       self: peerOf(snapshot.self),
-      other: otherOf(snapshot),
+      other: otherPrimaryOf(snapshot),
       from: snapshot.ledger.head().epoch,
     };
     const record: Preflight['record'] = (tx, promotion, contact) =>

@@ -23,15 +23,18 @@ import { loadCertificate } from '../../link/enroll/credentials.ts';
 import { publicKeyOf } from '../../link/enroll/public-key.ts';
 import { pinsOf, unrenewed } from '../../link/enroll/registry.ts';
 import type { Connection, TlsMaterial } from '../../link/network.ts';
-import { addressesOf, materialOf, retiredLinks } from '../../link/primary-link.ts';
+import { addressesOf, clientMaterialOf, retiredLinks } from '../../link/primary-link.ts';
 import { rotationOf } from '../../link/rotation.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { selfOf } from '../facts/peers.ts';
-import { idFor, nameOf } from '../facts/words.ts';
+import { clusterNameOf, secondaryIdFor } from '../facts/words.ts';
 import type { WorkflowRequest } from './request.ts';
 
 type Route = (signal: Signal) => Promise<Connection>;
-/** The operator's token goes to whoever answers. So under a retired CA, which a revoked cluster shares, only `pins` may. */
+/**
+ * The operator's token goes to whichever cluster responds. So under a retired CA, which a revoked cluster shares, only `pins` are
+ * accepted.
+ */
 type Credentials = { readonly material: TlsMaterial; readonly pins?: readonly string[] };
 type Found = PeerResponses['introduce'] & { readonly route: Route };
 
@@ -70,7 +73,7 @@ async function requestActivationToken(
   const message = {
     kind: 'enroll',
     token: request.primaryToken,
-    id: request.id || (row.mode === 'secondary' && row.link?.secondaryId) || idFor(self),
+    id: request.id || (row.mode === 'secondary' && row.link?.secondaryId) || secondaryIdFor(self),
     clusterId: self.clusterId,
     publicKey: await publicKeyOf(deps.barrier, PUBLIC_KEY_KEY, deps.env.crypto),
   } as const;
@@ -79,7 +82,7 @@ async function requestActivationToken(
   } catch (error) {
     if (!(error instanceof Declined)) throw error;
     throw badRequest(
-      `${nameOf(primary.self)} did not create an activation token for "primary_token": ${error.message}`,
+      `${clusterNameOf(primary.self)} did not create an activation token for "primary_token": ${error.message}`,
     );
   }
 }
@@ -146,10 +149,10 @@ async function credentials(dr: DrContext): Promise<readonly Credentials[]> {
   const own = row.mode === 'primary' ? row : (row.formerPrimary ?? (await loadAgreement(dr)));
   const all: Credentials[] = [];
   if (link !== undefined && (row.mode === 'secondary' || link.rotation === rotationOf(barrier))) {
-    all.push({ material: materialOf(link) });
+    all.push({ material: clientMaterialOf(link) });
     const { awaited: pins = [] } = link;
     if (pins.length > 0)
-      all.push(...retiredLinks(link).map((older) => ({ material: materialOf(older), pins })));
+      all.push(...retiredLinks(link).map((older) => ({ material: clientMaterialOf(older), pins })));
   }
   if (own === undefined) return all;
   const secondaries =

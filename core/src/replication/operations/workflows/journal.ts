@@ -34,14 +34,14 @@ export type StepName =
   | 'source-stop'
   | 'promote';
 
-export type Run = {
+export type WorkflowRun = {
   readonly id: number;
   readonly workflow: Workflow;
   /** This failover was a direct call of Vault's `promote`. */
   readonly byPromote?: true;
   /** No operator started its latest attempt. */
   readonly automatic?: true | undefined;
-  /** Of an automatic failover. */
+  /** The claim of an automatic failover. */
   readonly claim?: Claim | undefined;
   /** It runs on a warm standby. */
   readonly ofSource?: true | undefined;
@@ -66,7 +66,7 @@ export type Run = {
   readonly skipped: readonly string[];
   readonly promotion?: Promotion;
   readonly completeUntil?: number | undefined;
-  /** Own wall clock of the last moment at which the old primary is known to have accepted writes. */
+  /** The last time, by this cluster's wall clock, at which the old primary is known to have accepted writes. */
   readonly servedUntil?: number | undefined;
   /** The last WAL index of the former primary, as it reported when it rejoined. */
   readonly formerEnd?: number;
@@ -74,19 +74,19 @@ export type Run = {
   readonly stranded?: readonly Pick<StrandedSet, 'id' | 'from' | 'to' | 'records' | 'complete'>[];
 };
 
-export async function loadRuns(tx: ReadTx): Promise<readonly Run[]> {
+export async function loadRuns(tx: ReadTx): Promise<readonly WorkflowRun[]> {
   const stored = (await getJson<readonly object[]>(tx, JOURNAL_KEY)) ?? [];
   // Only `saveRun` writes this row.
-  return stored.map((run) => renamed(run, FIELD_NAMES) as Run);
+  return stored.map((run) => renamed(run, FIELD_NAMES) as WorkflowRun);
 }
 
-/** Empty during an initial sync, at whose end the barrier closes for a moment. */
-export async function readRuns({ deps, state }: DrContext): Promise<readonly Run[]> {
+/** Loads the runs. They are empty during an initial sync, at whose end the barrier closes briefly. */
+export async function readRuns({ deps, state }: DrContext): Promise<readonly WorkflowRun[]> {
   return state.role() === 'bootstrapping' ? [] : deps.barrier.read(loadRuns);
 }
 
 /** Adds the run, or merges it into its entry. Fields that only the entry has are kept. */
-export async function saveRun(tx: Tx, run: Run): Promise<void> {
+export async function saveRun(tx: Tx, run: WorkflowRun): Promise<void> {
   const runs = await loadRuns(tx);
   const next = runs.some(({ id }) => id === run.id)
     ? runs.map((kept) => (kept.id === run.id ? { ...kept, ...run } : kept))
@@ -102,7 +102,8 @@ export async function saveRun(tx: Tx, run: Run): Promise<void> {
 export async function savePromotion(
   tx: Tx,
   promotion: Promotion,
-  facts: Pick<Run, 'self' | 'other' | 'from' | 'orderedBy' | 'skipped' | 'done'> & Partial<Run>,
+  facts: Pick<WorkflowRun, 'self' | 'other' | 'from' | 'orderedBy' | 'skipped' | 'done'> &
+    Partial<WorkflowRun>,
 ): Promise<void> {
   const [latest] = await loadRuns(tx);
   const { time } = promotion;
@@ -110,7 +111,10 @@ export async function savePromotion(
   await saveRun(tx, { ...run, workflow: 'failover', byPromote: true, ...facts });
 }
 
-/** Release 0.1.0 does not journal `promote`. What it stores of its last promotion is enough for a report. */
+/**
+ * Journals a promotion made by an earlier release. Release 0.1.0 does not journal `promote`. What it stores of its last promotion
+ * is enough for a report.
+ */
 export async function adoptLegacyPromotion(dr: DrContext): Promise<void> {
   const { barrier } = dr.deps;
   const row = dr.state.row();
@@ -145,7 +149,10 @@ export async function adoptLegacyPromotion(dr: DrContext): Promise<void> {
 }
 
 /** The run that a repeated request would resume. A later run ends it, and so does any other promotion. */
-export function resumableRun(ledger: Pick<Ledger, 'epochs'>, [latest]: readonly Run[]): Run | undefined {
+export function resumableRun(
+  ledger: Pick<Ledger, 'epochs'>,
+  [latest]: readonly WorkflowRun[],
+): WorkflowRun | undefined {
   if (latest === undefined || latest.finished !== undefined) return undefined;
   // A claim at the witness is good for one attempt.
   if (latest.claim !== undefined) return undefined;
@@ -164,7 +171,7 @@ export async function recordFormerPrimaryEnd(
   const last = epochs.at(-1);
   if (purpose !== 'follow' || last === undefined || last.id === barrier.ledger.head().epoch.id) return;
   const knows = (id: string) => epochs.some((epoch) => epoch.id === id);
-  const awaitsThisEnd = ({ workflow, other, promotion, formerEnd, from }: Run) =>
+  const awaitsThisEnd = ({ workflow, other, promotion, formerEnd, from }: WorkflowRun) =>
     workflow === 'failover' &&
     other?.clusterId === clusterId &&
     formerEnd === undefined &&

@@ -14,16 +14,16 @@ import type { FailoverView } from '../../dr/witness/view.ts';
 import { failoverWarning } from '../../performance/dr-commands.ts';
 import { loadRole } from '../../performance/rows.ts';
 import { durationText } from '../../skeleton/words.ts';
-import { clusterView, otherOf, peerOf } from '../facts/peers.ts';
-import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';
-import { nameAndAddressOf, nameOf } from '../facts/words.ts';
+import { clusterView, otherPrimaryOf, peerOf } from '../facts/peers.ts';
+import { type DrSnapshot, drSnapshotOf } from '../facts/snapshot.ts';
+import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
 import { failuresIn } from '../readiness/check.ts';
-import { type Run, resumableRun } from './journal.ts';
+import { resumableRun, type WorkflowRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
 import { stepViews } from './report-text.ts';
-import { follows, isMidSwitchover, STEPS_OF } from './steps.ts';
+import { isFollowingPrimary, isMidSwitchover, STEPS_OF } from './steps.ts';
 
-type Situation = Snapshot & {
+type Situation = DrSnapshot & {
   readonly workflow: Workflow;
   readonly readiness: Readiness;
   readonly primary: Peer | undefined;
@@ -33,7 +33,10 @@ type Situation = Snapshot & {
   readonly there: string;
   /** This cluster follows the primary, or the primary has begun a switchover to it. */
   readonly linked: boolean;
-  /** The other clusters that report that they accept writes. Only a failover, a warm standby and a primary that is to follow ask. */
+  /**
+   * The other clusters that report that they accept writes. They are queried only for a failover, a warm standby, and a primary
+   * that is to follow.
+   */
   readonly writers: readonly ObservedCluster[];
 };
 
@@ -54,7 +57,11 @@ const INTENTS: { readonly [workflow in Workflow]: (self: string, other: string) 
   follow: (self, other) => `${self} becomes a DR secondary of ${other}.`,
 };
 
-export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: readonly Run[]): Promise<Plan> {
+export async function planOf(
+  parts: WorkflowParts,
+  workflow: Workflow,
+  runs: readonly WorkflowRun[],
+): Promise<Plan> {
   const { dr } = parts;
   const asksPeers =
     dr.state.role() === 'warm-standby' ||
@@ -64,10 +71,10 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
   const readiness = await parts.readiness.current();
   const midSwitchover = dr.deps.identity() !== undefined && (await isMidSwitchover(dr, workflow));
   if (dr.deps.identity() === undefined) throw sealedRefusal();
-  const snapshot = snapshotOf(dr);
-  const [self, primary] = [peerOf(snapshot.self), otherOf(snapshot)];
-  const [here, there] = [nameOf(self), nameOf(primary)];
-  const linked = midSwitchover || follows(dr);
+  const snapshot = drSnapshotOf(dr);
+  const [self, primary] = [peerOf(snapshot.self), otherPrimaryOf(snapshot)];
+  const [here, there] = [clusterNameOf(self), clusterNameOf(primary)];
+  const linked = midSwitchover || isFollowingPrimary(dr);
   const peers = parts.peers.known();
   const situation = { ...snapshot, workflow, readiness, primary, peers, here, there, linked, writers };
   const resumable = resumableRun(snapshot.ledger, runs);
@@ -116,7 +123,10 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
 }
 
 /** Whether the last run was this workflow, and its result still holds. */
-function isDone({ workflow, linked, primary, role, ledger }: Situation, last: Run | undefined): boolean {
+function isDone(
+  { workflow, linked, primary, role, ledger }: Situation,
+  last: WorkflowRun | undefined,
+): boolean {
   if (last?.workflow !== workflow || last.finished === undefined || last.byPromote) return false;
   if (workflow === 'follow') return linked && last.other?.clusterId === primary?.clusterId;
   return role === 'primary' && last.promotion?.epoch.id === ledger.head().epoch.id;
@@ -186,7 +196,7 @@ function servingObstacles({ workflow, linked, primary, writers }: Situation): re
   return [...writers.map(({ cluster_id }) => cluster_id), ...(linked && primary ? [primary.clusterId] : [])];
 }
 
-/** By the latest call to the witness. A demoted primary renews nothing there. */
+/** Whether the operator must override the witness, judging by the latest call to it. A demoted primary renews nothing there. */
 function needsOverride({ workflow, view }: Situation, { settings, witness }: FailoverView): boolean {
   if (workflow !== 'failover' || settings.mode !== 'on' || view.contact?.sealed) return false;
   return witness?.state !== 'ok' && witness?.state !== 'unknown';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Peer } from '../../dr/rows.ts';
-import type { Run } from './journal.ts';
+import type { WorkflowRun } from './journal.ts';
 import { type CurrentState, reportOf } from './report-text.ts';
 
 const peer = (name: string): Peer => ({
@@ -11,7 +11,7 @@ const peer = (name: string): Peer => ({
   clusterAddresses: [],
 });
 
-const REJOIN: Run = {
+const REJOIN: WorkflowRun = {
   id: 1,
   workflow: 'follow',
   started: 0,

@@ -8,9 +8,9 @@ import { stepsAfterStandby } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import { clusterView } from '../facts/peers.ts';
 import { sourcePromotion } from '../facts/source.ts';
-import { nameAndAddressOf, nameOf, OR_BATCH_TOKEN } from '../facts/words.ts';
+import { clusterNameOf, nameAndAddressOf, OR_BATCH_TOKEN } from '../facts/words.ts';
 import { automaticFailoverOf, automaticRows } from './automatic-text.ts';
-import type { Run } from './journal.ts';
+import type { WorkflowRun } from './journal.ts';
 import { STEPS, stepsOf } from './steps.ts';
 
 export type CurrentState = {
@@ -31,16 +31,16 @@ export type CurrentState = {
   readonly interruption?: { readonly reason: string; readonly remedy: string } | undefined;
   /** The last contact with the primary, if it is unreachable now. */
   readonly unreachableSince: number | undefined;
-  /** Whether stranded writes are kept, or may yet come. */
+  /** Whether stranded writes exist, or may still be reported. */
   readonly lostWrites: boolean;
   /** How the write lease or synchronous mode falls short on this cluster now. */
   readonly shortfall: string | undefined;
   /** A rekey that one side lacks, or which key shares apply after one. */
   readonly shares?: string | undefined;
-  /** While the cooldown keeps automatic failover from arming. */
+  /** Set while the cooldown keeps automatic failover from arming. */
   readonly cooldownUntil?: number | undefined;
   readonly hooks: readonly HookDelivery[];
-  /** `public_addr`, also where the report has no check of it. */
+  /** `public_addr`, even if the report has no check of it. */
   readonly publicUrl: string | undefined;
   readonly publicAddress?: PublicAddressCheck | undefined;
 };
@@ -69,7 +69,7 @@ const CURRENT_STEP: { readonly [state in Report['state']]: Step['state'] } = {
   done: 'done',
 };
 
-export function reportOf(run: Run, present: CurrentState): Report {
+export function reportOf(run: WorkflowRun, present: CurrentState): Report {
   const { state, hooks, publicAddress } = present;
   const { finished, servedUntil } = run;
   const missing = state === 'done' ? missingOf(run, present) : null;
@@ -109,9 +109,9 @@ export function reportOf(run: Run, present: CurrentState): Report {
   return { ...report, text: textOf(run, report) };
 }
 
-/** `current` is the state of the first step that is not done. */
+/** Lists the steps of a run. `current` is the state of the first step that is not done. */
 export function stepViews(
-  run: Pick<Run, 'workflow' | 'byPromote' | 'ofSource' | 'self' | 'other' | 'done'>,
+  run: Pick<WorkflowRun, 'workflow' | 'byPromote' | 'ofSource' | 'self' | 'other' | 'done'>,
   current: Step['state'],
 ): readonly Step[] {
   const names = run.byPromote ? (['promote'] as const) : stepsOf(run);
@@ -119,12 +119,12 @@ export function stepViews(
   return names.map((name) => {
     const ms = run.done[name] ?? null;
     const state = ms !== null ? 'done' : name === first ? current : 'pending';
-    return { name, text: STEPS[name].text(nameOf(run.self), nameOf(run.other)), state, ms };
+    return { name, text: STEPS[name].text(clusterNameOf(run.self), clusterNameOf(run.other)), state, ms };
   });
 }
 
-function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState): string {
-  const [self, other] = [nameOf(run.self), nameOf(run.other)];
+function summaryOf(run: WorkflowRun, { state, outdated, unreachableSince }: CurrentState): string {
+  const [self, other] = [clusterNameOf(run.self), clusterNameOf(run.other)];
   if (state === 'waiting' && run.ofSource) return `${self} waits for ${other}: ${run.waiting}.`;
   if (state === 'waiting')
     return `${self} was catching up with ${other} when the last request ended: ${run.waiting}.`;
@@ -138,7 +138,7 @@ function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState
   return `${self} became a secondary of ${other} ${at}.${since || unreachable}`;
 }
 
-function missingOf(run: Run, { interruption, outdated }: CurrentState): MissingWrites {
+function missingOf(run: WorkflowRun, { interruption, outdated }: CurrentState): MissingWrites {
   const { promotion, stranded = [] } = run;
   if (promotion?.source !== undefined) {
     const { requested, writtenAfter, summary } = promotion.source;
@@ -166,12 +166,12 @@ function missingOf(run: Run, { interruption, outdated }: CurrentState): MissingW
     from_index: Math.min(...stranded.map(({ from }) => from)),
     to_index: Math.max(...stranded.map(({ to }) => to)),
     stranded_sets: ids,
-    summary: `${walEntries(records)} of ${nameOf(run.self)} never reached ${nameOf(run.other)}. See the stranded set ${ids.join(', ')}.`,
+    summary: `${walEntries(records)} of ${clusterNameOf(run.self)} never reached ${clusterNameOf(run.other)}. See the stranded set ${ids.join(', ')}.`,
   };
 }
 
-function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): MissingWrites {
-  const other = nameOf(run.other);
+function lossOf(run: WorkflowRun, { lastIndex, announcedIndex, forced }: Promotion): MissingWrites {
+  const other = clusterNameOf(run.other);
   const exact = run.formerEnd !== undefined;
   const end = run.formerEnd ?? announcedIndex;
   const base = { ...NOTHING, exact, complete_until: timeOrNull(run.completeUntil) };
@@ -204,7 +204,7 @@ function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Mis
 }
 
 function nextOf(
-  run: Run,
+  run: WorkflowRun,
   present: CurrentState,
   missing: MissingWrites | null,
 ): readonly (string | UiStep)[] {
@@ -254,14 +254,14 @@ function nextOf(
     run.promotion && present.interruption && `${present.interruption.reason} ${present.interruption.remedy}`,
     ...(run.promotion?.source ? stepsAfterStandby(run.promotion.source) : []),
     unplanned &&
-      `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
+      `Keep clients away from ${clusterNameOf(run.other)}: it accepts writes until it learns of the promotion.`,
     ...(run.workflow === 'failover' ? present.performanceSteps : []),
     run.claim?.isUnfit &&
-      `Repair ${nameOf(run.other)}, which could not serve clients. Its log names the cause, as does "holdfast status" there while the fault lasts.`,
+      `Repair ${clusterNameOf(run.other)}, which could not serve clients. Its log names the cause, as does "holdfast status" there while the fault lasts.`,
     run.claim &&
       present.awaitsFormer &&
       !formerAbsent &&
-      `Bring ${nameOf(run.other)} back. Once it is unsealed, it saves its unreplicated writes and follows this cluster by itself.`,
+      `Bring ${clusterNameOf(run.other)} back. Once it is unsealed, it saves its unreplicated writes and follows this cluster by itself.`,
     ...present.inherited.map(
       (id) =>
         `The DR secondary "${id}" follows by itself once it is up and unsealed. If it does not, ${command('auto-failover status')} there gives the reason. If it is gone for good, revoke it.`,
@@ -270,8 +270,8 @@ function nextOf(
       on(
         peer,
         'dr/follow',
-        `Rejoin ${nameOf(peer)}`,
-        `Once ${nameOf(peer)} is up and unsealed, make it a DR secondary.`,
+        `Rejoin ${clusterNameOf(peer)}`,
+        `Once ${clusterNameOf(peer)} is up and unsealed, make it a DR secondary.`,
         `Run ${command('follow')} on ${nameAndAddressOf(peer)}, once it is up and unsealed.`,
       ),
     ),
@@ -280,16 +280,16 @@ function nextOf(
         primary,
         LOST_WRITES_PAGE,
         'Review revived credentials',
-        `Revoke the revived credentials on ${nameOf(primary)}.`,
-        `Revoke the revived credentials with ${command('revived -revoke')} on ${nameOf(primary)}.`,
+        `Revoke the revived credentials on ${clusterNameOf(primary)}.`,
+        `Revoke the revived credentials with ${command('revived -revoke')} on ${clusterNameOf(primary)}.`,
       ),
     lost &&
       on(
         primary,
         LOST_WRITES_PAGE,
         'Review lost writes',
-        `List the missing writes on ${nameOf(primary)}.`,
-        `List the missing writes with ${command('put-back')} on ${nameOf(primary)}.`,
+        `List the missing writes on ${clusterNameOf(primary)}.`,
+        `List the missing writes with ${command('put-back')} on ${clusterNameOf(primary)}.`,
       ),
     lost &&
       on(
@@ -303,7 +303,7 @@ function nextOf(
       on(
         former,
         'dr-secondary/stranded',
-        `Open the stranded sets of ${nameOf(former)}`,
+        `Open the stranded sets of ${clusterNameOf(former)}`,
         'Only when a stranded set holds nothing that you still need, delete it permanently.',
         `Only when a stranded set holds nothing that you still need, delete it permanently with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it. ${OR_BATCH_TOKEN}`,
       ),
@@ -313,30 +313,33 @@ function nextOf(
         AUTO_FAILOVER_PAGE,
         'End the cooldown',
         cooldown,
-        `${cooldown} To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
+        `${cooldown} To end this cooldown, run ${command('auto-failover resume')} on ${clusterNameOf(primary)}.`,
       ),
     run.workflow === 'follow' &&
       on(
         run.self,
         'dr/switchover',
-        `Switch over to ${nameOf(run.self)}`,
-        `To serve from ${nameOf(run.self)}, swap the roles.`,
-        `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
+        `Switch over to ${clusterNameOf(run.self)}`,
+        `To serve from ${clusterNameOf(run.self)}, swap the roles.`,
+        `To serve from ${clusterNameOf(run.self)}, run ${command('switchover')} on it.`,
       ),
   ].flatMap((step) => step || []);
 }
 
-function clientsStep({ self }: Run, { publicUrl, publicAddress }: CurrentState): string | UiStep | undefined {
+function clientsStep(
+  { self }: WorkflowRun,
+  { publicUrl, publicAddress }: CurrentState,
+): string | UiStep | undefined {
   if (publicUrl === undefined) return `Point clients at ${nameAndAddressOf(self)}.`;
   if (publicAddress?.state === 'reaches') return undefined;
   const otherwise = 'If no health check or hook moves it there, update the load balancer or DNS record.';
   return {
-    line: `Keep clients on ${publicUrl}, and check with "holdfast operator dr report" that it reaches ${nameOf(self)}. ${otherwise}`,
-    text: `Keep clients on ${publicUrl}, and check in this report that it reaches ${nameOf(self)}. ${otherwise}`,
+    line: `Keep clients on ${publicUrl}, and check with "holdfast operator dr report" that it reaches ${clusterNameOf(self)}. ${otherwise}`,
+    text: `Keep clients on ${publicUrl}, and check in this report that it reaches ${clusterNameOf(self)}. ${otherwise}`,
   };
 }
 
-function textOf(run: Run, report: Omit<Report, 'text'>): string {
+function textOf(run: WorkflowRun, report: Omit<Report, 'text'>): string {
   const took = (ms: number) => (ms < 10_000 ? `${ms} ms` : durationText(ms));
   const rows = [
     [
@@ -371,11 +374,11 @@ function textOf(run: Run, report: Omit<Report, 'text'>): string {
 }
 
 /** A primary can fail its clients while it still sends heartbeats, and this cluster does not know since when. */
-function downtimeText({ claim, promotion, other }: Run, gap: string): string {
+function downtimeText({ claim, promotion, other }: WorkflowRun, gap: string): string {
   if (claim?.isUnfit)
-    return `${gap} since the last grant of the write lease. Requests may have failed earlier: see the log of ${nameOf(other)}.`;
+    return `${gap} since the last grant of the write lease. Requests may have failed earlier: see the log of ${clusterNameOf(other)}.`;
   const isFromHeartbeat = promotion?.planned === false && promotion.source === undefined;
-  return `at most ${gap} without writes${isFromHeartbeat ? `, if ${nameOf(other)} served until its last heartbeat` : ''}`;
+  return `at most ${gap} without writes${isFromHeartbeat ? `, if ${clusterNameOf(other)} served until its last heartbeat` : ''}`;
 }
 
 function hookLine({ state, hook, event, attempts, error }: HookDelivery): string {

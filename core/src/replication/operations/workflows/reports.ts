@@ -14,15 +14,15 @@ import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
-import { otherOf } from '../facts/peers.ts';
-import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';
-import { nameOf } from '../facts/words.ts';
+import { otherPrimaryOf } from '../facts/peers.ts';
+import { type DrSnapshot, drSnapshotOf } from '../facts/snapshot.ts';
+import { clusterNameOf } from '../facts/words.ts';
 import { deliveriesOf, entriesOfRun } from '../hooks/views.ts';
-import { type Run, readRuns, resumableRun } from './journal.ts';
+import { readRuns, resumableRun, type WorkflowRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
 import { reportOf } from './report-text.ts';
 
-/** Newest first. `runningId` is the run that a request is working on now. */
+/** Returns the reports, newest first. `runningId` is the run that a request is working on now. */
 export async function readReports(
   parts: WorkflowParts,
   runningId: number | undefined,
@@ -43,7 +43,7 @@ export async function readReports(
   const shares = await readiness.sharesNotice(latest.started);
   const promotion = await dr.deps.barrier.read(lastPromotion);
   const performanceSteps = await pausedLinks(dr);
-  const snapshot = snapshotOf(dr);
+  const snapshot = drSnapshotOf(dr);
   const awaitsFormer = snapshot.row.mode === 'primary' && snapshot.row.announceTo !== undefined;
   const lostWrites = snapshot.stranded.sets > 0 || lostWritesOf(snapshot, promotion) !== null;
   const { settings, cooldownUntil } = dr.witness.view();
@@ -62,7 +62,7 @@ export async function readReports(
     unreachableSince: lagUnknownSince(snapshot),
   };
   const resumable = resumableRun(snapshot.ledger, runs);
-  const stateOf = (run: Run): Report['state'] => {
+  const stateOf = (run: WorkflowRun): Report['state'] => {
     if (run.finished !== undefined) return 'done';
     if (run.id === runningId) return 'running';
     if (run !== resumable) return 'abandoned';
@@ -111,14 +111,14 @@ async function shortfallOf({ state, guard }: Pick<Dr, 'state' | 'guard'>): Promi
   return guard.suspension()?.reason === 'promotion' ? SAFETY_TEXT.suspendedByPromotion : undefined;
 }
 
-function resultHolds({ row, role, view, ledger }: Snapshot, { promotion, other }: Run): boolean {
+function resultHolds({ row, role, view, ledger }: DrSnapshot, { promotion, other }: WorkflowRun): boolean {
   if (promotion !== undefined) return role === 'primary' && ledger.head().epoch.id === promotion.epoch.id;
   const linked = row.mode === 'secondary' && row.link?.primaryClusterId === other?.clusterId;
   return linked && role !== 'replaced' && view.contact?.sealed !== true;
 }
 
-function roleText(snapshot: Snapshot): string {
-  const [self, other] = [nameOf(snapshot.self), nameOf(otherOf(snapshot))];
+function roleText(snapshot: DrSnapshot): string {
+  const [self, other] = [clusterNameOf(snapshot.self), clusterNameOf(otherPrimaryOf(snapshot))];
   switch (snapshot.role) {
     case 'disabled':
       return `${self} has left the replication set`;

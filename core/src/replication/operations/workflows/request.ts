@@ -5,7 +5,7 @@ import type { Link } from '../../dr/rows.ts';
 import type { Claim } from '../../dr/witness/view.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 
-/** What takes the place of an operator's tokens: the claim of a failover, or the agreed link of the rejoin after it. */
+/** What replaces an operator's tokens: the claim of a failover, or the agreed link of the rejoin after it. */
 type Automatic = { readonly claim?: Claim; readonly link?: Link | undefined };
 
 export type WorkflowRequest = {
@@ -29,7 +29,7 @@ export type WorkflowRequest = {
 
 export type RunWorkflow = (request: WorkflowRequest) => Promise<Report>;
 
-/** It overrides nothing. The operator who enabled automatic failover has authorized it. */
+/** Builds the request of an automatic run. It overrides nothing, and is authorized by the operator who enabled automatic failover. */
 export function automaticRequest(workflow: 'failover' | 'follow', automatic: Automatic): WorkflowRequest {
   return {
     workflow,

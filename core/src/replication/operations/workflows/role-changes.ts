@@ -1,4 +1,4 @@
-/** Counts the workflows that this cluster runs or answers. Maintenance that ends the active node's term waits for them. */
+/** Counts the workflows that this cluster runs, or serves for a peer. Maintenance that ends the active node's term waits for them. */
 export class RoleChanges {
   #running = 0;
 

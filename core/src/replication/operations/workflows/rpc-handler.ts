@@ -36,7 +36,7 @@ import { readmit } from '../auto-failover/readmission.ts';
 import { addObservations, currentFailover } from '../auto-failover/records.ts';
 import { applyRevocations } from '../auto-failover/revocations.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
-import { nameOf } from '../facts/words.ts';
+import { clusterNameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';
 
 const PRIMARY = 'sys/replication/dr/primary';
@@ -89,7 +89,7 @@ async function dispatch(
       await noteLostRekey(dr, peerPin(dr.deps.env, from), request);
       return null;
     case 'carry-rekey':
-      return carryRekey(dr, request, from);
+      return receiveRekey(dr, request, from);
     default:
       throw badRequest(UNKNOWN_REQUEST);
   }
@@ -125,7 +125,7 @@ async function enroll(dr: Dr, request: PeerRequestOf<'enroll'>, from: Connection
   }
 }
 
-async function carryRekey(
+async function receiveRekey(
   { deps }: DrContext,
   request: PeerRequestOf<'carry-rekey'>,
   from: Connection,
@@ -159,7 +159,7 @@ async function handOver(
     if (forwards) overlapMs = dr.forwarding.overlapMs();
     // This call verifies the route back, and that the target is still waiting for this request.
     await callPrimary(deps, link, { kind: 'ready', overlapMs }, signal).catch((error: unknown) => {
-      throw badRequest(`it cannot reach the cluster port of ${nameOf(target)} (${reasonOf(error)})`);
+      throw badRequest(`it cannot reach the cluster port of ${clusterNameOf(target)} (${reasonOf(error)})`);
     });
     await deps.relay?.record({
       path: `${PRIMARY}/demote`,

@@ -26,12 +26,12 @@ import { listStranded } from '../../skeleton/stranded/set.ts';
 import { reasonOf, walEntries } from '../../skeleton/words.ts';
 import { saveLastFailover } from '../auto-failover/records.ts';
 import { primaryIn } from '../facts/peers.ts';
-import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { drSnapshotOf, type SnapshotSource } from '../facts/snapshot.ts';
 import { sourceWords } from '../facts/source.ts';
-import { nameOf } from '../facts/words.ts';
+import { clusterNameOf } from '../facts/words.ts';
 import { failuresIn, preventsServing } from '../readiness/check.ts';
 import { enroll } from './join.ts';
-import { type Run, type StepName, saveRun } from './journal.ts';
+import { type StepName, saveRun, type WorkflowRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
 import type { WorkflowRequest } from './request.ts';
 import { demotePrimary, prepareAgreement } from './switchover.ts';
@@ -44,7 +44,7 @@ export type StepContext = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness'> & {
 
 /** What the steps of one attempt have produced. Only `run` is stored. */
 export type Progress = {
-  readonly run: Run;
+  readonly run: WorkflowRun;
   /** From `enroll`, unless this cluster already follows the primary. */
   readonly link?: Link;
   /** From `prepare`. */
@@ -71,7 +71,7 @@ export const STEPS_OF: { readonly [workflow in Workflow]: readonly StepName[] } 
   follow: ['enroll', 'join', 'catch-up'],
 };
 
-/** The switchover of a warm standby, which cannot demote its source. */
+/** The steps of a warm standby's switchover, which cannot demote its source. */
 const CUT_OVER = ['check', 'last-snapshot', 'source-stop', 'promote'] as const;
 
 export const STEPS: { readonly [name in StepName]: StepDefinition } = {
@@ -97,28 +97,31 @@ export const STEPS: { readonly [name in StepName]: StepDefinition } = {
 const CATCH_UP_MS_MAX = 15_000;
 /** A secondary that has just started needs a moment to connect to its primary. */
 const RECONNECT_MS = 1500;
-/** A secondary that was complete this recently receives the rest while the primary drains. */
+/** A secondary that was up to date this recently receives the remaining entries while the primary drains. */
 const BEHIND_MS_MAX: number = 2 * HEARTBEAT_MS;
 const POLL_MS = 25;
 
-export function stepsOf({ workflow, ofSource }: Pick<Run, 'workflow' | 'ofSource'>): readonly StepName[] {
+export function stepsOf({
+  workflow,
+  ofSource,
+}: Pick<WorkflowRun, 'workflow' | 'ofSource'>): readonly StepName[] {
   return ofSource && workflow === 'switchover' ? CUT_OVER : STEPS_OF[workflow];
 }
 
 /** Whether this cluster is connected to a primary that has not been replaced. */
-export function follows(dr: DrContext): boolean {
+export function isFollowingPrimary(dr: DrContext): boolean {
   return ['secondary', 'syncing'].includes(dr.state.role()) && isPrimaryReachable(servingFacts(dr));
 }
 
 /** Whether the primary may already have been demoted for this cluster. Then there is no link, and none is needed. */
 export async function isMidSwitchover(dr: DrContext, workflow: Workflow): Promise<boolean> {
   if (!STEPS_OF[workflow].includes('hand-over') || dr.state.role() !== 'secondary') return false;
-  return !follows(dr) && (await loadAgreement(dr)) !== undefined;
+  return !isFollowingPrimary(dr) && (await loadAgreement(dr)) !== undefined;
 }
 
 export async function awaitLink(dr: Dr, workflow: Workflow, signal: Signal): Promise<void> {
   if (!['secondary', 'syncing'].includes(dr.state.role()) || (await isMidSwitchover(dr, workflow))) return;
-  await pollUntil(dr.deps.env.timers, RECONNECT_MS, () => follows(dr), signal);
+  await pollUntil(dr.deps.env.timers, RECONNECT_MS, () => isFollowingPrimary(dr), signal);
   // The primary may not know yet that it was replaced.
   await dr.roles.secondary()?.askSiblings();
 }
@@ -135,7 +138,7 @@ export async function pollUntil(
 }
 
 async function enrollStep({ dr, peers, request, signal }: StepContext, { run }: Progress): StepResult {
-  if (follows(dr) || (await isMidSwitchover(dr, run.workflow))) return {};
+  if (isFollowingPrimary(dr) || (await isMidSwitchover(dr, run.workflow))) return {};
   // The link may have dropped since the request was admitted with a token that is only allowed to wait.
   await request.authorize();
   const link = await enroll(dr, peers, request, signal);
@@ -166,17 +169,18 @@ async function catchUpStep({ dr, signal }: StepContext, { run }: Progress): Step
   const { error, progress, lacksSpace } = dr.state.view();
   if (lacksSpace)
     throw badRequest(`${error}. The data is unchanged. Free that space, and the sync starts by itself`);
-  if (!follows(dr)) throw new Fault(`the link to the primary is down (${error ?? 'no heartbeat'})`);
+  if (!isFollowingPrimary(dr))
+    throw new Fault(`the link to the primary is down (${error ?? 'no heartbeat'})`);
   const waiting =
     progress === undefined
-      ? `${walEntries(missingRecords(snapshotOf(dr)) ?? 0)} behind`
+      ? `${walEntries(missingRecords(drSnapshotOf(dr)) ?? 0)} behind`
       : `${progress.done} of ${counted(progress.total, 'key')} synchronized`;
   return { run: { ...run, waiting } };
 }
 
 function isCaughtUp(dr: SnapshotSource): boolean {
-  if (!follows(dr)) return false;
-  const snapshot = snapshotOf(dr);
+  if (!isFollowingPrimary(dr)) return false;
+  const snapshot = drSnapshotOf(dr);
   const { state, fresh, streamStarted } = snapshot.view;
   if (state !== 'stream-wals' || streamStarted === undefined) return false;
   return (
@@ -283,7 +287,7 @@ async function promoteStep({ dr, request }: StepContext, { run, lastHead }: Prog
       servedUntil: agreed ?? run.claim?.lastGrant ?? promotion.source?.requested ?? contact?.time,
     });
     if (run.claim === undefined) return;
-    const [from, to] = [nameOf(run.other), nameOf(run.self)];
+    const [from, to] = [clusterNameOf(run.other), clusterNameOf(run.self)];
     const { time, epoch } = promotion;
     await saveLastFailover(dr, tx, { time: rfc3339(time), epoch: epoch.counter, from, to, report: run.id });
   };

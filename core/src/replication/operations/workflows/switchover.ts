@@ -8,7 +8,7 @@
  *   stores the CA, responds                ────────▶   stops writes, drains; one commit makes it the target's secondary
  *                                          ◀────────   hello {its last head}, repeatedly
  *
- * The hello proves that the primary has stopped for good. It is repeated across any crash of either side.
+ * The hello proves that the primary has stopped permanently. It is repeated across any crash of either side.
  */
 
 import { toHex } from '../../../base/bytes.ts';
@@ -37,12 +37,12 @@ import type { Connection } from '../../link/network.ts';
 import { rotationOf } from '../../link/rotation.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { primaryIn, selfOf } from '../facts/peers.ts';
-import { idFor, nameOf } from '../facts/words.ts';
+import { clusterNameOf, secondaryIdFor } from '../facts/words.ts';
 
 /** A demoted primary dials every second; one attempt may hang for as long as connecting may take. */
 const HELLO_MS_MAX: number = CONNECT_MS_MAX + 3000;
 
-/** Does the slow work before the outage begins. It stores nothing. */
+/** Prepares the agreement. This slow work happens before the outage begins, and stores nothing. */
 export async function prepareAgreement(
   dr: DrContext,
   primaryClusterAddr: string,
@@ -59,7 +59,7 @@ export async function prepareAgreement(
   if (kept !== undefined)
     return { ...kept, activation: { ...kept.activation, primary_cluster_addr: shownAddress(address) } };
   const { authority, server } = await createSetCa(env, setId);
-  const id = idFor(primaryIn(link));
+  const id = secondaryIdFor(primaryIn(link));
   const client = await createSecondaryLeaf(env, authority, id);
   const pin = toHex(env.crypto.spkiFingerprint(client.certificate));
   const now = env.clock.now();
@@ -86,7 +86,7 @@ export async function prepareAgreement(
 /** Resolves with the last head of the primary, once that one has stopped and waits to follow this cluster. */
 export async function demotePrimary(dr: Dr, prepared: SwitchoverAgreement, parent: Signal): Promise<Head> {
   const { link } = requireLink(dr);
-  const name = nameOf(primaryIn(link));
+  const name = clusterNameOf(primaryIn(link));
   dr.forwarding.beginTakeover();
   const scope = createScope(parent);
   const helloReceived = Promise.withResolvers<Hello>();
@@ -116,14 +116,17 @@ export async function demotePrimary(dr: Dr, prepared: SwitchoverAgreement, paren
   }
 }
 
-/** Rejects when no hello can be expected any more. A primary that hands over closes its port without a response. */
+/**
+ * Requests the handover. Rejects when no hello can be expected any more. A primary that hands over closes its port without a
+ * response.
+ */
 async function requestHandOver(
   dr: DrContext,
   link: Link,
   prepared: SwitchoverAgreement,
   signal: Signal,
 ): Promise<void> {
-  const name = nameOf(primaryIn(link));
+  const name = clusterNameOf(primaryIn(link));
   const request = {
     kind: 'hand-over',
     heir: selfOf(dr),

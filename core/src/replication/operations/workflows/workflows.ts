@@ -18,10 +18,10 @@ import { TEXT } from '../../dr/texts.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import { checkClusterAddr } from '../../skeleton/commands.ts';
 import { reasonOf } from '../../skeleton/words.ts';
-import { otherOf, peerOf, selfOf } from '../facts/peers.ts';
-import { type Snapshot, snapshotOf } from '../facts/snapshot.ts';
-import { nameOf } from '../facts/words.ts';
-import { type Run, readRuns, resumableRun, type StepName, saveRun } from './journal.ts';
+import { otherPrimaryOf, peerOf, selfOf } from '../facts/peers.ts';
+import { type DrSnapshot, drSnapshotOf } from '../facts/snapshot.ts';
+import { clusterNameOf } from '../facts/words.ts';
+import { readRuns, resumableRun, type StepName, saveRun, type WorkflowRun } from './journal.ts';
 import type { WorkflowParts } from './parts.ts';
 import { NO_WITNESS, planOf } from './plan.ts';
 import { readReports } from './reports.ts';
@@ -49,7 +49,7 @@ export class Workflows {
     this.#parts = parts;
   }
 
-  /** Refusal 400 when `cluster` names another cluster. */
+  /** Returns the plan of a workflow. Refusal 400 when `cluster` names another cluster. */
   async plan(workflow: Workflow, cluster: string): Promise<Plan> {
     const { dr, readiness } = this.#parts;
     checkCluster(selfOf(dr), cluster);
@@ -70,18 +70,21 @@ export class Workflows {
     return this.#parts.roleChanges.during(() => this.#oneAtATime.run(work));
   }
 
-  /** Also on the primary of a switchover, until load balancers have had their time to find its successor. */
+  /**
+   * Whether a workflow is running. Also true on the primary of a switchover, until load balancers have had time to find its
+   * successor.
+   */
   isRunning(): boolean {
     return this.#parts.roleChanges.isRunning() || this.#parts.dr.forwarding.overlaps();
   }
 
-  /** Newest first. The check of the public address may take seconds, so no workflow waits for it. */
+  /** Returns the reports, newest first. The check of the public address may take seconds, so no workflow waits for it. */
   reports(check?: 'with the public address', namesHolders = false): Promise<readonly Report[]> {
     return readReports(this.#parts, this.#runningId, check !== undefined, namesHolders);
   }
 
   /** The run that the request starts or resumes; undefined when its work is already done. Stores nothing. */
-  async #admit(request: WorkflowRequest): Promise<Run | undefined> {
+  async #admit(request: WorkflowRequest): Promise<WorkflowRun | undefined> {
     const { dr, readiness } = this.#parts;
     const { workflow } = request;
     const signal = dr.state.signal();
@@ -102,14 +105,15 @@ export class Workflows {
     if (plan.needs.includes('primary_token') && request.primaryToken === '' && !request.connect.token)
       throw badRequest(TEXT.noPrimaryToken);
     await request.authorize();
-    return runFor(request, plan, runs, snapshotOf(dr));
+    return runFor(request, plan, runs, drSnapshotOf(dr));
   }
 
   /**
-   * It needs no plan, which would probe this host and wait for the lost cluster: the steps check the role and the readiness.
-   * As an operator's request, it is in the local record of DR operations before it changes anything (R25).
+   * Admits an automatic run. It needs no plan, which would probe this host and wait for the lost cluster: the steps check the
+   * role and the readiness. Like an operator's request, it is written to the local log of DR operations before it changes
+   * anything (R25).
    */
-  async #admitAutomatic(request: WorkflowRequest): Promise<Run> {
+  async #admitAutomatic(request: WorkflowRequest): Promise<WorkflowRun> {
     const { dr } = this.#parts;
     const { workflow } = request;
     if (dr.state.signal().aborted) throw sealedRefusal();
@@ -125,10 +129,10 @@ export class Workflows {
         from: '',
       });
     if (dr.state.signal().aborted) throw sealedRefusal();
-    return runFor(request, { resumes, obstacles: [] }, runs, snapshotOf(dr));
+    return runFor(request, { resumes, obstacles: [] }, runs, drSnapshotOf(dr));
   }
 
-  async #attempt(request: WorkflowRequest, run: Run): Promise<void> {
+  async #attempt(request: WorkflowRequest, run: WorkflowRun): Promise<void> {
     assert(this.#runningId === undefined, 'one workflow runs at a time');
     this.#runningId = run.id;
     try {
@@ -139,7 +143,7 @@ export class Workflows {
     }
   }
 
-  async #runSteps(request: WorkflowRequest, admitted: Run): Promise<Progress> {
+  async #runSteps(request: WorkflowRequest, admitted: WorkflowRun): Promise<Progress> {
     const { dr, peers, readiness } = this.#parts;
     const context = { dr, peers, readiness, request, signal: dr.state.signal() };
     const { clock } = dr.deps.env;
@@ -150,7 +154,7 @@ export class Workflows {
       this.#announce(
         admitted,
         'begun',
-        `${TITLES[workflow]} started ${admitted.automatic ? 'automatically ' : ''}on ${nameOf(admitted.self)}.`,
+        `${TITLES[workflow]} started ${admitted.automatic ? 'automatically ' : ''}on ${clusterNameOf(admitted.self)}.`,
       );
     try {
       for (const step of steps) {
@@ -175,13 +179,13 @@ export class Workflows {
     }
   }
 
-  async #save(run: Run): Promise<Run> {
+  async #save(run: WorkflowRun): Promise<WorkflowRun> {
     await this.#parts.dr.deps.barrier.transact((tx) => saveRun(tx, run));
     return run;
   }
 
   #announce(
-    { workflow, automatic, attempts, claim }: Run,
+    { workflow, automatic, attempts, claim }: WorkflowRun,
     stage: 'begun' | 'done' | 'interrupted',
     text: string,
   ): void {
@@ -194,18 +198,18 @@ export class Workflows {
 }
 
 export function checkCluster(self: Peer, cluster: string): void {
-  const names = ['', self.clusterId, nameOf(self)].map((name) => name.toLowerCase());
+  const names = ['', self.clusterId, clusterNameOf(self)].map((name) => name.toLowerCase());
   if (!names.includes(cluster.trim().toLowerCase()))
-    throw badRequest(TEXT.otherCluster(nameOf(self), cluster));
+    throw badRequest(TEXT.otherCluster(clusterNameOf(self), cluster));
 }
 
 /** A new run, or the next attempt of the one that the plan resumes. */
 function runFor(
   request: WorkflowRequest,
   plan: Pick<Plan, 'resumes' | 'obstacles'>,
-  runs: readonly Run[],
-  snapshot: Snapshot,
-): Run {
+  runs: readonly WorkflowRun[],
+  snapshot: DrSnapshot,
+): WorkflowRun {
   const before = runs.find(({ id }) => id === plan.resumes);
   return {
     id: (runs[0]?.id ?? 0) + 1,
@@ -215,7 +219,7 @@ function runFor(
     ...before,
     from: snapshot.ledger.head().epoch,
     self: peerOf(snapshot.self),
-    other: otherOf(snapshot),
+    other: otherPrimaryOf(snapshot),
     orderedBy: request.orderedBy,
     holder: request.holder,
     automatic: request.automatic && true,
@@ -229,7 +233,7 @@ function runFor(
   };
 }
 
-function withStepDone(run: Run, step: StepName, ms: number): Run {
+function withStepDone(run: WorkflowRun, step: StepName, ms: number): WorkflowRun {
   return { ...run, done: { ...run.done, [step]: (run.done[step] ?? 0) + Math.round(ms) } };
 }
 

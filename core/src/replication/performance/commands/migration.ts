@@ -7,10 +7,10 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
-/** How long `enable` waits for the migration, ms. Scripts ask for an activation token as soon as it has answered. */
+/** How long `enable` waits for the migration, ms. Scripts ask for an activation token as soon as it responds. */
 const MIGRATION_WAIT_MS = 10_000;
 
-/** Whether it ended in time. */
+/** Waits for the migration, and returns whether it ended in time. */
 export async function awaitMigration({ env, barrier }: PerformanceDeps): Promise<boolean> {
   const waiting = createScope();
   const end = () => void waiting.end();

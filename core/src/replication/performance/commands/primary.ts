@@ -16,7 +16,7 @@ import type { PerformanceDeps } from '../deps.ts';
 import { stopWriting } from '../fencing/fencer.ts';
 import { addMember } from '../filters/gap.ts';
 import { pauseWarnings } from '../filters/paused-links.ts';
-import { unreplicatedWarning } from '../primary/dr-cover.ts';
+import { unreplicatedWarning } from '../primary/dr-durability.ts';
 import type { PerformancePrimaryRole } from '../primary/primary-role.ts';
 import { noteRevoked } from '../primary/revoked-ids.ts';
 import type { PerformanceRoleMachine } from '../role-machine.ts';
@@ -57,13 +57,13 @@ export async function enablePrimary(
   return accepted(WARNING.enablePrimary, isMigrated ? undefined : PERFORMANCE_TEXT.migrating);
 }
 
-/** Shared writes stop first, so that the connected secondaries get every one of them. */
+/** Demotes the primary. Shared writes stop first, so that the connected secondaries get all of them. */
 export function demote(roles: PerformanceRoleMachine): Promise<Response> {
   const { barrier } = roles.deps;
   return roles.command('demote', async (change) => {
     // Vault's procedure demotes an old primary that returns. Fencing has done that already.
     if (roles.isFenced()) return accepted(WARNING.demote);
-    const primary = primaryOf(roles);
+    const primary = requirePrimary(roles);
     const demotion = async () => {
       await barrier.transact(async (tx) => {
         await refuseWhileMigrating(tx);
@@ -83,7 +83,7 @@ export async function secondaryToken(
   options: SecondaryTokenOptions,
 ): Promise<Response> {
   const { config } = roles.deps;
-  const primary = primaryOf(roles);
+  const primary = requirePrimary(roles);
   await refuseWhileMigrating(tx);
   const { setId } = primary.row;
   const { authority, server } = primary.server.issuer.certificates;
@@ -115,7 +115,7 @@ async function unusedFilters(tx: Tx): Promise<readonly string[]> {
 }
 
 export async function revokeSecondary(roles: PerformanceRoleMachine, tx: Tx, id: string): Promise<Response> {
-  const primary = primaryOf(roles);
+  const primary = requirePrimary(roles);
   checkSecondaryId(id);
   if ((await SECONDARIES.find(tx, id))?.usedBy !== undefined) await noteRevoked(tx, id);
   const isFormer = (await FORMER_SECONDARIES.find(tx, id)) !== undefined;
@@ -125,7 +125,7 @@ export async function revokeSecondary(roles: PerformanceRoleMachine, tx: Tx, id:
   return accepted(PERFORMANCE_TEXT.revokedKeepsKeys, await unreplicatedWarning(roles.deps));
 }
 
-/** With a new CA. Refusal 400 for an address that cannot be dialled. */
+/** Builds the role row of a primary, with a new CA. Refusal 400 for an address that cannot be dialled. */
 export async function primaryRow(
   deps: PerformanceDeps,
   { setId, memberId }: Pick<PrimaryRow, 'setId' | 'memberId'>,
@@ -136,8 +136,8 @@ export async function primaryRow(
   return { mode: 'primary', setId, memberId, configured, ...(await createCertificates(deps, setId)) };
 }
 
-/** Refusal 400 on any other cluster. */
-function primaryOf(roles: PerformanceRoleMachine): PerformancePrimaryRole {
+/** Returns the running primary role. Refusal 400 on any other cluster. */
+function requirePrimary(roles: PerformanceRoleMachine): PerformancePrimaryRole {
   const role = roles.running();
   if (role?.kind === 'primary') return role;
   throw badRequest((role?.kind === 'secondary' && role.replacedText()) || REPLICATION_TEXT.notPrimary);

@@ -19,7 +19,7 @@ import type { PerformanceRoleMachine } from '../role-machine.ts';
 import { currentEpoch, loadEpochs, loadProgress, openEpoch, storeProgress, storeRole } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { primaryRow } from './primary.ts';
-import { secondaryOf } from './secondary.ts';
+import { requireSecondary } from './secondary.ts';
 
 export type PromoteOptions = { readonly primaryClusterAddr: string; readonly force: boolean };
 
@@ -29,7 +29,7 @@ export function promote(
 ): Promise<Response> {
   const { env, barrier } = roles.deps;
   return roles.command('promote', async (change) => {
-    const secondary = secondaryOf(roles);
+    const secondary = requireSecondary(roles);
     const { former, forgotten, formerly, isCopy } = secondary.row;
     // A former primary keeps its certificates, so that a cluster that replaced it still reaches it and is fenced.
     const row = {

@@ -31,7 +31,7 @@ import { connect, followedIn } from '../secondary/connect.ts';
 import type { PerformanceSecondaryRole } from '../secondary/secondary-role.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
-/** How long `enable` waits for the initial sync, ms. Scripts restart or log in as soon as it has answered. */
+/** How long `enable` waits for the initial sync, ms. Scripts restart or log in as soon as it responds. */
 const INITIAL_SYNC_WAIT_MS = 10_000;
 const POLL_MS = 20;
 
@@ -42,7 +42,7 @@ export async function generatePublicKey(roles: PerformanceRoleMachine): Promise<
   return publicKeyResponse(roles.deps, ENROLMENT.keyPairKey);
 }
 
-/** This cluster gives up nothing until it has all of the primary's shared data. */
+/** Makes this cluster a secondary. It keeps its own data until it has all of the primary's shared data. */
 export async function enableSecondary(
   roles: PerformanceRoleMachine,
   options: ConnectOptions,
@@ -84,7 +84,7 @@ export function updatePrimary(
   options: UpdatePrimaryOptions,
 ): Promise<Response> {
   return roles.command('update-primary', async (change) => {
-    const secondary = secondaryOf(roles);
+    const secondary = requireSecondary(roles);
     const token = options.token?.trim() ?? '';
     const addresses = options.addresses ?? [];
     if (token !== '' && addresses.length > 0) throw badRequest(PERFORMANCE_TEXT.tokenOrAddresses);
@@ -102,8 +102,8 @@ export function updatePrimary(
   });
 }
 
-/** Refusal 400 on any other cluster. */
-export function secondaryOf(roles: PerformanceRoleMachine): PerformanceSecondaryRole {
+/** Returns the running secondary role. Refusal 400 on any other cluster. */
+export function requireSecondary(roles: PerformanceRoleMachine): PerformanceSecondaryRole {
   const role = roles.running();
   if (role?.kind === 'secondary') return role;
   throw badRequest(
@@ -130,7 +130,7 @@ async function linkOfToken(
 ): Promise<PrimaryLink> {
   const { setId, link } = await resolveActivation(roles.deps, ENROLMENT, options);
   if (setId !== secondary.row.setId) throw badRequest(PERFORMANCE_TEXT.otherSet);
-  return tried(roles, secondary, link);
+  return verifyLink(roles, secondary, link);
 }
 
 function linkAt(
@@ -142,11 +142,11 @@ function linkAt(
   if (link === undefined) throw badRequest(PERFORMANCE_TEXT.noLink);
   const knownAddresses = parseClusterAddrs(given);
   const [primaryAddress = link.primaryAddress] = knownAddresses;
-  return tried(roles, secondary, { ...link, primaryAddress, knownAddresses });
+  return verifyLink(roles, secondary, { ...link, primaryAddress, knownAddresses });
 }
 
-/** The link with the first address at which its primary accepts this cluster. Refusal 400 when there is none. */
-async function tried(
+/** Returns the link with the first address at which its primary accepts this cluster. Refusal 400 when there is none. */
+async function verifyLink(
   roles: PerformanceRoleMachine,
   { row }: PerformanceSecondaryRole,
   link: PrimaryLink,

@@ -1,11 +1,11 @@
 /**
- * What this cluster does when replication disables, moves or filters a shared mount: it revokes its own leases and tokens of
- * that mount, and deletes the mount's local data. If a promotion or a restore has only lost the mount, it retains them.
+ * Handles departures: shared mounts that replication disables, moves or filters. This cluster revokes its own leases and tokens
+ * of that mount, and deletes the mount's local data. If a promotion or a restore has only lost the mount, it retains them.
  *
  * Invariants
  *   -    A departure is stored before the commit that causes it. So a crash, a DR failover or a promotion only continues the work.
  *   -    No step runs between the two, nor while the data is partial: it would find the mount in place, and forget it.
- *   -    Replication waits for no external system, and goes on when a step fails.
+ *   -    Replication waits for no external system, and continues when a step fails.
  */
 import { messageOf } from '@holdfast/api/values';
 import { Jobs } from '../../../base/jobs.ts';
@@ -22,7 +22,7 @@ import { isInSet } from '../../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps, PerformanceHooks } from '../deps.ts';
 import { loadProgress } from '../rows.ts';
-import { departuresBy, droppedUnordered, type ReplicatedCommit } from './detect.ts';
+import { departuresBy, droppedUnintentionally, type ReplicatedCommit } from './detect.ts';
 import {
   addDeparture,
   awaitsRevocation,
@@ -35,7 +35,7 @@ import { clearStep, deleteLocalStep, revokeStep, type StepResult } from './steps
 
 type Step = (tx: Tx, departure: Departure) => Promise<StepResult>;
 
-/** Departures that one transaction stores or looks at. */
+/** The most departures that one transaction stores or checks. */
 const BATCH_MAX = 200;
 const INTERVAL_MS = 1000;
 
@@ -58,7 +58,10 @@ export class Departures {
     this.#scope = scope;
   }
 
-  /** Revokes what is due, and works on until `scope` ends. Undefined on a cluster that has never been in a set. */
+  /**
+   * Revokes what is due, and continues in the background until `scope` ends. Undefined on a cluster that has never been in a
+   * replication set.
+   */
   static async start(deps: PerformanceDeps, scope: Scope): Promise<Departures | undefined> {
     const hooks = deps.performanceHooks;
     if (hooks === undefined || !(await deps.barrier.read(isInSet))) return undefined;
@@ -72,7 +75,7 @@ export class Departures {
     return departures;
   }
 
-  /** Runs the `commit` of `change`. When it returns, the tokens of the mounts that left have ended. */
+  /** Runs the `commit` of `change`. When it returns, the tokens of the departed mounts are revoked. */
   around(change: ReplicatedCommit, commit: () => Promise<void>): Promise<void> {
     return this.#mutex.run(async () => {
       await this.#prepare(change);
@@ -81,7 +84,7 @@ export class Departures {
     });
   }
 
-  /** The Merkle roots have matched under the present filter. */
+  /** Call it when the Merkle roots have matched under the current filter. */
   verified(): void {
     this.#mayRevoke ||= !this.#isVerified;
     this.#isVerified = true;
@@ -103,10 +106,10 @@ export class Departures {
     if (sameMounts(held, change.held)) return;
     this.#isVerified &&= sameMounts(held, intersection(held, change.held));
     const returning = difference(change.held, held);
-    const unordered = await barrier.read((tx) => droppedUnordered(tx, change));
+    const unordered = await barrier.read((tx) => droppedUnintentionally(tx, change));
     const step: Step = async (tx, departure) => {
       if (includesMount(unordered, departure.uuid)) storeDeparture(tx, { ...departure, isUnordered: true });
-      // A mount must not come back to half of its local data.
+      // A mount must not return while its local data is half deleted.
       return departure.stage === 'deleting' && includesMount(returning, departure.uuid)
         ? deleteLocalStep(tx, departure)
         : 'next';

@@ -1,4 +1,4 @@
-/** Which shared mounts a replicated commit may take from their paths. It is asked before that commit, and writes nothing. */
+/** Detects which shared mounts a replicated commit may remove from their paths. It runs before that commit, and writes nothing. */
 
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -30,7 +30,7 @@ import { awaitsRevocation, type Departure, findDeparture } from './rows.ts';
 
 export type ReplicatedCommit = {
   readonly writes: readonly StoredWrite[];
-  /** After it. */
+  /** The mounts that this cluster holds after the commit. */
   readonly held: MountSet;
   readonly filter?: PathsFilter | undefined;
   readonly partial: boolean;
@@ -42,7 +42,7 @@ type Leaving = { readonly mount: MountEntry; readonly stage: 'suspected' | 'move
 export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCommit): Promise<Departure[]> {
   const pace = paceOf(deps.env);
   const found = writtenUnheld(commit);
-  // Partial data has no consistent table. Its first commit has made suspects of all mounts.
+  // Partial data has no consistent mount table. Its first commit has already marked all mounts as suspected.
   if ((await loadProgress(tx)).partial) return found;
   const held = await heldMounts(tx);
   const suspects = await sharedMountsIn(tx, commit.partial ? held : difference(held, commit.held), pace);
@@ -76,10 +76,13 @@ export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCom
 }
 
 /**
- * The mounts that the filter drops although no operator has narrowed it: a failover or a restore has lost their creation, their
- * move, or a wider filter. An operator's write has a revision that this cluster's data lacks so far.
+ * Returns the mounts that the filter drops although no operator has narrowed it: a failover or a restore has lost their creation,
+ * their move, or a wider filter. An operator's write has a revision that this cluster's data lacks so far.
  */
-export async function droppedUnordered(tx: ReadTx, { filter, held }: ReplicatedCommit): Promise<MountSet> {
+export async function droppedUnintentionally(
+  tx: ReadTx,
+  { filter, held }: ReplicatedCommit,
+): Promise<MountSet> {
   if (
     filter?.revision === undefined ||
     !(filter.undecided || (await hasRevision(tx, filter.id, filter.revision)))
@@ -89,7 +92,10 @@ export async function droppedUnordered(tx: ReadTx, { filter, held }: ReplicatedC
   return intersection(passed, difference(await heldMounts(tx), held));
 }
 
-/** Data of a mount that is still arriving must be cleared too, if the filter or the role changes before it is complete. */
+/**
+ * Returns departures for mounts that are written but not yet held. Their data must be cleared too, if the filter or the role
+ * changes before it is complete.
+ */
 function writtenUnheld({ writes, held }: ReplicatedCommit): Departure[] {
   const found = new Map<string, Departure>();
   for (const { key } of writes) {

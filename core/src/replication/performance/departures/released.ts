@@ -11,7 +11,7 @@ import { SECONDARIES } from '../rows.ts';
 import { awaitsRevocation, findDeparture } from './rows.ts';
 import { isRevoking } from './steps.ts';
 
-/** For one ping. The others follow when these are deleted. */
+/** The most mounts in one ping. The others follow once these are deleted. */
 const MOUNTS_MAX = 100;
 
 /** On a secondary: the UUIDs of the disabled mounts of which it has no lease left. */
@@ -29,7 +29,7 @@ export async function releasedMounts({ barrier }: PerformanceDeps): Promise<read
   });
 }
 
-/** On the primary. `releasedBy` gives the last report of a secondary. */
+/** On the primary: whether a secondary has yet to release the mount. `releasedBy` returns the last report of a secondary. */
 export async function awaitsRelease(
   tx: ReadTx,
   uuid: string,

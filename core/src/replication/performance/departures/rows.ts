@@ -13,21 +13,21 @@ export const DEPARTURES_PREFIX = 'local/core/mount-departures/';
  *   suspected  its leases end if it turns out to be disabled, filtered or elsewhere; it stays so while it is only absent
  *   moved      its leases end in any case
  *   revoked    they have ended; its data is deleted when no revocation needs it
- *   deleting   a part of its local data is deleted, so the rest must go too
+ *   deleting   a part of its local data is deleted, so the rest must be deleted too
  */
-export type Stage = 'suspected' | 'moved' | 'revoked' | 'deleting';
+export type DepartureStage = 'suspected' | 'moved' | 'revoked' | 'deleting';
 
 export type Departure = Pick<MountId, 'table' | 'uuid'> & {
   /** The request paths at which this cluster has served it. */
   readonly paths: readonly string[];
   /** The namespaces of those paths. Absent in the rows of 0.2.0. */
   readonly namespaceIds?: readonly string[] | undefined;
-  readonly stage: Stage;
-  /** The stream has brought the order to delete its data. A primary of 0.2.0 writes no tombstone. */
+  readonly stage: DepartureStage;
+  /** The stream has delivered the deletion of its data. A primary of 0.2.0 writes no tombstone. */
   readonly isDisabled?: true;
   /** It was missing from the table. It may return there before the filter lets it pass, which then deletes nothing. */
   readonly wasAbsent?: true;
-  /** The filter has dropped it without a new write of an operator. */
+  /** The filter has dropped it without a new write by an operator. */
   readonly isUnordered?: true;
   /** A purge of its shared data was requested while leases still needed the local data. */
   readonly isPurged?: true;
@@ -49,7 +49,7 @@ export function findDeparture(tx: ReadTx, uuid: string): Promise<Departure | und
   return getJson<Departure>(tx, DEPARTURES_PREFIX + uuid);
 }
 
-export async function unorderedDepartures(tx: ReadTx, pace: Pace): Promise<MountSet> {
+export async function unintendedDepartures(tx: ReadTx, pace: Pace): Promise<MountSet> {
   const uuids: string[] = [];
   for (const uuid of await tx.list(DEPARTURES_PREFIX)) {
     if ((await findDeparture(tx, uuid))?.isUnordered) uuids.push(uuid);
@@ -66,7 +66,7 @@ export function deleteDeparture(tx: Tx, { uuid }: Departure): void {
   tx.delete(DEPARTURES_PREFIX + uuid);
 }
 
-/** Keeps what an earlier departure of the same mount has left to do. */
+/** Adds a departure, and keeps the unfinished work of an earlier departure of the same mount. */
 export async function addDeparture(tx: Tx, added: Departure): Promise<void> {
   const earlier = await findDeparture(tx, added.uuid);
   if (earlier === undefined || (awaitsRevocation(added) && !awaitsRevocation(earlier))) {

@@ -17,7 +17,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
 import { requestPurge } from '../../sync/purge.ts';
 import type { PerformanceHooks } from '../deps.ts';
-import { fateOf, isFiltered } from './fate.ts';
+import { departureOutcomeOf, isFiltered } from './outcome.ts';
 import {
   awaitsRevocation,
   type Departure,
@@ -27,19 +27,22 @@ import {
   storeDeparture,
 } from './rows.ts';
 
-/** `next`: the transaction has room for the next departure. `full`: it has not. `again`: nor is this one finished. */
+/**
+ * `next`: the transaction has capacity for the next departure. `full`: it does not. `again`: it does not, and this departure is
+ * unfinished.
+ */
 export type StepResult = 'next' | 'full' | 'again';
 
 export type StepDeps = { readonly env: Env; readonly hooks: PerformanceHooks; readonly isVerified: boolean };
 
 const DELETED_KEYS_MAX = 500;
 
-/** Ends the leases and tokens, as a disable or a remount does on the primary. A mount that is only absent keeps them. */
+/** Revokes the leases and tokens, as a disable or a remount does on the primary. A mount that is only absent keeps them. */
 export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): Promise<StepResult> {
   if (!awaitsRevocation(departure)) return 'next';
   const { hooks } = deps;
   const { paths, stage, uuid, namespaceIds = [] } = departure;
-  const fate = await fateOf(tx, departure, deps.isVerified);
+  const fate = await departureOutcomeOf(tx, departure, deps.isVerified);
   if (fate.kind === 'absent' || fate.kind === 'undecided') {
     if (departure.table === 'auth')
       for (const path of paths) await suspendTokens(tx, path, ownerOf(departure));
@@ -71,7 +74,7 @@ export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): 
   return result;
 }
 
-/** False when the mount has nothing on this cluster, or nothing any more. */
+/** Retains the mount's local data. Returns false if it has none on this cluster. */
 async function retainData(tx: Tx, { env, hooks }: StepDeps, departure: Departure): Promise<boolean> {
   const { uuid, paths, namespaceIds } = departure;
   let hasData = false;
@@ -93,7 +96,7 @@ async function retainData(tx: Tx, { env, hooks }: StepDeps, departure: Departure
   return true;
 }
 
-/** Deletes the local data. When a filter took the mount and its shared data is gone too, the WAL is purged of both. */
+/** Deletes the local data. If a filter removed the mount and its shared data is gone too, both are purged from the WAL. */
 export async function clearStep(tx: Tx, ledger: Reading, departure: Departure): Promise<StepResult> {
   if (awaitsRevocation(departure)) {
     if (departure.wasAbsent) await purgeShared(tx, ledger, departure);
@@ -137,7 +140,7 @@ export async function deleteLocalStep(tx: Tx, departure: Departure): Promise<Ste
   return keys.length > 0 ? 'again' : 'next';
 }
 
-/** An irrevocable lease keeps the local data, until an operator removes it by force. */
+/** Whether revocations are still pending. An irrevocable lease keeps the local data, until an operator removes it by force. */
 export async function isRevoking(tx: ReadTx, departure: Departure): Promise<boolean> {
   if ((await revokedPrefixes(tx)).some(({ prefix }) => departure.paths.includes(prefix))) return true;
   for (const path of departure.paths) {

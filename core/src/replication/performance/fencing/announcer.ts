@@ -1,6 +1,7 @@
 /**
- * What a promoted performance cluster says to its former primary, and to that one's DR secondaries, which may never have had
- * the fence. The answer names the newest epoch known there, so of two promoted secondaries the older one is fenced.
+ * Announces a promoted performance cluster's epoch to its former primary, and to that cluster's DR secondaries, which may never
+ * have received the fence. The response names the newest epoch known there, so of two promoted secondaries the older one is
+ * fenced.
  */
 
 import { RECONNECT_MS_MAX } from '../../../base/limits.ts';
@@ -13,7 +14,7 @@ import { provesKey, rotationOf } from '../../link/rotation.ts';
 import { announce } from '../../skeleton/announcer.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { CODEC, type Frame } from '../protocol/frames.ts';
-import type { SharedDataFencer, Standing } from './fencer.ts';
+import type { FencingState, SharedDataFencer } from './fencer.ts';
 
 type Parts = {
   readonly deps: PerformanceDeps;
@@ -21,13 +22,13 @@ type Parts = {
   readonly link: PrimaryLink;
   /** True while the former primary follows this cluster. */
   readonly isFollowing?: () => boolean;
-  /** Gets this cluster's standing after each answer. */
-  readonly answered?: (standing: Standing) => void;
+  /** Receives this cluster's fencing state after each response. */
+  readonly answered?: (standing: FencingState) => void;
 };
 
 export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, answered }: Parts): void {
   const hello = async (): Promise<Frame> => {
-    const { claim } = (await fencer.standing()).report;
+    const { claim } = (await fencer.fencingState()).report;
     return { kind: 'announce', secondaryId: link.secondaryId, claim };
   };
   const welcomeIn = (response: Frame | undefined) => expectFrame(response, 'epoch-report');
@@ -40,7 +41,7 @@ export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, a
         dial(deps.env, deps.network, one, protocol, signal, [address]),
       );
       channel.close();
-      // A former primary cannot be revoked. It loses its say with the next root key rotation.
+      // A former primary cannot be revoked. Its claims stop counting with the next root key rotation.
       const { claim, keyProofs } = welcome;
       if (!provesKey(deps.barrier, rotationOf(deps.barrier), claim.proof, keyProofs))
         return { isConfirmed: true, intervalMs: RECONNECT_MS_MAX };

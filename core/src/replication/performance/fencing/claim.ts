@@ -1,6 +1,6 @@
 /**
  * The claim that an epoch of a replication set exists. It counts only with a MAC under a key from the set keyring, so a
- * certificate alone fences nobody. It needs no challenge: a replayed claim is still true.
+ * certificate alone cannot fence a primary. It needs no challenge: a replayed claim is still true.
  */
 
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
@@ -15,16 +15,16 @@ export type NamedEpoch = {
   readonly clusterName: string;
   readonly apiAddress: string;
 };
-export type Claim = NamedEpoch & { readonly proof: Bytes };
+export type EpochClaim = NamedEpoch & { readonly proof: Bytes };
 
 export const UNNAMED = { memberId: '', clusterName: '', apiAddress: '' } as const;
 
-export function proofOf(barrier: BarrierControl, setId: string, { counter, id }: SetEpoch): Bytes {
+export function epochProofOf(barrier: BarrierControl, setId: string, { counter, id }: SetEpoch): Bytes {
   return barrier.setMac(
     new FrameWriter().text('performance epoch').text(setId).number(counter).text(id).finish(),
   );
 }
 
-export function isProven(barrier: BarrierControl, setId: string, { epoch, proof }: Claim): boolean {
-  return equalConstantTime(proofOf(barrier, setId, epoch), proof);
+export function hasEpochProof(barrier: BarrierControl, setId: string, { epoch, proof }: EpochClaim): boolean {
+  return equalConstantTime(epochProofOf(barrier, setId, epoch), proof);
 }

@@ -1,8 +1,8 @@
 /**
- * What a cluster does with the epochs that its peers report.
+ * Fences the shared data when a peer reports a newer epoch.
  *
  * Invariant: the commit that stores a newer epoch on a primary also makes its shared data read-only, and comes before any
- * answer. The cluster is then stored as a secondary without a primary, so all its local work goes on.
+ * response. The cluster is then stored as a secondary without a primary, so all its local work continues.
  */
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -21,7 +21,7 @@ import {
   storeProgress,
   storeRole,
 } from '../rows.ts';
-import { type Claim, isProven, proofOf, UNNAMED } from './claim.ts';
+import { type EpochClaim, epochProofOf, hasEpochProof, UNNAMED } from './claim.ts';
 import {
   followedEpoch,
   loadNewerPrimary,
@@ -31,7 +31,8 @@ import {
 } from './newer-primary.ts';
 import { loadPromotion } from './promotion.ts';
 
-export type Standing = { readonly isPrimary: boolean; readonly report: EpochReport };
+/** Whether this cluster is stored as the primary, and the newest epoch that it knows. */
+export type FencingState = { readonly isPrimary: boolean; readonly report: EpochReport };
 
 export class SharedDataFencer {
   readonly #deps: PerformanceDeps;
@@ -41,7 +42,7 @@ export class SharedDataFencer {
     this.#deps = deps;
   }
 
-  /** As it was last loaded or learned. */
+  /** The newer primary, as last loaded or learned. */
   get newer(): NewerPrimary | undefined {
     return this.#newer;
   }
@@ -50,8 +51,8 @@ export class SharedDataFencer {
     this.#newer = await this.#deps.barrier.read(loadNewerPrimary);
   }
 
-  /** Takes the first frame of a peer that has dialled this cluster. `pin` is that of its certificate. */
-  async hear(peer: Hello | Announce, pin: string): Promise<Standing> {
+  /** Handles the first frame of a peer that has dialled this cluster. `pin` is that of its certificate. */
+  async onPeerFrame(peer: Hello | Announce, pin: string): Promise<FencingState> {
     const { barrier, env } = this.#deps;
     const claim =
       peer.kind === 'announce' ? peer.claim : { epoch: peer.epoch, proof: peer.proof, ...UNNAMED };
@@ -59,17 +60,17 @@ export class SharedDataFencer {
       if (await isEnrolled(tx, peer.secondaryId, pin, env.clock.now(), rotationOf(barrier)))
         await this.#learn(tx, claim);
     });
-    return this.standing();
+    return this.fencingState();
   }
 
-  /** Takes the claim of a primary that this cluster has dialled. */
-  async learn(claim: Claim): Promise<Standing> {
+  /** Handles the claim of a primary that this cluster has dialled. */
+  async learn(claim: EpochClaim): Promise<FencingState> {
     await this.#deps.barrier.transact((tx) => this.#learn(tx, claim));
-    return this.standing();
+    return this.fencingState();
   }
 
   /** The stored role, and the newest epoch that this cluster knows of. */
-  standing(): Promise<Standing> {
+  fencingState(): Promise<FencingState> {
     const { barrier } = this.#deps;
     return barrier.read(async (tx) => {
       const role = await loadRole(tx);
@@ -83,7 +84,7 @@ export class SharedDataFencer {
         memberId,
         clusterName,
         apiAddress,
-        proof: proofOf(barrier, member.setId, epoch),
+        proof: epochProofOf(barrier, member.setId, epoch),
       };
       const { stoppedAt } = await loadProgress(tx);
       return {
@@ -93,14 +94,14 @@ export class SharedDataFencer {
     });
   }
 
-  async #learn(tx: Tx, claim: Claim): Promise<void> {
+  async #learn(tx: Tx, claim: EpochClaim): Promise<void> {
     const { barrier, env } = this.#deps;
     const role = await loadRole(tx);
     if (role.mode !== 'primary' && role.mode !== 'secondary') return;
     const known = await loadNewerPrimary(tx);
     const order = compareEpochs(claim.epoch, known?.epoch ?? (await followedEpoch(tx)));
     const addsName = order === 0 && known?.clusterName === '' && claim.clusterName !== '';
-    if ((order <= 0 && !addsName) || !isProven(barrier, role.setId, claim)) return;
+    if ((order <= 0 && !addsName) || !hasEpochProof(barrier, role.setId, claim)) return;
     const { epoch, memberId, clusterName, apiAddress } = claim;
     const newer = { epoch, memberId, clusterName, apiAddress, time: Math.floor(env.clock.now()) };
     storeNewerPrimary(tx, newer);

@@ -9,12 +9,12 @@ const NEWER_PRIMARY_KEY = 'local/replication/performance/newer-primary';
 /** `time`: when this cluster learned of it, Unix time in ms. */
 export type NewerPrimary = NamedEpoch & { readonly time: number };
 
-/** The epoch of the shared data here. */
+/** The epoch of this cluster's shared data. */
 export async function followedEpoch(tx: ReadTx): Promise<SetEpoch> {
   return (await loadProgress(tx)).epoch ?? (await currentEpoch(tx));
 }
 
-/** Undefined once this cluster follows that epoch or a later one. */
+/** Loads the newer primary. Undefined once this cluster follows that epoch or a later one. */
 export async function loadNewerPrimary(tx: ReadTx): Promise<NewerPrimary | undefined> {
   const newer = await getJson<NewerPrimary>(tx, NEWER_PRIMARY_KEY);
   return newer && compareEpochs(newer.epoch, await followedEpoch(tx)) > 0 ? newer : undefined;
@@ -25,7 +25,7 @@ export function storeNewerPrimary(tx: Tx, newer: NewerPrimary | undefined): void
   else putJson(tx, NEWER_PRIMARY_KEY, newer);
 }
 
-/** `dublin (https://dublin:8200) was promoted in epoch 2`. */
+/** Formats a message such as `dublin (https://dublin:8200) was promoted in epoch 2`. */
 export function promotedText({ clusterName, apiAddress, epoch }: NamedEpoch): string {
   return `${clusterName || 'another cluster'}${apiAddress && ` (${apiAddress})`} was promoted in epoch ${epoch.counter}`;
 }

@@ -33,7 +33,7 @@ import { updatePauseFeature } from './paused-links.ts';
 
 type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config'>;
 
-/** Entries that a dry run counts for one mount, and in all. */
+/** The most entries that a dry run counts for one mount, and in total. */
 const COUNTED_OF_MOUNT_MAX = 10_000;
 const COUNTED_MAX = 100_000;
 
@@ -59,7 +59,7 @@ export async function changeFilter(
   return NO_CONTENT;
 }
 
-/** The mounts that are not in `present`. */
+/** Reports the mounts that are not in `present`. */
 export async function dynamicFilter(deps: FilterDeps, tx: ReadTx, present: MountSet): Promise<DynamicFilter> {
   const absent = await sharedMountsIn(tx, complement(present), paceOf(deps.env));
   const namespaces = new Set(
@@ -81,12 +81,15 @@ async function preview(
   const pace = paceOf(deps.env);
   const added = await sharedMountsIn(tx, intersection(difference(after, before), await heldMounts(tx)), pace);
   const removed = await sharedMountsIn(tx, difference(before, after), pace);
-  const shown = await counted(deps, [...added, ...removed]);
+  const shown = await withEntryCounts(deps, [...added, ...removed]);
   return { dry_run: true, added: shown.slice(0, added.length), removed: shown.slice(added.length) };
 }
 
-/** It reads beside the request's transaction, which every write to these mounts would otherwise repeat. */
-async function counted(
+/**
+ * Counts the entries of `mounts`. It reads outside the request's transaction, which every write to these mounts would otherwise
+ * retry.
+ */
+async function withEntryCounts(
   { env, barrier }: FilterDeps,
   mounts: readonly MountEntry[],
 ): Promise<FilteredMount[]> {

@@ -1,6 +1,6 @@
 /**
- * The latest event at which the primary may have lost writes of paths filters, and who has been cleared since
- * (docs/decisions/0093-lost-filters.md). The entry is shared, so every later primary inherits it.
+ * A gap is the latest event at which the primary may have lost writes of paths filters, with the secondaries that have been
+ * cleared since (docs/decisions/0093-lost-filters.md). The entry is shared, so every later primary inherits it.
  */
 
 import { allFilters } from '../../../model/mounts/paths-filter.ts';
@@ -11,14 +11,14 @@ import type { Progress } from '../rows.ts';
 
 export const GAP_KEY = 'shared/core/performance/gap';
 
-/** Of each list. What drops out of `members` or `settled` is only checked again. */
+/** The limit of each list. An item that drops out of `members` or `settled` is only checked again. */
 const LISTED_MAX = 1000;
 
-export type Gap = {
+export type FilterGap = {
   readonly cause: 'failover' | 'promotion' | 'rollback';
   /** The IDs that had a secondary or a filter. */
   readonly known: readonly string[];
-  /** Member IDs of the clusters that were told every acknowledged filter of their own. Absent for all clusters. */
+  /** Member IDs of the clusters that received every acknowledged filter of their own. Absent for all clusters. */
   readonly witnesses?: readonly string[] | undefined;
   /** The IDs that have since been served, paused, or given a filter by an operator. */
   readonly settled: readonly string[];
@@ -26,15 +26,15 @@ export type Gap = {
   readonly members: readonly { readonly memberId: string; readonly from?: string | undefined }[];
 };
 
-export function loadGap(tx: ReadTx): Promise<Gap | undefined> {
-  return getFrozenJson<Gap>(tx, GAP_KEY);
+export function loadGap(tx: ReadTx): Promise<FilterGap | undefined> {
+  return getFrozenJson<FilterGap>(tx, GAP_KEY);
 }
 
-/** `memberId` is this cluster's. What the gap before has left open stays open. */
+/** Opens a new gap. `memberId` is this cluster's. Whatever the previous gap left unsettled stays unsettled. */
 export async function openGap(
   tx: Tx,
   memberId: string,
-  { cause, known, witnesses }: Pick<Gap, 'cause' | 'known' | 'witnesses'>,
+  { cause, known, witnesses }: Pick<FilterGap, 'cause' | 'known' | 'witnesses'>,
 ): Promise<void> {
   const before = await loadGap(tx);
   const served = before?.members.map((member) => member.memberId);
@@ -47,30 +47,36 @@ export async function openGap(
       witnesses?.filter((one) => !before || served?.includes(one) || isWitness(before, one)) ?? served,
     settled: [],
     members: [{ memberId }],
-  } satisfies Gap);
+  } satisfies FilterGap);
 }
 
-export function isWitness({ witnesses }: Gap, memberId: string): boolean {
+export function isWitness({ witnesses }: FilterGap, memberId: string): boolean {
   return witnesses?.includes(memberId) ?? true;
 }
 
-export function memberOf({ members }: Gap, memberId: string): Gap['members'][number] | undefined {
+export function memberOf({ members }: FilterGap, memberId: string): FilterGap['members'][number] | undefined {
   return members.find((member) => member.memberId === memberId);
 }
 
 export async function settleId(tx: Tx, id: string): Promise<void> {
   const gap = await loadGap(tx);
   if (gap !== undefined && !gap.settled.includes(id))
-    putJson(tx, GAP_KEY, { ...gap, settled: [...gap.settled, id].slice(-LISTED_MAX) } satisfies Gap);
+    putJson(tx, GAP_KEY, { ...gap, settled: [...gap.settled, id].slice(-LISTED_MAX) } satisfies FilterGap);
 }
 
-export async function addMember(tx: Tx, member: Gap['members'][number]): Promise<void> {
+export async function addMember(tx: Tx, member: FilterGap['members'][number]): Promise<void> {
   const gap = await loadGap(tx);
   if (gap !== undefined && memberOf(gap, member.memberId) === undefined)
-    putJson(tx, GAP_KEY, { ...gap, members: [...gap.members, member].slice(-LISTED_MAX) } satisfies Gap);
+    putJson(tx, GAP_KEY, {
+      ...gap,
+      members: [...gap.members, member].slice(-LISTED_MAX),
+    } satisfies FilterGap);
 }
 
-/** Changes whenever this cluster may have lost commits of its own: with its WAL epoch, and with a forced Raft recovery. */
+/**
+ * Returns a value that changes whenever this cluster may have lost commits of its own: with its WAL epoch, and with a forced Raft
+ * recovery.
+ */
 export function timelineOf({ barrier, raft }: Pick<PerformanceDeps, 'barrier' | 'raft'>): string {
   return `${barrier.ledger.head().epoch.id}/${raft?.lastForcedRecovery() ?? 0}`;
 }

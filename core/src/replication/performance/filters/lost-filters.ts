@@ -1,5 +1,5 @@
 /**
- * Changes of paths filters that a failover, a promotion or an old disk has lost (docs/decisions/0093-lost-filters.md).
+ * Handles changes of paths filters that a failover, a promotion or an old disk has lost (docs/decisions/0093-lost-filters.md).
  *
  * Invariant: before a primary sends a secondary any data, it withholds what each filter on that secondary withholds, unless it
  * has had that revision itself. Only an operator lifts this.
@@ -31,10 +31,10 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 
 type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
 
-/** Of the filters of other secondaries in one frame, as JSON. */
+/** The limit on the JSON of other secondaries' filters in one frame. */
 const REPORTED_LENGTH_MAX: number = 4 * 1024 * 1024;
 
-/** What the secondary `id` tells its primary when it connects. */
+/** What the secondary `id` reports to its primary when it connects. */
 export async function reportedFilters(tx: ReadTx, id: string): Promise<Pick<Follow, 'applied' | 'filters'>> {
   const filters: PathsFilter[] = [];
   let length = 0;
@@ -59,7 +59,8 @@ export async function keepReportedFilters(deps: Deps, hello: Hello, follow: Foll
     await (isOwn ? keepAppliedFilter : keepLostFilter)(deps, filter);
   }
   if (applied === undefined || applied.id === hello.secondaryId) return;
-  // The secondary has an activation token with another ID, and takes its filter along: to an initial sync, only an undecided one.
+  // The secondary has an activation token with another ID, and its filter moves with it. For an initial sync, only an undecided
+  // filter does.
   const former = await barrier.read((tx) => findFilter(tx, applied.id));
   const revision = revisionFrom([applied.id, revisionOf(applied)]);
   if (former !== undefined && (hello.epoch.counter > 0 || former.undecided))
@@ -94,7 +95,7 @@ function keepAppliedFilter(deps: Deps, applied: PathsFilter): Promise<void> {
   });
 }
 
-/** It differs from the revision, because the report of the filter's own secondary may withhold more. */
+/** The marker of a lost filter. It differs from the revision, because the report of the filter's own secondary may withhold more. */
 function markOf(lost: PathsFilter): string {
   return revisionFrom(revisionOf(lost));
 }

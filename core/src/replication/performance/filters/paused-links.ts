@@ -1,6 +1,7 @@
 /**
- * Links that carry no data, because a filter may be lost that no remaining cluster has seen (docs/decisions/0093-lost-filters.md).
- * The pause is part of the filter's `undecided`, so any write or deletion of the filter ends it.
+ * Paused links. A link carries no data while a filter may be lost that no remaining cluster has seen
+ * (docs/decisions/0093-lost-filters.md). The pause is part of the filter's `undecided`, so any write or deletion of the filter
+ * ends it.
  */
 
 import { addRevision, revisionFrom } from '../../../model/mounts/filter-revisions.ts';
@@ -22,18 +23,18 @@ import type { PerformanceDeps } from '../deps.ts';
 import type { Follow, Hello } from '../protocol/frames.ts';
 import { loadEpochs, SECONDARIES, type StoredEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import { addMember, type Gap, isWitness, loadGap, memberOf, openGap, settleId } from './gap.ts';
+import { addMember, type FilterGap, isWitness, loadGap, memberOf, openGap, settleId } from './gap.ts';
 
 type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config' | 'recordEvent'>;
 
-/** In use during a pause, which version 0.2.0 would ignore. */
+/** This feature is in use during a pause, which version 0.2.0 would ignore. */
 const FEATURE: Feature = 'local-paused-links';
 
 export async function isPaused(tx: ReadTx, id: string): Promise<boolean> {
   return (await findFilter(tx, id))?.undecided?.pause !== undefined;
 }
 
-/** Refuses as `storeFilter`. */
+/** Pauses the link to the secondary `id`. Refuses as `storeFilter` does. */
 export async function pauseLink(
   { env, config, recordEvent }: Deps,
   tx: Tx,
@@ -42,10 +43,10 @@ export async function pauseLink(
 ): Promise<void> {
   const stored = await findFilter(tx, id);
   const filter = stored ?? openFilter(id);
-  // No position vouches for two lost histories.
+  // After a second loss, no position can show that the secondary is current.
   const pause = filter.undecided?.pause === undefined ? given : {};
   const undecided = { ...undecidedFrom(filter, env.clock.now()), pause };
-  // A new revision of an allow list would order the removal of the mounts whose creation was lost.
+  // A new revision of an allow list would remove the mounts whose creation was lost.
   await (stored ? storeFilter : reviseFilter)(tx, { ...filter, undecided });
   await storeFirstUse({ env, config }, tx, FEATURE);
   if (pause.fork === undefined) await settleId(tx, id);
@@ -56,7 +57,10 @@ export async function pauseLink(
   });
 }
 
-/** This cluster has lost writes, and cannot tell which secondaries were connected meanwhile. `memberId` is its own. */
+/**
+ * Pauses every link, because this cluster has lost writes and cannot tell which secondaries were connected meanwhile. `memberId`
+ * is its own.
+ */
 export async function pauseAll(deps: Deps, tx: Tx, memberId: string): Promise<void> {
   const known = (await SECONDARIES.list(tx)).map(({ id }) => id);
   await openGap(tx, memberId, { cause: 'rollback', known, witnesses: [] });
@@ -80,7 +84,7 @@ export async function detectRollback(
   });
 }
 
-/** When a secondary connects, after its reported filters are merged. */
+/** Reviews the pause when a secondary connects, after its reported filters are merged. */
 export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Follow): Promise<void> {
   const { position, applied, mayLackFilter } = follow;
   const id = hello.secondaryId;
@@ -96,7 +100,7 @@ export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Foll
   if (gap !== undefined && !wasBack && !(await isCleared(deps, tx, gap, hello, follow)))
     return pauseLink(deps, tx, id, {});
 
-  // An activation token with another ID is no decision.
+  // An activation token with another ID does not count as an operator's decision.
   const enrolled = (await SECONDARIES.list(tx)).filter(({ usedBy }) => usedBy === hello.memberId);
   for (const former of applied ? [applied, ...enrolled] : enrolled) {
     const undecided = former.id === id ? undefined : (await findFilter(tx, former.id))?.undecided;
@@ -125,7 +129,7 @@ export async function settleFormerId(tx: Tx, id: string, hello: Hello, follow: F
   if (hasReported && gap?.cause === 'promotion' && isWitness(gap, hello.memberId)) await settleId(tx, id);
 }
 
-/** Before a session sends data. False while its link is paused. */
+/** Call it before a session sends data. Returns false while its link is paused. */
 export async function openLink(deps: Deps, hello: Hello, { position }: Follow): Promise<boolean> {
   return deps.barrier.transact(async (tx) => {
     if (await isPaused(tx, hello.secondaryId)) return false;
@@ -136,7 +140,7 @@ export async function openLink(deps: Deps, hello: Hello, { position }: Follow): 
   });
 }
 
-/** For the response with an activation token. */
+/** The warnings for the response that carries an activation token. */
 export async function pauseWarnings(tx: ReadTx, id: string): Promise<readonly string[]> {
   if (await isPaused(tx, id)) return [PERFORMANCE_TEXT.linkPaused(id), PERFORMANCE_TEXT.decideFilter];
   const gap = await loadGap(tx);
@@ -146,7 +150,7 @@ export async function pauseWarnings(tx: ReadTx, id: string): Promise<readonly st
   return (await findFilter(tx, id)) === undefined ? [PERFORMANCE_TEXT.tokenAfterLoss(id)] : [];
 }
 
-/** Older versions may read the data exactly while no link is paused. */
+/** Updates the feature flag: older versions may read the data exactly while no link is paused. */
 export async function updatePauseFeature(deps: Pick<Deps, 'env' | 'config'>, tx: Tx): Promise<void> {
   if ((await allFilters(tx)).some(({ undecided }) => undecided?.pause))
     await storeFirstUse(deps, tx, FEATURE);
@@ -162,7 +166,7 @@ export function guardsFilters(features: Features): boolean {
 async function isCleared(
   { barrier }: Deps,
   tx: ReadTx,
-  gap: Gap,
+  gap: FilterGap,
   { secondaryId, memberId, epoch }: Hello,
   { position, mayLackFilter, epochId }: Follow,
 ): Promise<boolean> {
@@ -184,7 +188,7 @@ async function isCleared(
  * that primary, which therefore acknowledged its filter without any confirmation.
  */
 function missedLostPrimary(
-  gap: Gap,
+  gap: FilterGap,
   epochs: readonly StoredEpoch[],
   memberId: string,
   epochId: string,

@@ -7,7 +7,7 @@ import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
 import type { KeyRange, Selection } from '../../../storage/ledger/merkle/filtered-index.ts';
 
-/** As in `mountPrefix`. */
+/** The same roots as in `mountPrefix`. */
 const MOUNT_ROOTS: readonly string[] = ['shared/auth/', 'shared/logical/'];
 
 export function selectionOf(mounts: MountSet): Selection {

@@ -1,4 +1,4 @@
-/** The mounts that its paths filter keeps from this secondary. Its DR secondaries have the same rows. */
+/** The mounts that this secondary's paths filter withholds from it. Its DR secondaries have the same rows. */
 import type { FilterPurge } from '@holdfast/api/performance-status';
 import {
   complement,
@@ -16,7 +16,10 @@ import { loadAppliedFilter, loadRole } from '../rows.ts';
 
 const DEPARTURES_READ_MAX = 1000;
 
-/** Undefined on any other cluster. A primary of version 0.2.0 sends a filter only as shared data. */
+/**
+ * Returns this secondary's own filter, or undefined on any other cluster. A primary of version 0.2.0 sends a filter only as
+ * shared data.
+ */
 export async function ownFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
   const role = await loadRole(tx);
   if (role.mode !== 'secondary') return undefined;
@@ -24,13 +27,13 @@ export async function ownFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
   return (await loadAppliedFilter(tx)) ?? (link && findFilter(tx, link.secondaryId));
 }
 
-/** It never has a mount that is held, so an outdated filter removes nothing that is in use. */
+/** Returns the withheld mounts. They never include a held mount, so an outdated filter removes nothing that is in use. */
 export async function withheldMounts(tx: ReadTx): Promise<MountSet> {
   const filter = await ownFilter(tx);
   return filter ? complement(union(filter.mounts, await heldMounts(tx))) : mountSet('only', []);
 }
 
-/** Undefined where no filter has removed a mount. */
+/** Returns the purge of filtered mounts, or undefined if no filter has removed one. */
 export async function filterPurge(tx: ReadTx): Promise<FilterPurge | undefined> {
   const withheld = await withheldMounts(tx);
   for (const key of await tx.scan(DEPARTURES_PREFIX, DEPARTURES_READ_MAX)) {

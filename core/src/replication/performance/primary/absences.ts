@@ -18,7 +18,7 @@ import { openGap, timelineOf } from '../filters/gap.ts';
 import { pauseAll, pauseLink } from '../filters/paused-links.ts';
 import { currentEpoch, SECONDARIES, SECONDARIES_PREFIX } from '../rows.ts';
 
-/** With the epochs of the set and of the WAL, and the last forced Raft recovery, when it was written. */
+/** The absent IDs, with the set epoch, the WAL epoch and the last forced Raft recovery at the time of writing. */
 type Row = {
   readonly setEpochId: string;
   readonly epochId: string;
@@ -52,7 +52,7 @@ export class Absences {
     return this.#isConnected(id) ? undefined : this.#recorded.get(id);
   }
 
-  /** Until `signal` is aborted. A WAL epoch begins under a running role when the storage has lost entries. */
+  /** Watches for new WAL epochs until `signal` is aborted. One begins under a running role when the storage has lost entries. */
   watch(signal: Signal, epochOpened: () => void): void {
     const unwatch = this.#deps.barrier.ledger.onChange((keys) => {
       if (keys.some((key) => key.startsWith(SECONDARIES_PREFIX))) this.#registryChanges += 1;
@@ -61,7 +61,7 @@ export class Absences {
     signal.addEventListener('abort', unwatch, { once: true });
   }
 
-  /** A new session sends nothing before this has succeeded. */
+  /** Stores the current absences. A new session sends nothing before this has succeeded. */
   record(): Promise<void> {
     const { barrier } = this.#deps;
     return this.#order.run(async () => {

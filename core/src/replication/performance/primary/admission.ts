@@ -12,7 +12,7 @@ import type { Hello, Refuse } from '../protocol/frames.ts';
 import { compareEpochs, currentEpoch, NO_EPOCH, type PrimaryRow, SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT as TEXT } from '../texts.ts';
 
-/** `pin` is that of the peer's certificate. Undefined when the secondary is admitted. */
+/** Returns a refusal, or undefined if the secondary is admitted. `pin` is that of the peer's certificate. */
 export async function admit(
   { barrier, env, recordEvent }: PerformanceDeps,
   tx: Tx,
@@ -52,7 +52,7 @@ export async function admit(
 }
 
 /** The refusals that depend on no stored row. `elsewhere` is the hello of another connected process of the same secondary. */
-export function obstacleTo(
+export function refusalOfHello(
   deps: PerformanceDeps,
   hello: Hello,
   elsewhere: Hello | undefined,
@@ -60,7 +60,7 @@ export function obstacleTo(
   const lacking = unsupportedInSet(deps.barrier.ledger.features(), hello.features);
   if (lacking.length > 0) return refuse(tooOldText('the secondary', lacking));
   if (deps.dr.service() !== 'serving') return { ...refuse(TEXT.outOfService), isFinal: false };
-  // Its promoted DR secondary is no clone.
+  // Its promoted DR secondary is not a clone.
   const isClone = elsewhere !== undefined && compareEpochs(elsewhere.walEpoch, hello.walEpoch) === 0;
   return isClone ? { ...refuse(TEXT.connectedElsewhere), isFinal: false } : undefined;
 }

@@ -36,7 +36,7 @@ import {
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { FilteredFeed } from './filtered-feed.ts';
-import type { Source } from './source.ts';
+import type { ChangeSource } from './source.ts';
 
 /** Sync requests and check requests that may wait. A secondary sends no more. */
 const QUEUED_REQUESTS_MAX = 2 * SYNC_REQUESTS_MAX;
@@ -45,11 +45,11 @@ const PAUSE_POLL_MS = 250;
 
 export type SenderParts = {
   readonly deps: PerformanceDeps;
-  readonly source: Source;
+  readonly source: ChangeSource;
   readonly addresses: () => readonly string[];
   readonly successors: () => readonly string[];
   readonly members: () => readonly SetMember[];
-  /** Ends before the session sends anything. */
+  /** Completes before the session sends anything. */
   readonly connected: () => Promise<void>;
   readonly pinged: (ping: Ping) => Promise<void>;
 };
@@ -107,8 +107,8 @@ export class ChangeSender implements Sender<SessionView> {
     return this.#feed.shipper.holds(index, ms);
   }
 
-  /** This cluster has stopped being the primary. The secondary closes the connection when it has read that. */
-  async tellStopped(report: EpochReport): Promise<void> {
+  /** Notifies the secondary that this cluster is no longer the primary. The secondary then closes the connection. */
+  async notifyStopped(report: EpochReport): Promise<void> {
     this.session.spawn(() => this.session.send(report));
     await this.#parts.deps.env.timers.sleep(HEARTBEAT_MS, this.session.signal).catch(() => undefined);
   }
@@ -165,8 +165,9 @@ export class ChangeSender implements Sender<SessionView> {
       case 'body-part':
         return this.#bodies.takePart(frame);
       case 'call':
-        // The call waits at the node's gate during a role change, which waits for this session. So it is none of its tasks.
-        return void this.#answer(frame).catch((error: unknown) => this.session.fail(error));
+        // The call waits at the node's gate during a role change, which waits for this session. So it must not be one of the
+        // session's tasks.
+        return void this.#respond(frame).catch((error: unknown) => this.session.fail(error));
       case 'check-request':
         return this.#queue(() => this.#feed.check());
       case 'nodes-request':
@@ -203,7 +204,7 @@ export class ChangeSender implements Sender<SessionView> {
     await barrier.transact((tx) => barrier.adoptSetKeys(tx, keyring));
   }
 
-  async #answer(call: Call): Promise<void> {
+  async #respond(call: Call): Promise<void> {
     const body = await this.#bodies.decode(call);
     this.#calls += 1;
     const outcome = await this.#outcomeOf(call.name, body).finally(() => {
@@ -242,7 +243,7 @@ export class ChangeSender implements Sender<SessionView> {
     }
   }
 
-  /** Runs `work` beside the reader, once all earlier work has succeeded. */
+  /** Runs `work` concurrently with the reader, once all earlier work has succeeded. */
   #queue(work: () => Promise<void>): void {
     if (++this.#queued > QUEUED_REQUESTS_MAX) throw new MalformedFrame('too many requests at once');
     this.#lastQueued = this.#lastQueued.then(() => {

@@ -1,11 +1,11 @@
 /**
- * Everything with data in it that a performance primary sends to one secondary, in the order of its `Shipper`.
+ * All data frames that a performance primary sends to one secondary, in the order of its `Shipper`.
  *
  * Invariants
  *   -    Nothing outside the secondary's filter is sent. The filter is read after the data, and a mount's entry in a filter is
  *        committed with the mount, so the filter knows every mount that the data belongs to.
  *   -    A check, and the entries of a copy, follow all changes up to the moment at which they were read.
- *   -    Changes, and a restart of the stream, wait for DR (`dr-cover.ts`). All other data follows them.
+ *   -    Changes, and a restart of the stream, wait for DR (`dr-durability.ts`). All other data follows them.
  *   -    Damaged data serves no copy. If its Merkle index is lost too, nothing is sent.
  */
 
@@ -41,13 +41,13 @@ import type { Follow, Frame, Hello, Mark } from '../protocol/frames.ts';
 import { loadEpochs } from '../rows.ts';
 import { historyOf } from '../stranded/history.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import { awaitDrCover, awaitService } from './dr-cover.ts';
-import type { Source } from './source.ts';
+import { awaitDrDurability, awaitService } from './dr-durability.ts';
+import type { ChangeSource } from './source.ts';
 
 /** Writes of several WAL entries in one frame. The secondary commits a frame at once. */
 const BATCH_WRITES_MAX = RECORD_OPS_MAX / 2;
 
-/** What the secondary was last told that it gets. */
+/** The mounts that were last announced to the secondary. */
 type Offer = {
   readonly revision: string | undefined;
   readonly filter: MountSet;
@@ -60,12 +60,12 @@ export class FilteredFeed implements Feed<Frame> {
   readonly shipper: Shipper<Frame>;
   readonly #deps: PerformanceDeps;
   readonly #ledger: Reading;
-  readonly #source: Source;
+  readonly #source: ChangeSource;
   readonly #session: Session<Frame>;
   readonly #hello: Hello;
   #offer: Offer | undefined;
 
-  constructor(deps: PerformanceDeps, source: Source, session: Session<Frame>, hello: Hello) {
+  constructor(deps: PerformanceDeps, source: ChangeSource, session: Session<Frame>, hello: Hello) {
     this.#deps = deps;
     this.#ledger = deps.barrier.ledger;
     this.#source = source;
@@ -117,7 +117,7 @@ export class FilteredFeed implements Feed<Frame> {
     }
     assert(position !== undefined, 'the first WAL entry always fits');
     const keys = writes.map(({ key }) => key);
-    if (lastWrite !== undefined) await awaitDrCover(this.#deps, keys, lastWrite, this.#session.signal);
+    if (lastWrite !== undefined) await awaitDrDurability(this.#deps, keys, lastWrite, this.#session.signal);
     return {
       frame: { kind: rotates ? 'rotation' : 'changes', ...this.#markAt(position), writes },
       index: position.index,
@@ -204,7 +204,7 @@ export class FilteredFeed implements Feed<Frame> {
       throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
     const keyring = stored(SET_KEYRING_KEY);
     assert(keyring !== undefined, 'a performance primary has a set keyring');
-    await awaitDrCover(this.#deps, undefined, this.#ledger.head(), this.#session.signal);
+    await awaitDrDurability(this.#deps, undefined, this.#ledger.head(), this.#session.signal);
     const history = historyOf(await this.#deps.barrier.read(loadEpochs), this.#ledger.epochs(), lastCommon);
     await this.send({ kind: 'restart', keyring, history });
     this.shipper.startAfter(head.index);
@@ -212,7 +212,7 @@ export class FilteredFeed implements Feed<Frame> {
       await this.shipper.sendRotation({ kind: 'rotation', ...this.#markAt(head), writes });
   }
 
-  /** As they are stored, at one moment. */
+  /** Reads the key entries as stored, from one consistent state. */
   async #keyEntries(): Promise<readonly StoredWrite[]> {
     const tx = this.#ledger.begin();
     const entries: StoredWrite[] = [];
@@ -221,7 +221,7 @@ export class FilteredFeed implements Feed<Frame> {
     return entries;
   }
 
-  /** Reads the filter, and announces it if it has changed. The caller holds the order. */
+  /** Reads the filter, and announces it if it has changed. The caller runs inside `shipper.inOrder`. */
   async #currentOffer(): Promise<Offer> {
     const { stored, held } = await this.#deps.barrier.read(async (tx) => ({
       stored: await findFilter(tx, this.#hello.secondaryId),

@@ -20,7 +20,7 @@ import { PauseDetector } from '../../skeleton/process-pause.ts';
 import { StartupCheck } from '../../skeleton/startup-check.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import { announceEpoch } from '../fencing/announcer.ts';
-import type { SharedDataFencer, Standing } from '../fencing/fencer.ts';
+import type { FencingState, SharedDataFencer } from '../fencing/fencer.ts';
 import { loadPromotion, recordRejoin } from '../fencing/promotion.ts';
 import { detectRollback, reviewPause, settleFormerId } from '../filters/paused-links.ts';
 import { ADDRESSES_MAX, type Follow, type Hello, type Ping } from '../protocol/frames.ts';
@@ -29,7 +29,7 @@ import { Absences } from './absences.ts';
 import type { SessionView } from './change-sender.ts';
 import { DrAddresses } from './dr-addresses.ts';
 import { PerformanceServer } from './server.ts';
-import { Source } from './source.ts';
+import { ChangeSource } from './source.ts';
 
 /** The Merkle index of a filter that no secondary has used for this long is dropped, ms. */
 const INDEX_IDLE_MS = 60_000;
@@ -54,7 +54,7 @@ export class PerformancePrimaryRole {
   readonly #deps: PerformanceDeps;
   readonly #log: Log;
   readonly #scope: Scope = createScope();
-  readonly #source: Source;
+  readonly #source: ChangeSource;
   readonly #drAddresses: DrAddresses;
   readonly #parts: PrimaryParts;
   readonly #check: StartupCheck;
@@ -67,7 +67,7 @@ export class PerformancePrimaryRole {
     this.#deps = deps;
     this.#parts = parts;
     this.#log = deps.env.log.named('replication');
-    this.#source = new Source(deps.env, deps.barrier.ledger);
+    this.#source = new ChangeSource(deps.env, deps.barrier.ledger);
     this.#drAddresses = new DrAddresses(deps);
     this.absences = new Absences(deps, row.memberId, (id) => this.session(id)?.connected);
     this.server = new PerformanceServer(deps, row, this.#scope, {
@@ -162,16 +162,16 @@ export class PerformancePrimaryRole {
   /** Once this cluster is stored as a former primary: tells the secondaries, and returns the commit of the role change. */
   async retire(): Promise<(tx: Tx) => Promise<void>> {
     const stoppedAt = { epoch: this.#deps.barrier.ledger.head().epoch, index: this.lastShared() };
-    const { isPrimary, report } = await this.#parts.fencer.standing();
+    const { isPrimary, report } = await this.#parts.fencer.fencingState();
     assert(!isPrimary, 'a primary stops its shared writes before it names the last one');
     await Promise.all(
-      this.server.sessions.allConnected().map((one) => one.tellStopped({ ...report, stoppedAt })),
+      this.server.sessions.allConnected().map((one) => one.notifyStopped({ ...report, stoppedAt })),
     );
     return async (tx) => storeProgress(tx, { ...NO_PROGRESS, stoppedAt });
   }
 
-  /** The role change waits for the tasks of this role, so it is none of them. */
-  #endIfFenced({ isPrimary }: Standing): void {
+  /** The role change waits for this role's tasks, so it must not be one of them. */
+  #endIfFenced({ isPrimary }: FencingState): void {
     if (isPrimary || this.#state.kind === 'retiring') return;
     this.#state = { kind: 'retiring' };
     this.#check.endRound();
@@ -195,7 +195,7 @@ export class PerformancePrimaryRole {
   #announce(link: PrimaryLink, formerMemberId: string | undefined): void {
     const isFollowing = () =>
       this.server.sessions.allConnected().some(({ hello }) => hello.memberId === formerMemberId);
-    const answered = (standing: Standing) => this.#endIfFenced(standing);
+    const answered = (standing: FencingState) => this.#endIfFenced(standing);
     announceEpoch(this.#scope, { deps: this.#deps, fencer: this.#parts.fencer, link, isFollowing, answered });
   }
 
@@ -220,7 +220,7 @@ export class PerformancePrimaryRole {
     this.#awaitedMemberId = undefined;
   }
 
-  /** A role that stops closes its own connections, and that is no absence. */
+  /** A role that stops closes its own connections, which does not count as an absence. */
   async #recordAbsences(): Promise<void> {
     if (this.#scope.signal.aborted) return;
     await this.absences.record().catch((error: unknown) =>

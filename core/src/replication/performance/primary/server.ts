@@ -16,7 +16,7 @@ import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
 import type { Follower } from '../../sync/retention.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { SharedDataFencer, Standing } from '../fencing/fencer.ts';
+import type { FencingState, SharedDataFencer } from '../fencing/fencer.ts';
 import { keepReportedFilters } from '../filters/lost-filters.ts';
 import { ownMember, remembered, type SetMember } from '../members.ts';
 import { type Issuer, type PerformancePort, performancePort } from '../protocol/cluster-port.ts';
@@ -30,16 +30,16 @@ import {
   SECONDARIES,
   storeRole,
 } from '../rows.ts';
-import { admit, obstacleTo } from './admission.ts';
+import { admit, refusalOfHello } from './admission.ts';
 import { ChangeSender, lagMsOf, rootKeyFor, type SenderParts, type SessionView } from './change-sender.ts';
-import { isInherited } from './dr-cover.ts';
+import { isReplicatedToDr } from './dr-durability.ts';
 
 /** What the server needs from its role. */
 export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {
   readonly fencer: SharedDataFencer;
-  /** A caller was told this standing in place of a welcome. */
-  reported(standing: Standing): void;
-  /** Ends before the session sends anything. */
+  /** Called when a peer was sent this fencing state in place of a welcome. */
+  reported(standing: FencingState): void;
+  /** Completes before the session sends anything. */
   connected(hello: Hello, follow: Follow): Promise<void>;
   pinged(hello: Hello, ping: Ping): Promise<void>;
   disconnected(): Promise<void>;
@@ -69,7 +69,7 @@ export class PerformanceServer {
         // Their credentials are never renewed. They still learn of this primary's epoch.
         await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
       },
-      isInherited: () => isInherited(deps),
+      isInherited: () => isReplicatedToDr(deps),
       confirmed: (id, instanceId) => this.sessions.keepOnly(id, instanceId),
     });
     this.port = performancePort(deps, this.issuer, scope, (...peer) => this.#greet(...peer));
@@ -83,7 +83,7 @@ export class PerformanceServer {
     return ids.filter((_, at) => !hasAll[at]);
   }
 
-  /** For WAL retention. */
+  /** The secondaries' positions, for WAL retention. */
   async followers(): Promise<readonly Follower[]> {
     return this.sessions.followers(await this.#activated());
   }
@@ -108,7 +108,7 @@ export class PerformanceServer {
   }
 
   async #greet(channel: Channel, first: Hello | Announce, pin: string, signal: Signal): Promise<void> {
-    const standing = await this.#parts.fencer.hear(first, pin);
+    const standing = await this.#parts.fencer.onPeerFrame(first, pin);
     if (standing.isPrimary && first.kind === 'hello') return this.#serve(channel, first, pin, signal);
     await sendLast(channel, standing.report).finally(() => this.#parts.reported(standing));
   }
@@ -117,7 +117,7 @@ export class PerformanceServer {
     const deps = this.#deps;
     const id = hello.secondaryId;
     const refusal =
-      obstacleTo(deps, hello, this.sessions.elsewhere(hello)?.hello) ??
+      refusalOfHello(deps, hello, this.sessions.elsewhere(hello)?.hello) ??
       (await deps.barrier.transact((tx) => admit(deps, tx, this.#row, hello, pin)));
     if (refusal !== undefined) {
       const fields = { secondary: id, reason: refusal.reason };

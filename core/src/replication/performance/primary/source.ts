@@ -8,8 +8,8 @@ import { FilteredIndex } from '../../../storage/ledger/merkle/filtered-index.ts'
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import { selectionOf } from '../filters/selection.ts';
 
-export class Source {
-  /** No WAL entry after it changes the set's data. At a start the head stands in for it. */
+export class ChangeSource {
+  /** No WAL entry after this index changes the replication set's data. At a start the head is used. */
   readonly lastShared: RisingIndex;
   /** The head when this role started. */
   readonly startIndex: number;
@@ -28,7 +28,7 @@ export class Source {
     });
   }
 
-  /** Valid until the second `sweep` from now. */
+  /** Returns the Merkle index for `mounts`. It is valid until the second `sweep` from now. */
   indexOf(mounts: MountSet): FilteredIndex {
     const name = `${mounts.kind} ${mounts.uuids.join()}`;
     const known = this.#indexes.get(name) ?? {
@@ -40,7 +40,7 @@ export class Source {
     return known.index;
   }
 
-  /** Drops the indexes that nobody has asked for since the last call. */
+  /** Drops the indexes that were not requested since the last call. */
   sweep(): void {
     for (const [name, known] of this.#indexes) {
       if (!known.isUsed && !known.index.isBusy) {
@@ -51,7 +51,7 @@ export class Source {
     }
   }
 
-  /** After a reindex. */
+  /** Drops all indexes, after a reindex. */
   reset(): void {
     for (const { index } of this.#indexes.values()) index.reset();
   }

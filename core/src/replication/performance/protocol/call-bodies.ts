@@ -1,6 +1,6 @@
 /**
- * The JSON bodies of calls and replies. A body may be larger than a frame, so all of it but its end goes ahead in `body-part` frames.
- * Numbers stay as they were written, as in a client's request.
+ * The JSON bodies of calls and replies. A body may be larger than a frame, so everything but its end is sent ahead in `body-part`
+ * frames. Numbers stay as they were written, as in a client's request.
  */
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, concatInSteps, text } from '../../../base/bytes.ts';
@@ -19,11 +19,11 @@ import type { BodyPart, Call, Frame, Reply } from './frames.ts';
 /** Small enough that changes and other calls pass between two parts. */
 const PART_BYTES: number = 512 * 1024;
 
-/** One for each side of a connection. */
+/** Encodes and decodes bodies for one side of a connection. */
 export class CallBodies {
   readonly #env: Env;
   readonly #send: (frame: Frame) => Promise<void>;
-  /** Large bodies go one after the other, so the receiver holds the parts of one. */
+  /** Large bodies are sent one at a time, so the receiver holds the parts of only one. */
   readonly #sending = new Mutex();
   #received: { readonly id: number; readonly parts: Bytes[]; bytes: number } | undefined;
 
@@ -32,7 +32,7 @@ export class CallBodies {
     this.#send = send;
   }
 
-  /** Refusal 413 for a body that the other side would not take. */
+  /** Encodes a body. Refusal 413 for one that the peer would not accept. */
   async encode(body: Json): Promise<Bytes> {
     const bytes = await runPaced(jsonBytes(body), paceOf(this.#env));
     if (bytes.length > HTTP_BODIES_BYTES_MAX) throw new Refusal(413, PERFORMANCE_TEXT.callTooLarge);
@@ -59,7 +59,7 @@ export class CallBodies {
       throw new MalformedFrame('unexpected part');
   }
 
-  /** The whole body of `frame`. Call it before the next frame is taken. */
+  /** Returns the whole body of `frame`. Call it before the next frame is handled. */
   async decode({ id, body }: Call | Reply): Promise<Json> {
     const ahead = this.#received?.id === id ? this.#received.parts : [];
     if (ahead.length > 0) this.#received = undefined;

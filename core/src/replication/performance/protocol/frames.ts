@@ -38,7 +38,7 @@ import { ROOT_KEY_FRAMES, ROOT_KEY_IDS } from '../../skeleton/root-key/frames.ts
 import { strandedFrames } from '../../skeleton/stranded/frames.ts';
 import { ENTRY_FRAMES } from '../../sync/frames.ts';
 import { VERIFIED } from '../../sync/verification.ts';
-import type { Claim } from '../fencing/claim.ts';
+import type { EpochClaim } from '../fencing/claim.ts';
 import { MEMBERS } from '../members.ts';
 import { HISTORY_EPOCHS_MAX, type History } from '../stranded/history.ts';
 
@@ -78,7 +78,7 @@ const FILTER = mapped(
   (sent): PathsFilter => ({ ...sent, revision: sent.revision || undefined }),
 );
 
-const CLAIM: Field<Claim> = struct({
+const CLAIM: Field<EpochClaim> = struct({
   epoch: struct(EPOCH_ID),
   memberId: text,
   clusterName: shown(),
@@ -122,7 +122,7 @@ const HELLO = frame(1, 'hello', {
   /** The epoch of its own WAL, and its process. A cluster and its DR secondaries have the same credentials. */
   walEpoch: struct(EPOCH_ID),
   instanceId: text,
-  /** Of `epoch`, as in a `Claim`. */
+  /** Of `epoch`, as in a `EpochClaim`. */
   proof: bytes,
   /** As in its link. */
   isRevoked: defaulted(flag, false),

@@ -47,7 +47,9 @@ export class Calls {
     if (this.#signal.aborted) throw new NoPrimary();
     const id = this.#nextId++;
     const send = () => this.#bodies.send({ kind: 'call', id, name, body });
-    return this.#replies.ask({ kind: 'reply', id }, send).catch(() => Promise.reject(new OutcomeUnknown()));
+    return this.#replies
+      .request({ kind: 'reply', id }, send)
+      .catch(() => Promise.reject(new OutcomeUnknown()));
   }
 
   async take(frame: Reply | BodyPart): Promise<void> {

@@ -48,7 +48,7 @@ import { DifferenceCopy, type DifferenceTarget } from '../../sync/by-differences
 import { mustHaveSpace } from '../../sync/disk-space.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
-import { unorderedDepartures } from '../departures/rows.ts';
+import { unintendedDepartures } from '../departures/rows.ts';
 import { mayLackFilter, timelineOf } from '../filters/gap.ts';
 import { reportedFilters } from '../filters/lost-filters.ts';
 import { selectionOf } from '../filters/selection.ts';
@@ -402,7 +402,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     else this.#enter('offer' in stage ? { ...stage, offer } : { kind: 'offered', offer });
     if (filter.kind !== 'only') return;
     await applier.flush();
-    this.#unordered = await barrier.read((tx) => unorderedDepartures(tx, paceOf(deps.env)));
+    this.#unordered = await barrier.read((tx) => unintendedDepartures(tx, paceOf(deps.env)));
   }
 
   async #takeCheck(check: Check): Promise<void> {

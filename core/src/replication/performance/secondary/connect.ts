@@ -11,7 +11,7 @@ import type { PrimaryLink } from '../../link/primary-link.ts';
 import { ABILITIES } from '../../link/program.ts';
 import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { proofOf } from '../fencing/claim.ts';
+import { epochProofOf } from '../fencing/claim.ts';
 import { followedEpoch, loadNewerPrimary, promotedText } from '../fencing/newer-primary.ts';
 import {
   CODEC,
@@ -91,7 +91,7 @@ export function connect(
     features: ABILITIES.features,
     walEpoch: followed.walEpoch,
     instanceId: deps.identity(member.setId).instanceId,
-    proof: proofOf(deps.barrier, member.setId, followed.epoch),
+    proof: epochProofOf(deps.barrier, member.setId, followed.epoch),
     isRevoked: link.isRevoked === true,
     interleaves: true,
   });

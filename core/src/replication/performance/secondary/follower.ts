@@ -15,7 +15,7 @@ import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { REMEASURE_MS, SyncTooLarge } from '../../sync/disk-space.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { isInherited } from '../primary/dr-cover.ts';
+import { isReplicatedToDr } from '../primary/dr-durability.ts';
 import type { EpochReport } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { type Connected, connect, type Followed, type Member, PrimaryStopped } from './connect.ts';
@@ -70,7 +70,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
       link: () => this.link,
       store: (change) => this.#store({ ...this.link, ...change }),
       address: () => this.session?.connected.address,
-      isInherited: () => isInherited(deps),
+      isInherited: () => isReplicatedToDr(deps),
     });
     this.#renewer.start(scope);
   }

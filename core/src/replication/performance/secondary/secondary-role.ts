@@ -66,7 +66,7 @@ export class PerformanceSecondaryRole {
     this.#deps = deps;
     this.#fencer = fencer;
     const answer: ServePeer = async (channel, first, pin) =>
-      sendLast(channel, (await fencer.hear(first, pin)).report);
+      sendLast(channel, (await fencer.onPeerFrame(first, pin)).report);
     this.#port = row.former && performancePort(deps, { certificates: row.former }, this.#scope, answer);
     const { barrier } = deps;
     this.#index = new FilteredIndex(barrier.ledger, deps.env, selectionOf(ALL_MOUNTS));

@@ -11,7 +11,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { mountPath } from '../../../model/mounts/mount-path.ts';
-import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../replication/operations/stranded-survey.ts';
 import { keepLostFilter } from '../../../replication/performance/filters/lost-filters.ts';
 import { incompleteText, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
@@ -39,7 +39,7 @@ const LOCAL_DATA =
   'Each cluster has retained the local mounts, leases and tokens of lost namespaces and mounts, and serves them again with what was put back. Read sys/replication/performance/retained on each cluster for what still waits';
 const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path to repeat it';
 
-async function findSet(core: Core, given: string): Promise<KeptSet> {
+async function findSet(core: Core, given: string): Promise<LocatedStrandedSet> {
   const { sets } = await core.replication.surveyStranded(given.trim().toLowerCase());
   const id = wholeId(
     sets.map(({ set }) => set.id),
@@ -189,7 +189,7 @@ async function checkAndSet(
 }
 
 /** Whichever writes are chosen, none may reach a secondary from which the former primary withheld it. */
-async function keepLostFilters(core: Core, kept: KeptSet): Promise<void> {
+async function keepLostFilters(core: Core, kept: LocatedStrandedSet): Promise<void> {
   const { performance } = core.replication;
   if (performance.mode() !== 'primary' || kept.set.cause === 'restore') return;
   for (const write of await lostWrites(core, kept, { rule: (rule) => rule === PATHS_FILTERS })) {

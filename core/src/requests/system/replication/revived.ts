@@ -14,7 +14,7 @@ import type { Json, Response } from '../../../model/logical/request.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
-import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../replication/operations/stranded-survey.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
@@ -127,18 +127,22 @@ function nothingFound(gaps: string[]): OfSet {
 }
 
 /** What the writes of a set may have to wait for. Refusal when a set cannot be read. */
-export async function lostRestrictions(core: Core, kept: KeptSet, mounts?: MountWrites): Promise<Lacking> {
+export async function lostRestrictions(
+  core: Core,
+  kept: LocatedStrandedSet,
+  mounts?: MountWrites,
+): Promise<Lacking> {
   return withUnderlying(core, kept, await restrictionsIn(core, kept, mounts));
 }
 
-async function restrictionsIn(core: Core, kept: KeptSet, known?: MountWrites): Promise<OfSet> {
+async function restrictionsIn(core: Core, kept: LocatedStrandedSet, known?: MountWrites): Promise<OfSet> {
   const mounts = known ?? (await mountWrites(core, kept));
   const ofSet = nothingFound([]);
   for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet, mounts);
   return ofSet;
 }
 
-async function withUnderlying(core: Core, { set }: KeptSet, own: OfSet): Promise<Lacking> {
+async function withUnderlying(core: Core, { set }: LocatedStrandedSet, own: OfSet): Promise<Lacking> {
   const all = ({ noted, overwrites }: OfSet) => [...noted.values(), ...overwrites];
   const underlying = await underlyingSets(core, set);
   let restrictions: readonly LostRestriction[] = all(own);
@@ -163,7 +167,7 @@ export function completeness({ gaps }: Findings): Json {
 
 async function findCredentials(
   core: Core,
-  kept: KeptSet,
+  kept: LocatedStrandedSet,
   findings: OfSet,
   mounts?: MountWrites,
 ): Promise<void> {
@@ -232,7 +236,7 @@ async function ofMount(
 
 async function findRestrictions(
   core: Core,
-  kept: KeptSet,
+  kept: LocatedStrandedSet,
   findings: OfSet,
   mounts?: MountWrites,
 ): Promise<void> {
@@ -313,7 +317,7 @@ function asRestriction(core: Core, write: LostWrite): LostRestriction {
 }
 
 /** Only a plugin can read its entries, so any lost one may be a restriction. */
-async function findOpaque(core: Core, kept: KeptSet, { gaps }: OfSet): Promise<void> {
+async function findOpaque(core: Core, kept: LocatedStrandedSet, { gaps }: OfSet): Promise<void> {
   if (!core.barrier.ledger.features().includes('plugins')) return;
   const pace = paceOf(core.env);
   const paths = new Set<string>();
@@ -333,7 +337,7 @@ async function findOpaque(core: Core, kept: KeptSet, { gaps }: OfSet): Promise<v
 async function restrictionsOf(
   core: Core,
   tx: Tx,
-  { set }: KeptSet,
+  { set }: LocatedStrandedSet,
   write: LostWrite,
 ): Promise<readonly Found[]> {
   const { id, path, how, owner, changes } = write;
@@ -403,7 +407,7 @@ async function note(
 
 async function addFindings(
   core: Core,
-  kept: KeptSet,
+  kept: LocatedStrandedSet,
   { noted }: OfSet,
   admission: Admission,
   { revived }: Findings,

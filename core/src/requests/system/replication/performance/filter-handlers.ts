@@ -15,7 +15,7 @@ import {
 } from '../../../../model/mounts/paths-filter.ts';
 import { checkSecondaryId } from '../../../../replication/link/enroll/registry.ts';
 import { changeFilter } from '../../../../replication/performance/filters/filters.ts';
-import { unreplicatedWarning } from '../../../../replication/performance/primary/dr-cover.ts';
+import { unreplicatedWarning } from '../../../../replication/performance/primary/dr-durability.ts';
 import { PERFORMANCE_TEXT } from '../../../../replication/performance/texts.ts';
 import type { Core, SystemContext, SystemHandler } from '../../../kernel/core.ts';
 

@@ -6,7 +6,7 @@ import { Refusal, withoutErrorList } from '../../../../base/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { listPolicies, type PolicyEntry } from '../../../../model/policy/policies.ts';
-import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -69,7 +69,11 @@ export class Admission {
   /** By the ID of the namespace and the name. */
   readonly #lostPolicies = new Map<string, PolicyEntry | undefined>();
 
-  constructor(core: Core, kept: KeptSet, { restrictions, grants, policies, interim, isKnown }: Lacking) {
+  constructor(
+    core: Core,
+    kept: LocatedStrandedSet,
+    { restrictions, grants, policies, interim, isKnown }: Lacking,
+  ) {
     this.#core = core;
     this.#isKnown = isKnown;
     // What a repair has replaced is no history.

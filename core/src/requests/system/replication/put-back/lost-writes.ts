@@ -8,7 +8,7 @@ import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts'
 import { sameLocation } from '../../../../model/mounts/location.ts';
 import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { mountByUuid } from '../../../../model/mounts/table.ts';
-import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import { withoutWrites } from '../../../../storage/barrier/store.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
@@ -67,7 +67,7 @@ type Unplaced = Omit<LostWrite, 'origins' | 'below'>;
 /** The chosen writes: those to the mount tables, then the others in the order of the log. */
 export async function lostWrites(
   core: Core,
-  kept: KeptSet,
+  kept: LocatedStrandedSet,
   { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees, mounts }: Choice,
 ): Promise<readonly LostWrite[]> {
   const rules = new Rules(core);
@@ -197,7 +197,7 @@ export async function lostWrites(
 }
 
 /** They come first, in a pass of their own: the new mounts own other keys of the set. */
-export async function mountWrites(core: Core, kept: KeptSet): Promise<MountWrites> {
+export async function mountWrites(core: Core, kept: LocatedStrandedSet): Promise<MountWrites> {
   const rules = new Rules(core);
   const tables = (owner: Owner, key: string) =>
     rules
@@ -291,7 +291,7 @@ function halfRecoveredPutBack({ kind }: Draft['how']): Draft['how'] {
 }
 
 /** The indexes of a set of performance replication are those of another WAL. */
-function forkOf({ set: { complete, cause, from, head } }: KeptSet): LostWrite['fork'] {
+function forkOf({ set: { complete, cause, from, head } }: LocatedStrandedSet): LostWrite['fork'] {
   return complete && (cause === undefined || cause === 'restore')
     ? { index: from - 1, epoch: head.epoch.counter }
     : undefined;
@@ -364,7 +364,7 @@ class Collected {
     }
   }
 
-  async items(core: Core, { set }: KeptSet): Promise<readonly LostItem[]> {
+  async items(core: Core, { set }: LocatedStrandedSet): Promise<readonly LostItem[]> {
     const all: (readonly LostItem[])[] = [];
     for (const kinds of this.#entries.values()) {
       const compared: Compared[] = [];

@@ -58,7 +58,7 @@ import {
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
 import { mayRestrict } from '../../../../model/policy/widening.ts';
-import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { Feature } from '../../../../storage/ledger/features.ts';
@@ -111,7 +111,7 @@ export const MEMBER_RULES: readonly LostRule[] = [
 /** Reads the set once more, for the lost entities among the members that `changes` of groups name. */
 export async function groupPutBack(
   core: Core,
-  kept: KeptSet,
+  kept: LocatedStrandedSet,
   changes: readonly LostChange[],
 ): Promise<PutBack> {
   const pace = paceOf(core.env);

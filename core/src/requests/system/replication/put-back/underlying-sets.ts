@@ -4,12 +4,15 @@
  */
 
 import { restoreLinksAfter } from '../../../../replication/dr/restores.ts';
-import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { kindOf, type StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 /** The sets that may hold writes which preceded those of `set`; undefined when one of them has been dropped. */
-export async function underlyingSets(core: Core, set: StrandedSet): Promise<readonly KeptSet[] | undefined> {
+export async function underlyingSets(
+  core: Core,
+  set: StrandedSet,
+): Promise<readonly LocatedStrandedSet[] | undefined> {
   if (kindOf(set) !== 'dr' || set.cause === 'damage') return [];
   const later = (await core.replication.surveyStranded()).sets.filter(
     ({ set: other }) => kindOf(other) === 'dr' && other.cause !== 'damage' && isLater(other, set),

@@ -5,7 +5,7 @@ import { Mutex } from '../../../../base/mutex.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { familyOf, type KeyClass } from '../../../../model/logical/key-table.ts';
 import { type MountEntry, uuidStem } from '../../../../model/mounts/mount.ts';
-import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { walEntriesIn } from '../../../../replication/skeleton/stranded/rows.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -20,11 +20,11 @@ type Search = { readonly reader: WalReader | undefined; isFound: boolean };
 
 export class WritesSince {
   readonly #core: Core;
-  readonly #kept: KeptSet;
+  readonly #kept: LocatedStrandedSet;
   readonly #reading = new Mutex();
   readonly #searches = new Map<string, Search>();
 
-  constructor(core: Core, kept: KeptSet) {
+  constructor(core: Core, kept: LocatedStrandedSet) {
     this.#core = core;
     this.#kept = kept;
   }
@@ -68,7 +68,7 @@ export class WritesSince {
   }
 }
 
-export function divergenceOf({ barrier }: Core, { set, rows }: KeptSet): Required<Divergence> {
+export function divergenceOf({ barrier }: Core, { set, rows }: LocatedStrandedSet): Required<Divergence> {
   // The former primary may have made its first lost write after the promotion.
   const promotion = barrier.ledger.epochs().find(({ counter }) => counter > set.head.epoch.counter);
   return {

@@ -14,7 +14,7 @@ import { MIGRATION_KEY } from '../../../../model/mounts/layout.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
 import { mountAt, mountByUuid } from '../../../../model/mounts/table.ts';
-import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { keyringIn, replacedIn, walEntriesIn } from '../../../../replication/skeleton/stranded/rows.ts';
 import { inNamespace, logicalKey, storedKey } from '../../../../storage/barrier/namespace-view.ts';
 import { isSetKey } from '../../../../storage/barrier/set-keys.ts';
@@ -93,7 +93,11 @@ export function keyOfOwner(owner: Owner | undefined, key: string): string {
 }
 
 /** Refusal 503 when the keeper fails meanwhile, 413 when more is wanted than fits in memory. */
-export async function lostChanges(core: Core, kept: KeptSet, fold: Fold): Promise<Iterable<LostChange>> {
+export async function lostChanges(
+  core: Core,
+  kept: LocatedStrandedSet,
+  fold: Fold,
+): Promise<Iterable<LostChange>> {
   try {
     return await folded(core, kept, fold);
   } catch (error) {
@@ -173,7 +177,7 @@ function writesIn({ ops }: LogRecord): LogRecord['ops'] {
 
 async function folded(
   core: Core,
-  { set, rows }: KeptSet,
+  { set, rows }: LocatedStrandedSet,
   { wants, sees, each, meets, lostMounts = [], recovered = [] }: Fold,
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);

@@ -1,4 +1,7 @@
-/** What has become of a shared mount that may have left. Only a disable, a filter or an operator ends its local data. */
+/**
+ * Determines what has become of a shared mount that may have departed. Only a disable, a filter or an operator deletes its local
+ * data.
+ */
 
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
 import { isHidden } from '../../../model/mounts/hidden.ts';
@@ -11,12 +14,16 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { ownFilter } from '../filters/withheld.ts';
 import { type Departure, sharedId } from './rows.ts';
 
-export type Fate =
+export type DepartureOutcome =
   | { readonly kind: 'held'; readonly mount: MountEntry }
   | { readonly kind: 'ended' | 'absent' | 'undecided' };
 
 /** `isVerified`: the Merkle roots have matched since the filter last narrowed. */
-export async function fateOf(tx: ReadTx, departure: Departure, isVerified: boolean): Promise<Fate> {
+export async function departureOutcomeOf(
+  tx: ReadTx,
+  departure: Departure,
+  isVerified: boolean,
+): Promise<DepartureOutcome> {
   const { uuid, wasAbsent } = departure;
   const mount = await ofPartWith(tx, sharedId(departure), 'uuid', uuid);
   const held = await heldMounts(tx);
@@ -30,7 +37,7 @@ export async function fateOf(tx: ReadTx, departure: Departure, isVerified: boole
   return { kind: held.kind === 'except' || isVerified ? 'ended' : 'undecided' };
 }
 
-/** Whether a filter has taken it. An allow list also drops each mount that is disabled, which is worth no purge. */
+/** Whether a filter has removed the mount. An allow list also drops each disabled mount, which does not justify a purge. */
 export async function isFiltered(tx: ReadTx, departure: Departure): Promise<boolean> {
   const { uuid } = departure;
   if (includesMount(await heldMounts(tx), uuid)) return false;

@@ -1,4 +1,4 @@
-/** Looks for intact copies of the known damaged entries, from the cheapest source to the most expensive. */
+/** Repairs known damaged entries from intact copies, trying the sources from cheapest to most expensive. */
 import { messageOf } from '@holdfast/api/values';
 import { paceOf } from '../../../base/pace.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
@@ -12,15 +12,15 @@ import { healFrom, reportHealed } from '../../sync/intact-copies.ts';
 import { walBetween } from '../../sync/wal-range.ts';
 import type { OperationsDeps } from '../deps.ts';
 
-/** `heal` returns how many entries it has repaired. */
-type Source = readonly [name: string, heal: () => Promise<number> | undefined];
+/** `repair` returns how many entries it has repaired. */
+type RepairSource = readonly [name: string, heal: () => Promise<number> | undefined];
 
-export class Healer {
+export class DamageRepairer {
   readonly #dr: Dr;
   readonly #performance: Performance;
-  readonly #fromBackups: OperationsDeps['healFromBackups'];
+  readonly #fromBackups: OperationsDeps['repairFromBackups'];
 
-  constructor(dr: Dr, performance: Performance, { healFromBackups }: OperationsDeps) {
+  constructor(dr: Dr, performance: Performance, { repairFromBackups: healFromBackups }: OperationsDeps) {
     this.#dr = dr;
     this.#performance = performance;
     this.#fromBackups = healFromBackups;
@@ -30,12 +30,12 @@ export class Healer {
     return this.#dr.state.role() === 'secondary' || this.#performance.roles.running()?.kind === 'secondary';
   }
 
-  /** Asks the connected clusters, which costs one round trip each. */
+  /** Repairs from the connected clusters, which costs one round trip each. */
   fromPeers(): Promise<number> {
     return this.#from(this.#peers());
   }
 
-  /** After a comparison of all data. It may read all data, the WAL and the backups. */
+  /** Repairs from every source, after a comparison of all data. It may read all data, the WAL and the backups. */
   fromAnywhere(): Promise<number> {
     return this.#from([
       ['the storage', () => this.#fromStorage()],
@@ -45,7 +45,7 @@ export class Healer {
     ]);
   }
 
-  async #from(sources: readonly Source[]): Promise<number> {
+  async #from(sources: readonly RepairSource[]): Promise<number> {
     const { deps, log, state, observer } = this.#dr;
     const { integrity } = deps.barrier.ledger;
     const signal = state.signal();
@@ -67,7 +67,7 @@ export class Healer {
     return total;
   }
 
-  #peers(): readonly Source[] {
+  #peers(): readonly RepairSource[] {
     const { deps, roles, state } = this.#dr;
     const { ledger } = deps.barrier;
     const performance = this.#performance.roles.running();
@@ -76,7 +76,7 @@ export class Healer {
     return [
       ...state
         .sessions()
-        .map(({ id }): Source => [`the DR secondary ${id}`, () => roles.primary()?.healFrom(id)]),
+        .map(({ id }): RepairSource => [`the DR secondary ${id}`, () => roles.primary()?.healFrom(id)]),
       ['the DR primary', () => primary && healFrom(ledger, primary)],
       ['the performance primary', () => shared && healFrom(ledger, shared, ['shared'])],
     ];
@@ -85,12 +85,15 @@ export class Healer {
   #fromStorage(): Promise<number> {
     let set: StrandedSet | undefined;
     return this.#dr.deps.barrier.ledger.salvage(async (strays) => {
-      set = await this.#keepStrays(strays, set);
+      set = await this.#saveUnindexed(strays, set);
     });
   }
 
-  /** An entry that the index lacks may be a deleted one that came back, or the only copy. One that does not decrypt is neither. */
-  async #keepStrays(
+  /**
+   * Saves entries that the Merkle index lacks in a stranded set: each may be a deleted entry that came back, or the only copy.
+   * One that does not decrypt is neither.
+   */
+  async #saveUnindexed(
     strays: readonly Entry[],
     known: StrandedSet | undefined,
   ): Promise<StrandedSet | undefined> {

@@ -24,8 +24,11 @@ import { wasRevoked } from './revoked-ids.ts';
 /** Longer than a secondary needs to reconnect after a change of the active node. */
 const WAIT_MS_MAX = 5000;
 
-/** After the commit that changed the filter of `id`. Returns warnings. Refusal 504 when the time is up. */
-export async function awaitFilterCover(
+/**
+ * Waits until the changed filter of `id` can no longer be lost. Call it after the commit. Returns warnings, or throws Refusal 504
+ * on a timeout.
+ */
+export async function awaitFilterDurability(
   deps: PerformanceDeps,
   role: PerformancePrimaryRole,
   id: string,

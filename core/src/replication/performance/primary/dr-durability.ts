@@ -18,7 +18,7 @@ import type { PerformanceDeps } from '../deps.ts';
 import { mountOfKey } from '../filters/selection.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
-/** Fault when this cluster serves no reads. */
+/** Waits until this cluster serves reads. Throws Fault if it does not. */
 export async function awaitService({ dr }: PerformanceDeps, signal: Signal): Promise<void> {
   const settled = dr.settled();
   if (settled !== undefined) await orAborted(settled, signal);
@@ -26,7 +26,7 @@ export async function awaitService({ dr }: PerformanceDeps, signal: Signal): Pro
 }
 
 /** Resolves when the writes of `keys`, or of all keys, up to the WAL entry `last` may be sent. Throws as `awaitService`. */
-export async function awaitDrCover(
+export async function awaitDrDurability(
   deps: PerformanceDeps,
   keys: readonly string[] | undefined,
   last: Pick<Head, 'index' | 'time'>,
@@ -37,8 +37,8 @@ export async function awaitDrCover(
   await awaitService(deps, signal);
 }
 
-/** Whether every DR secondary has all that this cluster has written, after a short wait for the connected ones. */
-export async function isInherited({ dr, barrier }: PerformanceDeps): Promise<boolean> {
+/** Whether every DR secondary has all of this cluster's writes, after a short wait for the connected ones. */
+export async function isReplicatedToDr({ dr, barrier }: PerformanceDeps): Promise<boolean> {
   if (dr.mode() !== 'primary') return true;
   const { index } = barrier.ledger.head();
   const heirs = (await dr.members()).filter(({ isSecondary }) => isSecondary);
@@ -50,7 +50,7 @@ export async function isInherited({ dr, barrier }: PerformanceDeps): Promise<boo
   return holds();
 }
 
-/** For a restriction that is written while every DR secondary is away. */
+/** The warning for a restriction that is written while every DR secondary is disconnected. */
 export async function unreplicatedWarning({ dr }: PerformanceDeps): Promise<string | undefined> {
   const hasSecondary = (await dr.members()).some(({ isSecondary }) => isSecondary);
   return hasSecondary && !dr.isFollowed() ? PERFORMANCE_TEXT.notOnDrSecondary : undefined;
