@@ -1,6 +1,6 @@
 /** Every measurement by its name, in groups. */
 
-import type { Measurement } from './measurement.ts';
+import type { Measurement, Sizes } from './measurement.ts';
 import { linkCuts, siteLosses, wan } from './measurements/auto-failover.ts';
 import { background } from './measurements/background.ts';
 import { bulkheads } from './measurements/bulkheads.ts';
@@ -95,6 +95,31 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };
 
+/** The group "manual": the measurements that the README and docs/performance.md report, with the sizes that differ from the defaults. */
+export const MANUAL: Readonly<Record<string, Sizes>> = {
+  fleet: {},
+  handshakes: {},
+  raft: {},
+  'one-node': {},
+  'idle-raft': {},
+  identities: { rounds: 3 },
+  plugin: { rounds: 3 },
+  background: {},
+  expiry: {},
+  'large-raft': { records: 20_000, rounds: 1 },
+  'large-dr': {},
+  'region-sync': {},
+  standby: {},
+  'site-losses': { rounds: 6 },
+  'link-cuts': { rounds: 15 },
+  wan: { rounds: 1 },
+  recover: { secrets: 200_000 },
+  events: { rounds: 6 },
+  'vault-snapshot': { secrets: 100_000 },
+  export: {},
+  bulkheads: { rounds: 3 },
+};
+
 export const MEASUREMENTS: ReadonlyMap<string, Measurement> = new Map(
   Object.values(CATALOGUE).flatMap((members) => Object.entries(members)),
 );
@@ -107,12 +132,12 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     group,
     group === 'targets' ? ['speed', group].flatMap(membersOf) : membersOf(group),
   ]),
-);
+).set('manual', Object.keys(MANUAL));
 
 export function listing(): string {
   const lines = ([name, { about, sizes }]: readonly [string, Measurement]): string => {
     const flags = Object.entries(sizes).map(([size, count]) => `--${size} ${count}`);
-    return `  ${name.padEnd(14)}${about}\n${' '.repeat(16)}${flags.join(' ')}`;
+    return `  ${name.padEnd(16)}${about}\n${' '.repeat(18)}${flags.join(' ')}`;
   };
   return Object.entries(CATALOGUE)
     .map(([group, members]) => [group, ...Object.entries(members).map(lines)].join('\n'))

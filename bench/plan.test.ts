@@ -13,6 +13,12 @@ test('a list of sizes repeats the measurements that have this size, and no other
   ]);
 });
 
+test('the group "manual" has sizes of its own, which a flag overrides', () => {
+  const sizesOf = (line: string) => planned(line).steps.find(({ name }) => name === 'recover')?.sizes;
+  assert.deepEqual(sizesOf('manual'), { ...sizesOf('recover'), secrets: 200_000 });
+  assert.equal(sizesOf('manual --secrets 5k')?.secrets, 5000);
+});
+
 test('without a name the targets are measured, and paths count from the caller', () => {
   const { steps, json } = planned('--data sets');
   assert.deepEqual(

@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { GROUPS, MEASUREMENTS } from './catalogue.ts';
+import { GROUPS, MANUAL, MEASUREMENTS } from './catalogue.ts';
 import { type Settings, SIZES, type SizeName, type Sizes } from './measurement.ts';
 
 export type Step = { readonly name: string; readonly sizes: Sizes };
@@ -60,7 +60,14 @@ export function planOf(args: readonly string[], cwd: string): Plan {
   if (other !== undefined) throw new Error(`--${kind} and --${other} exclude each other`);
   if (values.alone && values.peer !== undefined) throw new Error('--alone and --peer exclude each other');
   const names = [...new Set((positionals.length > 0 ? positionals : ['targets']).flatMap(namesOf))];
-  const steps = names.flatMap((name) => stepsOf(name, values, values.tiny === true));
+  const steps = names.flatMap((name) =>
+    stepsOf(
+      name,
+      { ...MEASUREMENTS.get(name)?.sizes, ...(positionals.includes('manual') && MANUAL[name]) },
+      values,
+      values.tiny === true,
+    ),
+  );
   for (const size of SIZE_NAMES) {
     if (values[size] !== undefined && !steps.some((step) => size in step.sizes))
       throw new Error(`--${size} is no size of ${names.join(', ')}`);
@@ -91,10 +98,15 @@ function namesOf(word: string): readonly string[] {
   throw new Error(`${word} is no measurement and no group; the names are ${known}`);
 }
 
-function stepsOf(name: string, given: Partial<Record<SizeName, string>>, tiny: boolean): readonly Step[] {
+function stepsOf(
+  name: string,
+  defaults: Sizes,
+  given: Partial<Record<SizeName, string>>,
+  tiny: boolean,
+): readonly Step[] {
   let all: readonly Sizes[] = [{}];
   for (const size of SIZE_NAMES) {
-    const usual = MEASUREMENTS.get(name)?.sizes[size];
+    const usual = defaults[size];
     if (usual === undefined) continue;
     const asked = given[size]?.split(',').map((text) => countOf(size, text));
     const counts = asked ?? [tiny ? SIZES[size].tiny : usual];

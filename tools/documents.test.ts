@@ -59,6 +59,19 @@ test('the lock file names no registry, so that every client takes its own', () =
   assert.doesNotMatch(read('.npmrc'), /registry=/);
 });
 
+test('every runtime dependency has a row in the table of dependencies', () => {
+  const page = read('docs/decisions/dependencies.md');
+  const names = globSync('{.,*}/package.json', { cwd: ROOT }).flatMap((path) =>
+    Object.keys((JSON.parse(read(path)) as { dependencies?: object }).dependencies ?? {}),
+  );
+  assert.ok(names.includes('classic-level'));
+  assert.deepEqual(
+    names.filter((name) => !name.startsWith('@holdfast/') && !page.includes(`\`${name}\``)),
+    [],
+    'compare a new dependency with the best alternative in docs/decisions/dependencies.md',
+  );
+});
+
 test('every setting of a server is in the page about them', () => {
   const source = "reader.bool('ui');\nconst IGNORED: Readonly<Record<string, string>> = {\n  old: 'x',\n};";
   assert.deepEqual(settingsOf(source), ['ui', 'old']);

@@ -29,12 +29,20 @@ test('every declaration has its handlers in the file its path names', () => {
     misplaced(some, new Map([['sysPoliciesAcl', ['core/src/requests/system/policy.ts']]])).length,
     1,
   );
-  assert.deepEqual(misplaced(all, tiedIn()), []);
+  assert.deepEqual(
+    misplaced(all, tiedIn()),
+    [],
+    'put the handlers of sys/a/b in core/src/requests/system/a/b.ts, and those of a backend in its folder; tools/endpoints.ts lists the paths that share a file',
+  );
 });
 
 test('what is declared is served, and nothing else is', () => {
   const served = HANDLERS.routes.map(({ endpoint }) => title(endpoint)).sort();
-  assert.deepEqual(served, all.map(({ endpoint }) => title(endpoint)).sort());
+  assert.deepEqual(
+    served,
+    all.map(({ endpoint }) => title(endpoint)).sort(),
+    'an endpoint needs a declaration in api/src/endpoints, and its route in the routes.ts of its folder or in its backend.ts',
+  );
   assert.equal(new Set(served).size, served.length, 'a path is declared twice');
 });
 

@@ -133,7 +133,7 @@ export function coreViolations(sources: readonly Source[]): readonly string[] {
     const { path } = source;
     const from = layerOf(path);
     if (from === undefined) {
-      found.push(`${path}: its folder is no layer in tools/layers.ts`);
+      found.push(`${path}: a new folder of core needs a row in tools/layers.ts`);
       continue;
     }
     for (const target of targetsOf(source)) {
@@ -159,7 +159,7 @@ export function violations(): readonly string[] {
           found.push(`${source.path}: package "${name}" must not import "${other}"`);
         }
         if (target.startsWith('.') && !resolveImport(source.path, target).startsWith(`${name}/`)) {
-          found.push(`${source.path}: imports ${target} past its package's door`);
+          found.push(`${source.path}: imports ${target} from another package by a relative path`);
         }
       }
     }

@@ -148,6 +148,7 @@ test("each field with which a peer's server enables or tunes a mount has a decis
   assert.deepEqual(
     declared.filter((name) => !namesIn(MOUNT).includes(name)),
     [],
+    'a setting of Vault or OpenBao is obeyed, warned about or refused: record the decision in tools/coverage/peer-settings.ts',
   );
 });
 

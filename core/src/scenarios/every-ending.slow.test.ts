@@ -186,7 +186,7 @@ test('every ending has a case or a reason, and no mistaken revocation succeeds s
   assert.deepEqual(
     endings.filter(({ kind }) => !kinds.has(kind)).map(({ line }) => line),
     [],
-    'add a step to testing/every-write.ts, or a case or a reason to testing/every-ending.ts',
+    'an endpoint that revokes or deletes is also tried with a typo and a wrong parent: add a step to core/src/requests/system/replication/testing/every-write.ts, or a case or a reason to every-ending.ts beside it',
   );
   // The DELETE of a name is idempotent, as in Vault.
   const silent = [...first].filter(

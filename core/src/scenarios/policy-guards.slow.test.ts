@@ -302,9 +302,17 @@ test('the tables of equivalent paths and the declared stand-ins name what exists
   for (const { path, fields } of endpoints) {
     for (const [name, field] of Object.entries(fields)) {
       const current = /^Old name of (\w+)/.exec(field.description)?.[1];
-      if (current !== undefined) assert.equal(field.sameAs, current, `${path} ${name}`);
+      if (current !== undefined)
+        assert.equal(
+          field.sameAs,
+          current,
+          `${path} ${name}: declare sameAs on a legacy field name, or it bypasses the constraints of policies`,
+        );
       if (field.in === 'path' && /lowercased|case-insensitive/.test(field.description))
-        assert.ok(field.compared, `${path} ${name}`);
+        assert.ok(
+          field.compared,
+          `${path} ${name}: declare compared on a case-insensitive field, or another spelling bypasses a deny rule`,
+        );
     }
   }
 });

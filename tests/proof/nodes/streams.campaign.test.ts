@@ -65,7 +65,13 @@ const UPLOADS: Readonly<Record<string, { file: keyof Way['files']; undo?(reply: 
   [ORDINARY]: { file: 'json' },
 };
 
-const fileOf = ({ files, path }: Way) => files[UPLOADS[path]?.file ?? assert.fail(`${path} has no case`)];
+const fileOf = ({ files, path }: Way) =>
+  files[
+    UPLOADS[path]?.file ??
+      assert.fail(
+        `${path} declares an upload, so it needs a line in server/src/snapshot/upload.ts and a case in UPLOADS`,
+      )
+  ];
 const firstHalf = (way: Way) => fileOf(way).subarray(0, fileOf(way).length >> 1);
 const secondHalf = (way: Way) => fileOf(way).subarray(fileOf(way).length >> 1);
 

@@ -76,24 +76,28 @@ async function company() {
 
 test('only these endpoints below sys/ answer in a namespace', async () => {
   const open = CELLS.filter(({ endpoint }) => endpoint.inNamespaces).map(({ endpoint }) => endpoint.path);
-  assert.deepEqual([...new Set(open.map((path) => path.split('/')[0]))].sort(), [
-    ...['auth', 'capabilities', 'capabilities-accessor', 'capabilities-self', 'events', 'health'],
-    ...['import', 'internal'],
-    ...['leader', 'leases', 'locked-users', 'mfa', 'mounts', 'namespaces', 'plugins', 'policies', 'policy'],
-    ...[
-      'quotas',
-      'recovery',
-      'remount',
-      'renew',
-      'revoke',
-      'revoke-force',
-      'revoke-prefix',
-      'seal-status',
-      'search',
-      'tools',
+  assert.deepEqual(
+    [...new Set(open.map((path) => path.split('/')[0]))].sort(),
+    [
+      ...['auth', 'capabilities', 'capabilities-accessor', 'capabilities-self', 'events', 'health'],
+      ...['import', 'internal'],
+      ...['leader', 'leases', 'locked-users', 'mfa', 'mounts', 'namespaces', 'plugins', 'policies', 'policy'],
+      ...[
+        'quotas',
+        'recovery',
+        'remount',
+        'renew',
+        'revoke',
+        'revoke-force',
+        'revoke-prefix',
+        'seal-status',
+        'search',
+        'tools',
+      ],
+      'wrapping',
     ],
-    'wrapping',
-  ]);
+    'the handler of an endpoint with inNamespaces uses only tx, never core.store, and resolves the stored path of a token, lease or quota with findMountInCluster; then add its path here',
+  );
   const { site, red } = await company();
   const before = await entriesOf(site);
   for (const cell of CELLS.filter(({ endpoint }) => endpoint.backend === 'sys' && !endpoint.inNamespaces)) {

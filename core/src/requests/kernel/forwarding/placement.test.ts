@@ -27,7 +27,11 @@ test('every write of sys/ that may change stored data declares where it runs on 
       !/^(?:replication|storage)\//.test(endpoint.path) &&
       declaration.onPerformanceSecondary === undefined,
   );
-  assert.deepEqual(namesOf(unclassified), []);
+  assert.deepEqual(
+    namesOf(unclassified),
+    [],
+    'declare onPerformanceSecondary on these operations; Placement in api/src/endpoint.ts explains the values',
+  );
 });
 
 test("nothing that acts on the primary's own cluster, tokens or leases is forwarded", () => {
@@ -37,7 +41,11 @@ test("nothing that acts on the primary's own cluster, tokens or leases is forwar
     ({ name, declaration, placement }) =>
       placement !== 'local' && (declaration.outsideTransaction || (placement !== 'refuse' && own.test(name))),
   );
-  assert.deepEqual(namesOf(wrong), []);
+  assert.deepEqual(
+    namesOf(wrong),
+    [],
+    'declare onPerformanceSecondary as local or refuse on these operations',
+  );
 });
 
 test('a forwarded operation of sys/ or identity/ that names a mount says which', () => {
@@ -47,5 +55,9 @@ test('a forwarded operation of sys/ or identity/ that names a mount says which',
       : backend === 'identity' && 'mount_accessor' in fields;
   const forwarded = OPERATIONS.filter((one) => one.placement === 'forward' && namesMount(one));
   assert.ok(forwarded.length > 20);
-  assert.deepEqual(namesOf(forwarded.filter(({ hasSubject }) => !hasSubject)), []);
+  assert.deepEqual(
+    namesOf(forwarded.filter(({ hasSubject }) => !hasSubject)),
+    [],
+    'wrap these routes in withSubject of model/logical/context.ts, so that the primary can apply its paths filter',
+  );
 });

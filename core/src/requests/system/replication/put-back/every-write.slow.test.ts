@@ -78,7 +78,7 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
   assert.deepEqual(
     writing.filter(({ kind }) => !kinds.has(kind)).map(({ line }) => line),
     [],
-    'add a step to testing/every-write.ts, or a reason to testing/unwritten.ts',
+    'an endpoint that writes needs a step in core/src/requests/system/replication/testing/every-write.ts, which put-back, recovery and the release check run, or a reason in unwritten.ts beside it',
   );
 
   await a.vault.core.replication.storeOperationToken('hvs.reader');
