@@ -39,7 +39,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'filling-mixes-up-hashes',
-    file: 'storage/ledger/copy/filling.ts',
+    file: 'storage/ledger/copy/bulk-load.ts',
     find: 'const valueHash = sorted.entries.subarray(at + HASH_BYTES, at + ENTRY_BYTES);',
     replace: 'const valueHash = keyHash;',
     breaks: 'an initial sync writes index rows that do not match its data',
@@ -204,7 +204,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'damage-is-not-repaired',
-    file: 'storage/ledger/integrity/heal.ts',
+    file: 'storage/ledger/integrity/repair-entries.ts',
     find: "if (draft.entries.size > 0) await machine.write(draft, 'new', machine.locally);",
     replace: '',
     breaks: 'a damaged entry stays although an intact copy was fetched',

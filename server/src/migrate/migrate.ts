@@ -1,7 +1,7 @@
 /** `operator migrate`: moves everything from one storage to another while no server runs. */
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { type Copied, type CopyStep, copyStorage } from '@holdfast/core/storage/ledger/copy/migration';
+import { type CopyResult, type CopyStep, copyStorage } from '@holdfast/core/storage/ledger/copy/migration';
 import { commandEnv } from '../process/command-env.ts';
 import { createLog, streamSink } from '../process/log.ts';
 import { parseLogLevel } from '../process/log-line.ts';
@@ -24,7 +24,7 @@ export type MigrationOptions = {
 };
 
 /** Throws ConfigError for mistakes in the file, and Fault for all that stands in the way of the move. */
-export async function migrate(options: MigrationOptions): Promise<Copied> {
+export async function migrate(options: MigrationOptions): Promise<CopyResult> {
   const { source, destination, warnings } = loadMigration(options.configPath, options.environment);
   const level = parseLogLevel(options.logLevel || 'info');
   if (level === undefined) throw new Fault(`unknown log level "${options.logLevel}"`);

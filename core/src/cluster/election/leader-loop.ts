@@ -10,7 +10,7 @@ import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Log, Signal } from '../../base/env.ts';
 import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
-import type { OwnMemory } from '../../storage/ledger/commit/own-memory.ts';
+import type { RecentOwnWrites } from '../../storage/ledger/commit/recent-own-writes.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Lease } from '../lease/lease.ts';
 import { type ClusterParts, type Election, isSealed } from './election.ts';
@@ -29,7 +29,7 @@ export type LeaderLoopDeps = ClusterParts & {
 type Term = {
   readonly lease: Lease;
   readonly init?: InitRequest | undefined;
-  readonly own?: OwnMemory | undefined;
+  readonly own?: RecentOwnWrites | undefined;
 };
 
 /** How long a node whose takeover failed leaves the lease to others, ms. */
@@ -155,7 +155,7 @@ export class LeaderLoop {
     }
   }
 
-  async #serve(leading: Leading, own: OwnMemory | undefined, signal: Signal): Promise<void> {
+  async #serve(leading: Leading, own: RecentOwnWrites | undefined, signal: Signal): Promise<void> {
     const { leadership } = leading;
     const shutDown = () => leadership.end('resigning', SHUTTING_DOWN);
     if (signal.aborted) shutDown();
@@ -176,7 +176,7 @@ export class LeaderLoop {
     this.#log.write(REQUESTED.has(reason) ? 'info' : 'warn', 'this node is no longer active', { reason });
   }
 
-  async #takeOver(leading: Leading, own: OwnMemory | undefined, signal: Signal): Promise<void> {
+  async #takeOver(leading: Leading, own: RecentOwnWrites | undefined, signal: Signal): Promise<void> {
     const { storage, membership } = this.#deps;
     const { instance, leadership } = leading;
     const continues = membership.servedUntilNow();

@@ -6,7 +6,7 @@ import type { Env, Signal } from '../../base/env.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { Content } from '../../storage/ledger/content.ts';
 import { readableValue } from '../../storage/ledger/copy/fetch.ts';
-import { heal } from '../../storage/ledger/integrity/heal.ts';
+import { repairEntries } from '../../storage/ledger/integrity/repair-entries.ts';
 import { verify } from '../../storage/ledger/integrity/verify.ts';
 import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { Copier } from './copier.ts';
@@ -94,7 +94,7 @@ async function healFromFiles(machine: StateMachine, content: Content, signal: Si
   for (const { key } of machine.integrity.findings()) {
     if (key === undefined) continue;
     const value = await readableValue({ engine: machine.engine, content }, key);
-    if (value !== undefined) healed += await orAborted(heal(machine, [{ key, value }]), signal);
+    if (value !== undefined) healed += await orAborted(repairEntries(machine, [{ key, value }]), signal);
   }
   return healed;
 }

@@ -2,15 +2,15 @@
  * After a Merkle sync, a secondary asks its primary to verify its own data. Each ping names the request by a number, and
  * pongs repeat it once a check that began afterwards has passed. Older versions send neither, so nothing counts as verified.
  */
-import type { Integrity, Passed } from '../../storage/ledger/integrity/integrity.ts';
+import type { Integrity, PassedCheck } from '../../storage/ledger/integrity/integrity.ts';
 import type { Field } from '../link/frames/fields.ts';
 
-export type Verified = Passed & { readonly request: number };
+export type Verified = PassedCheck & { readonly request: number };
 
 /** The primary's side, for one connection. */
 export class VerificationRequests {
   readonly #integrity: Integrity;
-  #last: { readonly request: number; readonly passed: () => Passed | undefined } | undefined;
+  #last: { readonly request: number; readonly passed: () => PassedCheck | undefined } | undefined;
 
   constructor(integrity: Integrity) {
     this.#integrity = integrity;

@@ -1,4 +1,4 @@
-/** The durable content of one generation. It never changes: a draft (`draft.ts`) gives the next one. */
+/** The durable content of one generation. It is immutable: a draft (`draft.ts`) produces the next one. */
 
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import { slabBytes } from '../../base/slab.ts';
@@ -17,7 +17,7 @@ export type Content<B extends Backing = Backing> = {
   /** Index of the oldest retained WAL entry. */
   readonly oldest: number;
   readonly repairing: boolean;
-  /** The index did not fit the head when the ledger was opened, and nothing has repaired it since. */
+  /** The Merkle index did not match the head when the ledger was opened, and has not been repaired since. */
   readonly damaged: boolean;
   readonly shared: Trie<B>;
   readonly local: Trie<B>;

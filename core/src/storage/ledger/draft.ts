@@ -1,6 +1,6 @@
 /**
- * Changes on top of a content. An `IndexDraft` gives the next content, which is enough where the rows are stored already. A `Draft`
- * also collects the rows of one engine commit, and what its listeners hear.
+ * Pending changes on top of a `Content`. An `IndexDraft` produces the next content, which is enough where the rows are stored
+ * already. A `Draft` also collects the rows of one engine commit, and the changes to report to listeners.
  *
  * Invariants
  *   R5  Every replicated write changes the Merkle index in the same call.
@@ -21,9 +21,9 @@ import { IndexChanges } from './merkle/index-changes.ts';
 import { type Backing, TrieEdit } from './merkle/trie.ts';
 import type { WalEntry } from './wal/record.ts';
 
-/** What the stored form of a Merkle index does for each write. */
+/** The hooks that the stored form of a Merkle index gets for each write. */
 export interface IndexWriter {
-  /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
+  /** Called before an entry is written or deleted. `newKey` is its key, unless the index already has it. */
   note(keyHash: Bytes, newKey: Bytes | undefined): void;
   /** The row that must be in the same commit as the entry, if any. */
   rowOf(keyClass: ReplicatedClass, key: Bytes, keyHash: Bytes, valueHash?: Bytes): Write | undefined;
@@ -61,7 +61,7 @@ export class IndexDraft<B extends Backing = Backing> {
     return this.base.epochs;
   }
 
-  /** Without `digest`, its Merkle root would hold up others. */
+  /** Whether computing its Merkle root without `digest` would block other work for too long. */
   get isLarge(): boolean {
     return this.changes > HASHED_AT_ONCE_MAX;
   }
@@ -128,12 +128,12 @@ export class Draft<B extends Backing = Backing> extends IndexDraft<B> {
   readonly records: EncodedRecord[] = [];
   /** The last write of each key. */
   readonly entries: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
-  /** Those below `own/`, which are in no WAL entry. */
+  /** The writes below `own/`, which are in no WAL entry. */
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   readonly indexChanges: IndexChanges = new IndexChanges();
-  /** Set where its writes alone do not say which room it may take, as for WAL entries that were acknowledged. */
+  /** Its priority on a nearly full disk, where the writes alone do not determine it, as for WAL entries that were acknowledged. */
   need: SpacePriority | undefined;
-  /** Of the rows so far. */
+  /** Size of the rows so far. */
   bytes = 0;
   readonly #index: IndexWriter;
   readonly #logRows: Write[] = [];
@@ -151,8 +151,11 @@ export class Draft<B extends Backing = Backing> extends IndexDraft<B> {
     return this.#growth <= 0;
   }
 
-  /** Whether so much more fits in the same commit. A write takes a data row, an index row and its part of the WAL entry. */
-  hasRoom(limits: StorageEngine['limits'], writes: number, bytes: number): boolean {
+  /**
+   * Whether this many more writes and bytes fit in the same commit. A write takes a data row, an index row and its part of the
+   * WAL entry.
+   */
+  hasCapacity(limits: StorageEngine['limits'], writes: number, bytes: number): boolean {
     const rows = this.entries.size + this.#logRows.length + this.#otherRows.size + 2 * writes + 8;
     return rows <= limits.batchWritesMax && this.bytes + 4 * (bytes + 512) <= limits.batchBytesMax;
   }
@@ -189,7 +192,7 @@ export class Draft<B extends Backing = Backing> extends IndexDraft<B> {
     this.records.push(encoded);
   }
 
-  /** Sets a row of this generation that is no entry's. */
+  /** Sets a row of this generation that does not belong to an entry. */
   row(key: Key, value: Bytes | undefined): void {
     this.#otherRows.set(key, value);
     this.bytes += key.length + (value?.length ?? 0);

@@ -10,7 +10,7 @@ import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import type { Content } from './content.ts';
 import { sweepLog } from './copy/repair.ts';
-import type { Generations, Loaded } from './layout/generations.ts';
+import type { Generations, LoadedGeneration } from './layout/generations.ts';
 import type { Upkeep } from './layout/layout.ts';
 import type { Ledger } from './ledger.ts';
 import type { Generation, IndexStore } from './merkle/index-store.ts';
@@ -24,7 +24,7 @@ import { StoredLog } from './wal/stored-log.ts';
 const SWEEP_FAILED = 'could not delete old rows; the next start retries';
 
 export class EngineLedger<Index extends IndexStore = IndexStore> {
-  /** What its consumers get. */
+  /** The interface that its consumers get. */
   readonly parts: Ledger;
   readonly #machine: StateMachine<Index>;
   readonly #generations: Generations<Index>;
@@ -36,9 +36,9 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   readonly #staged = new WeakMap<Ledger, EngineLedger<Index>>();
   readonly #pending = new Set<Ledger>();
   readonly #sweeps = new Mutex();
-  /** Whatever reads the stored index waits for it. */
+  /** The running rewrite of the stored index. Whatever reads the stored index waits for it. */
   #indexRepair: Promise<void> | undefined;
-  /** Its generation is another ledger's now. */
+  /** Set once another ledger has adopted its generation. */
   #isAdopted = false;
 
   constructor(machine: StateMachine<Index>, generations: Generations<Index>, { isFillable = false } = {}) {
@@ -62,17 +62,17 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     };
   }
 
-  /** Finishes what the last run has left. */
-  async recover({ staleIndex }: Loaded<Index>): Promise<void> {
+  /** Finishes the work that the last process left behind. */
+  async recover({ staleIndex }: LoadedGeneration<Index>): Promise<void> {
     if (staleIndex) await this.repairStaleIndex();
     await this.#upkeep.inbox?.recover();
     this.sweep();
   }
 
-  /** The only writer has nobody to follow. */
+  /** A sole writer has no other node to follow. */
   async follow(): Promise<void> {}
 
-  /** What a replaced or discarded generation has left is deleted first. */
+  /** First deletes what replaced or discarded generations have left. */
   async compact(): Promise<boolean> {
     await this.#sweepAll();
     return this.#upkeep.compact();
@@ -95,7 +95,10 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     );
   }
 
-  /** Goes on with the generation that `commit` makes the current one, and deletes the old. Only for work that runs in `exclusive`. */
+  /**
+   * Switches to the generation that `commit` makes the current one, and deletes the old one. Only for work that runs in
+   * `exclusive`.
+   */
   async replace(next: Generation<Index>, commit: () => Promise<void>): Promise<void> {
     // Other nodes may see the swap before this one learns of it, so the ledger is not idle meanwhile.
     this.#machine.nextSequence();
@@ -146,13 +149,13 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     void this.#scope.end();
     await this.#upkeep.inbox?.close();
     await this.#scope.end();
-    // A shared store may be out of reach, and its next writer must not wait for that.
+    // A shared store may be unreachable, and its next writer must not wait for that.
     if (this.#machine.catchUp === undefined) await this.#machine.settled();
     await this.#upkeep.stop({ checkpoint });
     this.#machine.fail(new Fault('the ledger is closed'));
   }
 
-  /** After `stop`, where the process goes on with the same store. */
+  /** Call it after `stop`, if the process continues with the same store. */
   protected async discardAllStaged(): Promise<void> {
     for (const staged of this.#pending) await this.#discard(staged);
   }

@@ -8,7 +8,7 @@ export type LedgerEnv = {
   readonly crypto: Crypto;
   readonly log: Log;
   readonly metrics: Metrics;
-  /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
+  /** For yielding between the steps of a large WAL entry. An offline tool blocks no requests, and needs no timers. */
   readonly timers?: Partial<Timers>;
   readonly budget?: Env['budget'];
   readonly jobs?: Env['jobs'];

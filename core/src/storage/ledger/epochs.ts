@@ -1,6 +1,6 @@
 /**
- * The history of epochs. It lives in one entry, so that it travels with the data and every follower has it;
- * only a record that opens an epoch writes it.
+ * The history of epochs. It is stored in one entry, so that it is replicated with the data. Only a WAL entry that opens an epoch
+ * writes it.
  */
 import { type Bytes, text, toHex, utf8 } from '../../base/bytes.ts';
 import type { Entropy } from '../../base/env.ts';
@@ -10,12 +10,15 @@ import type { Epoch, Position } from './ledger.ts';
 
 export const EPOCHS_KEY = 'shared/core/epochs';
 
-/** Most epochs in a history: a promotion a day for a century is less. */
+/** The maximum length of a history: more than one promotion a day for a century. */
 const EPOCHS_MAX = 50_000;
 const HEX_ID = /^[0-9a-f]{32}$/;
 const HEX_HASH = /^[0-9a-f]{64}$/;
 
-/** The epoch that follows `history`, and any with the counter `above`, when `clusterId` begins to reign behind `head`. */
+/**
+ * Returns the epoch in which `clusterId` becomes primary after `head`. Its counter is higher than those in `history`, and than
+ * `above`.
+ */
 export function nextEpoch(
   history: readonly Epoch[],
   head: Position,
@@ -48,7 +51,7 @@ export function encodeEpochs(history: readonly Epoch[]): Bytes {
   );
 }
 
-/** Throws Fault when `bytes` hold no history: it may come from a peer. */
+/** Throws Fault if `bytes`, which may come from a peer, are not a valid history. */
 export function decodeEpochs(bytes: Bytes): readonly Epoch[] {
   let list: unknown;
   try {
@@ -68,7 +71,7 @@ export function decodeEpochs(bytes: Bytes): readonly Epoch[] {
   });
 }
 
-/** The same for the entry of this node's storage. */
+/** Like `decodeEpochs`, for the entry in this node's storage. */
 export function storedEpochs(bytes: Bytes): readonly Epoch[] {
   try {
     return decodeEpochs(bytes);
@@ -77,7 +80,7 @@ export function storedEpochs(bytes: Bytes): readonly Epoch[] {
   }
 }
 
-/** Whether `next` is `history` and one epoch more, which begins behind `head`. */
+/** Whether `next` is `history` plus one epoch that begins right after `head`. */
 export function extendsHistory(history: readonly Epoch[], next: readonly Epoch[], head: Position): boolean {
   const opened = next.at(-1);
   return (

@@ -39,7 +39,7 @@ export type Feature =
   | 'rate-limit-scopes'
   | 'root-key-rotation';
 
-/** Those that this version supports. */
+/** The features that this version supports. */
 export const FEATURES: readonly Feature[] = [
   'adopted-recovery-keys',
   'closed-items',
@@ -74,7 +74,7 @@ export const FEATURES: readonly Feature[] = [
   'root-key-rotation',
 ];
 
-/** The data has moved to Vault or OpenBao, so this cluster serves no client, and rotates and revokes nothing. */
+/** Whether the data has been exported to Vault or OpenBao. This cluster then serves no client, and rotates and revokes nothing. */
 export function isExported(ledger: { features(): Features }): boolean {
   return ledger.features().includes('local-exported');
 }
@@ -88,7 +88,10 @@ export const FEATURE_FOLDERS: readonly Key[] = [FEATURES_PREFIX, LOCAL_PREFIX];
 /** Sorted names. A newer version may have stored some that are no `Feature`. */
 export type Features = readonly string[];
 
-/** Its data is below `local/`, so a performance secondary starts it by itself, and the other clusters of the set need not know it. */
+/**
+ * Whether the feature's data is below `local/`. A performance secondary then starts using it by itself, and the other clusters of
+ * the set need not support it.
+ */
 export function isLocalFeature(feature: string): boolean {
   return feature.startsWith('local-');
 }
@@ -110,7 +113,7 @@ export function unsupported(used: Features, supported: Features): Features {
   return used.filter((name) => !supported.includes(name));
 }
 
-/** The same for a performance secondary. */
+/** Like `unsupported`, for a performance secondary. */
 export function unsupportedInSet(used: Features, supported: Features): Features {
   return unsupported(used, supported).filter((name) => !isLocalFeature(name));
 }

@@ -5,7 +5,7 @@ import { sameValue } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { FencingToken, Key } from '../engine/engine.ts';
 import { StorageFollower } from './apply/from-shared-storage.ts';
-import type { OwnMemory } from './commit/own-memory.ts';
+import type { RecentOwnWrites } from './commit/recent-own-writes.ts';
 import { EngineLedger } from './engine-ledger.ts';
 import type { Generations } from './layout/generations.ts';
 import type { IndexRows } from './merkle/index-rows.ts';
@@ -49,7 +49,7 @@ export class SharedLedger extends EngineLedger<IndexRows> {
     return values;
   }
 
-  async #write(fence: FencingToken, before?: OwnMemory): Promise<boolean> {
+  async #write(fence: FencingToken, before?: RecentOwnWrites): Promise<boolean> {
     const machine = this.#machine;
     const staleIndex = await machine.exclusive(async () => {
       await this.#follower.follow();
@@ -89,7 +89,7 @@ export class SharedLedger extends EngineLedger<IndexRows> {
   }
 
   /** Nobody else has written since: what differs was lost. */
-  async #putBackOwn(before: OwnMemory): Promise<void> {
+  async #putBackOwn(before: RecentOwnWrites): Promise<void> {
     const tx = this.parts.begin();
     for (const [key, value] of before.all()) {
       if (sameValue(await tx.get(key), value)) continue;

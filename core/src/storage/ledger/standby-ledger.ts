@@ -1,7 +1,7 @@
 /** The ledger of one node of a cluster: it follows the active node until this node is to write. */
 import type { Bytes } from '../../base/bytes.ts';
 import type { FencingToken, Key } from '../engine/engine.ts';
-import type { OwnMemory } from './commit/own-memory.ts';
+import type { RecentOwnWrites } from './commit/recent-own-writes.ts';
 import type { Content } from './content.ts';
 import type { EncodedRecord, Ledger } from './ledger.ts';
 import type { LogTail } from './wal/log-tail.ts';
@@ -12,7 +12,7 @@ export type Seen = {
   readonly tail: LogTail;
   readonly missing: readonly EncodedRecord[];
   /** What the ledger wrote last below own/. */
-  readonly own: OwnMemory;
+  readonly own: RecentOwnWrites;
   readonly staleIndex: boolean;
   readonly takeoversToDecline: number;
 };
@@ -30,7 +30,7 @@ export interface StandbyLedger extends Ledger {
    * had lost anything, be it put back or not. `own` is what this node wrote last below own/, when no other node has written
    * since.
    */
-  write(fence: FencingToken, own?: OwnMemory): Promise<boolean>;
+  write(fence: FencingToken, own?: RecentOwnWrites): Promise<boolean>;
   /** What the next ledger over the same store may begin with, when this one is closed. Only a shared storage has it. */
   seen(): Seen | undefined;
 }

@@ -17,7 +17,7 @@ import { Fault, NotActive } from '../../base/refusal.ts';
 import type { FencingToken, Key, SpacePriority, StorageEngine, Write } from '../engine/engine.ts';
 import { FencedError, NoFreeSpace } from '../engine/engine.ts';
 import { IndexedKeys } from './commit/indexed-keys.ts';
-import { OwnMemory } from './commit/own-memory.ts';
+import { RecentOwnWrites } from './commit/recent-own-writes.ts';
 import { RecentWrites } from './commit/recent-writes.ts';
 import type { Content } from './content.ts';
 import { Draft } from './draft.ts';
@@ -63,7 +63,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   readonly recent: RecentWrites = new RecentWrites();
   readonly integrity: Integrity = new Integrity(this);
   readonly indexed: IndexedKeys = new IndexedKeys();
-  readonly own: OwnMemory = new OwnMemory();
+  readonly own: RecentOwnWrites = new RecentOwnWrites();
   /**
    * Where nodes share the store: while another one writes, the store may be ahead of what is known here, and this brings
    * it here. While this one writes the store may have lost what it wrote: then this throws, and ends all writing.

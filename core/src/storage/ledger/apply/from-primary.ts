@@ -123,8 +123,8 @@ async function store(
 
 function fits({ engine }: StateMachine, draft: Draft, change: Change): boolean {
   return 'key' in change
-    ? draft.hasRoom(engine.limits, 1, opBytesMax(change))
-    : draft.hasRoom(engine.limits, change.record.ops.length, change.encoded.bytes.length);
+    ? draft.hasCapacity(engine.limits, 1, opBytesMax(change))
+    : draft.hasCapacity(engine.limits, change.record.ops.length, change.encoded.bytes.length);
 }
 
 function refuse(mismatch: Divergence): never {

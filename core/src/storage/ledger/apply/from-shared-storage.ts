@@ -28,22 +28,26 @@ import { storedBatches, storedHashAt, unbroken, unlessDivergence } from '../wal/
 import { applyCommit, type RootCheck } from './apply-commit.ts';
 import { readTrie, replayedTrie } from './from-own-wal.ts';
 
-/** Loads that a writer who replaces all data again and again can make useless, until the caller hears of it. */
+/** Attempts to load the data before the caller gets an error. A writer that keeps replacing all data can invalidate each of them. */
 const ATTEMPTS_MAX = 16;
-/** About one a second. After these, damaged data is better than none. */
+/** Takeovers that a node with damaged data declines, about one a second. After these, damaged data is better than none. */
 const DECLINED_TAKEOVERS_MAX = 30;
 
 type Stored = { readonly rows: RowKeys; readonly document: HeadDocument };
 
+/** Keeps a standby node's state machine at the head that the active node has stored. */
 export class StorageFollower {
   /** The index rows were found wrong. Only a writer can repair them. */
   staleIndex: boolean;
-  /** As the writer, this node would replace the stored Merkle root with that of its damaged copy. Another may have an intact one. */
+  /**
+   * How many more takeovers to decline. As the writer, this node would replace the stored Merkle root with that of its damaged
+   * copy, while another node may have an intact one.
+   */
   takeoversToDecline: number;
   readonly #machine: StateMachine<IndexRows>;
   /** WAL entries that were durable once and that the store lacks now, in order. */
   #missing: readonly EncodedRecord[];
-  /** The last epoch of WAL entries that are lost for good. */
+  /** The last epoch in which WAL entries were permanently lost. */
   #lostIn = -1;
 
   constructor(machine: StateMachine<IndexRows>, seen?: Seen) {
@@ -53,7 +57,7 @@ export class StorageFollower {
     this.takeoversToDecline = seen?.takeoversToDecline ?? 0;
   }
 
-  /** Whether WAL entries were lost for good, and no epoch has begun since by which secondaries could notice it. */
+  /** Whether WAL entries were permanently lost, and no epoch has begun since by which secondaries could notice it. */
   get hasLost(): boolean {
     return this.#machine.content.head.epoch.counter <= this.#lostIn;
   }
@@ -80,10 +84,10 @@ export class StorageFollower {
         return;
       }
       const isForward = known && head.index > content.head.index;
-      // A busy writer is ahead again by now, and would be at every further look.
+      // A busy writer is ahead again by now, and would be at every further check.
       if (isForward && (await this.#goForward(stored).catch(unlessDivergence))) return;
       if (known && !isForward && (await this.#goBack(stored))) continue;
-      if (known) await this.#tellReplaced(stored);
+      if (known) await this.#reportReplaced(stored);
       const loaded = await this.#load(stored);
       if (loaded === undefined) continue;
       machine.replace({ content: loaded, index: machine.index.of(loaded.rows) });
@@ -106,12 +110,12 @@ export class StorageFollower {
   }
 
   /**
-   * For the ledger that writes: ends that when the store holds another state than it wrote. It lacks the last commits, as
-   * after a failover behind a pooler, or another node has taken over, and no commit of ours has met its fence yet.
+   * On the writing ledger: stops writing if the store's state differs from what this node wrote. Either the store lacks the last
+   * commits, as after a failover behind a pooler, or another node has taken over and none of our commits has hit its fence yet.
    */
   compare(): Promise<void> {
     const machine = this.#machine;
-    // No commit of ours is under way in here: the store shows the state that is known, or it is not ours.
+    // None of our commits is in progress here, so the store either shows the known state or is no longer ours.
     return machine.exclusive(async () => {
       const { head, rows } = machine.content;
       const stored = await this.#stored();
@@ -141,7 +145,10 @@ export class StorageFollower {
     return isAt(machine.content.head, head) && (machine.content.damaged || root === 'matches');
   }
 
-  /** Takes the index back to a stored head that lies behind ours on the same chain. False when it does not. */
+  /**
+   * Rolls the Merkle index back to a stored head that is earlier than ours on the same chain. Returns false if it is not on the
+   * chain.
+   */
   async #goBack({ rows, document }: Stored): Promise<boolean> {
     const machine = this.#machine;
     const { content, sha256 } = machine;
@@ -171,10 +178,10 @@ export class StorageFollower {
   }
 
   /**
-   * Says which of our WAL entries are gone from a WAL that we once shared. One that begins anew, as after a repair, shares
-   * none with ours.
+   * Logs which of our WAL entries are missing from a WAL that we once shared. A WAL that restarts, as after a repair, shares none
+   * with ours.
    */
-  async #tellReplaced({ rows }: Stored): Promise<void> {
+  async #reportReplaced({ rows }: Stored): Promise<void> {
     const { tail, content } = this.#machine;
     const replaced: EncodedRecord[] = [];
     for (let { index, hash } = content.head; index > 0; index--) {
@@ -198,12 +205,15 @@ export class StorageFollower {
     return this.#missing;
   }
 
-  /** They are durable again. */
+  /** Records that the missing WAL entries are durable again. */
   hasPutBack(): void {
     this.#missing = [];
   }
 
-  /** What another node has put back is missing no more; where it wrote something else, ours is lost. */
+  /**
+   * Updates the missing WAL entries. Those that another node has put back are no longer missing; where it wrote something else,
+   * ours are lost.
+   */
   #compareMissing(applied: readonly EncodedRecord[]): void {
     for (const encoded of applied) {
       const [first, ...rest] = this.#missing;
@@ -213,7 +223,7 @@ export class StorageFollower {
     }
   }
 
-  /** The missing WAL entries cannot be put back: says so. */
+  /** Reports that the missing WAL entries cannot be put back. */
   #giveUp(): void {
     const [first] = this.#missing;
     const last = this.#missing.at(-1);
@@ -238,12 +248,13 @@ export class StorageFollower {
     const { rows, document } = stored;
     const { head, oldest, repairing, damaged } = document;
     const empty = { ...emptyContent(rows.generation, sha256), features: featuresIn(document) };
-    // No index describes data that is being repaired: nothing is known of it until that has ended.
+    // No index describes data that is being repaired, so nothing is known about it until the repair ends.
     if (repairing) return { ...empty, head, oldest, repairing, damaged, epochs: await this.#epochs(rows) };
     const read = (keyClass: ReplicatedClass) =>
       readTrie(engine, { rows, oldest, head }, keyClass, env, (trie) => this.#mayFit(stored, keyClass, trie));
     const [shared, local] = [await read('shared'), await read('local')];
-    // Rows that changed meanwhile are as new as they were when they were read. The WAL entries since say how all of them are.
+    // A row that changed during the scan has the value of the moment when it was read. Replaying the WAL entries since then makes
+    // all rows consistent.
     const base = { ...empty, head, shared: shared.trie, local: local.trie, epochs: await this.#epochs(rows) };
     const draft = new IndexDraft(base, sha256);
     const after = await this.#stored();
@@ -256,14 +267,14 @@ export class StorageFollower {
     const check = await applyCommit(draft, since, paceOf(env)).catch(unlessDivergence);
     if (check === undefined) return undefined;
     const whole = check === 'matches';
-    // Both tries did fit a moment ago, so the writer has rebuilt its index since.
+    // Both tries matched a moment ago, so the writer has rebuilt its index since.
     if (!whole && shared.kind !== 'damaged' && local.kind !== 'damaged') return undefined;
     this.takeoversToDecline = whole ? 0 : DECLINED_TAKEOVERS_MAX;
     this.staleIndex = shared.kind !== 'current' || local.kind !== 'current';
     return { ...draft.content(), oldest: after.document.oldest, damaged: after.document.damaged || !whole };
   }
 
-  /** Whether `trie`, which was read since `stored`, leads to the head of now. True also if the load must start again anyway. */
+  /** Whether `trie`, which was read after `stored`, leads to the current head. Also true if the load must restart anyway. */
   async #mayFit(
     { rows, document }: Stored,
     keyClass: ReplicatedClass,
@@ -284,7 +295,7 @@ export class StorageFollower {
     return since === undefined || toHex(since.root) === head[`${keyClass}Root`];
   }
 
-  /** The last WAL entries, back to a damaged one: whoever remembers them can put them back. */
+  /** Reads the newest WAL entries, back to the first damaged one. A node that remembers them can put them back. */
   async #newest({ rows, head, oldest, repairing }: Content): Promise<readonly EncodedRecord[]> {
     if (repairing || oldest > head.index) return [];
     const newest = await unbroken(this.#machine, rows, [oldest, head.index], { reverse: true });
@@ -299,7 +310,7 @@ export class StorageFollower {
       const rows = new RowKeys(generation);
       const document = await readHead(engine, rows, sha256);
       if (document !== undefined) return { rows, document };
-      // Another generation took its place between the two reads.
+      // Another generation replaced it between the two reads.
     }
     throw new Fault('the head row of the current generation is missing');
   }
@@ -310,7 +321,10 @@ export class StorageFollower {
   }
 }
 
-/** A resync or a forced reindex changes the data at one position. A damaged ledger has no root to compare. */
+/**
+ * Whether the head row describes `content`. A resync or a forced reindex changes the data at one position. A damaged ledger has
+ * no root to compare.
+ */
 function describes({ head }: HeadDocument, content: Content): boolean {
   return (
     isAt(content.head, head) && (content.damaged || content.repairing || content.head.root === head.root)

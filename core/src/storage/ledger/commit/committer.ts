@@ -1,6 +1,6 @@
 /**
- * Group commit: one engine commit for all transactions that wait when it begins. They are validated one after
- * the other, each against everything committed since it read, its neighbours in the group included.
+ * Group commit: one engine commit for all transactions that are waiting when it begins. They are validated in order, each against
+ * everything committed since its reads, including the earlier transactions of its group.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -17,17 +17,17 @@ import { type CommitResult, Conflict, type Epoch, type Inbox, type Op } from '..
 import { DamagedPage } from '../pages/pages.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { encodeRecord, opBytesMax } from '../wal/record.ts';
-import { Gathering } from './gathering.ts';
+import { CommitDelay } from './commit-delay.ts';
 import type { Transaction } from './transaction.ts';
 
-/** Entries of a large record that are placed before others may have a turn: some 3 ms. */
+/** Ops of a large WAL entry that are added to the draft before yielding: about 3 ms. */
 const STEP_OPS = 64;
 /** A Raft member holds several copies of a group until the log has it, and the log takes it in small parts anyway. */
 const MEMBER_GROUP_BYTES_MAX: number = 2 * 1024 * 1024;
 
 type Waiting = {
   readonly transaction: Transaction;
-  /** Opened by this transaction's record. */
+  /** The epoch that this transaction's WAL entry opens. */
   readonly epoch: Epoch | undefined;
   readonly passesFreeze: boolean;
   readonly resolve: (result: CommitResult) => void;
@@ -40,7 +40,7 @@ export class Committer {
   clock: Clock;
   readonly #machine: StateMachine;
   readonly #inbox: Inbox | undefined;
-  readonly #gathering: Gathering | undefined;
+  readonly #gathering: CommitDelay | undefined;
   #queue: Waiting[] = [];
   #draining = false;
   #frozen: Error | undefined;
@@ -49,7 +49,7 @@ export class Committer {
     this.clock = machine.env.clock;
     this.#inbox = inbox;
     this.#machine = machine;
-    this.#gathering = machine.membership && new Gathering(machine.env);
+    this.#gathering = machine.membership && new CommitDelay(machine.env);
   }
 
   commit(
@@ -65,7 +65,7 @@ export class Committer {
     });
   }
 
-  /** From now on transactions with replicated writes fail with `reason`; resolves when none is under way. */
+  /** Makes transactions with replicated writes fail with `reason` from now on. Resolves when none is in progress. */
   freeze(reason: Error): Promise<void> {
     this.#frozen = reason;
     this.onFreeze?.();
@@ -86,7 +86,7 @@ export class Committer {
       try {
         await this.#machine.exclusive(() => this.#commitGroup());
       } catch (error) {
-        // The group has been told; what still waits gets the same answer when nothing can be written any more.
+        // The group's transactions have been rejected. If the ledger can no longer write, the waiting ones get the same error.
         if (this.#machine.failure !== undefined) this.#rejectAll(error);
       }
     }
@@ -108,7 +108,7 @@ export class Committer {
       if (placed.length > 0 && !this.#fits(waiting, draft)) break;
       taken += 1;
       try {
-        // Not `inTurns`: a small transaction has no step, and is placed without an await.
+        // Not `runPaced`: a small transaction never yields, and is added without an await.
         const steps = this.#place(waiting, draft);
         let step = steps.next();
         for (; !step.done; step = steps.next()) await pace();
@@ -132,12 +132,12 @@ export class Committer {
       for (const { waiting } of placed) waiting.reject(error);
       throw error;
     } finally {
-      // Told only now: a transaction in conflict with its own group would otherwise run again too early.
+      // Rejected only now, because a transaction that conflicts with its own group would otherwise retry too early.
       for (const { waiting, error } of refused) waiting.reject(error);
     }
   }
 
-  /** Puts one transaction into the draft. Throws before it changes anything there, save for DamagedPage. */
+  /** Adds one transaction to the draft. Any error except DamagedPage is thrown before the draft changes. */
   *#place({ transaction, epoch, passesFreeze }: Waiting, draft: Draft): Steps<CommitResult> {
     const machine = this.#machine;
     const writes = [...transaction.writes];
@@ -160,7 +160,7 @@ export class Committer {
         throw new Refusal(503, 'this cluster has yet to apply WAL entries of its primary');
     }
     if (epoch !== undefined) assertFollows(epoch, draft);
-    // A sequence number without an engine commit would make all that is read afterwards count as changed.
+    // A sequence number without an engine commit would make all later reads count as changed.
     if (own.length + replicated.length === 0 && epoch === undefined) {
       return { position: draft.position, appended: false };
     }
@@ -198,7 +198,7 @@ export class Committer {
     if (isLarge) yield;
   }
 
-  /** A ledger's first record opens its first epoch, unless the caller does so. */
+  /** A ledger's first WAL entry opens its first epoch, unless the caller does so. */
   #firstEpoch(draft: Draft): Epoch | undefined {
     if (draft.epochs.length > 0) return undefined;
     const { entropy, clock } = this.#machine.env;
@@ -208,7 +208,7 @@ export class Committer {
   #fits({ transaction }: Waiting, draft: Draft): boolean {
     const { engine, membership } = this.#machine;
     const limits = membership ? { ...engine.limits, batchBytesMax: MEMBER_GROUP_BYTES_MAX } : engine.limits;
-    return draft.hasRoom(limits, transaction.writes.size, bytesMaxOf([...transaction.writes]));
+    return draft.hasCapacity(limits, transaction.writes.size, bytesMaxOf([...transaction.writes]));
   }
 
   #rejectAll(error: unknown): void {
@@ -222,7 +222,7 @@ function bytesMaxOf(writes: readonly (readonly [string, Op['value']])[]): number
   return writes.reduce((sum, [key, value]) => sum + opBytesMax({ key, value }), 0);
 }
 
-/** Own entries count separately: they are in no WAL entry, and the barrier adds its count of encryptions to some commits. */
+/** Entries below `own/` count separately: they are in no WAL entry, and the barrier adds its count of encryptions to some commits. */
 function assertSize(writes: readonly (readonly [string, Op['value']])[], own: number): void {
   if (Math.max(own, writes.length - own) > RECORD_OPS_MAX)
     throw new Refusal(413, 'the request writes too many entries');

@@ -1,11 +1,14 @@
-/** Keys that long listings have found in the Merkle index, and that were not written since. A lookup costs a hash, and often a page. */
+/**
+ * A cache of keys that long listings have found in the Merkle index, and that were not written since. It saves lookups, each of
+ * which costs a hash and often a page read.
+ */
 import type { Key } from '../../engine/engine.ts';
 
-/** Some 15,000 keys. In the embedded store their strings are those that the table remembers. */
+/** About 15,000 keys. In the embedded store their strings are shared with the table's cache of keys. */
 const BYTES_MAX: number = 2 * 1024 * 1024;
-/** In memory, besides the characters. */
+/** Memory of a key, besides its characters. */
 const KEY_BYTES = 64;
-/** When it is full, it starts anew after so many further keys. Until then a larger folder finds its first keys here. */
+/** A full cache is cleared after it has refused this many keys. Until then, a larger folder still finds its first keys here. */
 const REFUSED_MAX = 200_000;
 
 export class IndexedKeys {

@@ -1,6 +1,6 @@
 /**
- * Which keys were written since when, to find out whether what a transaction read has changed. Bounded: what
- * began before the oldest write still remembered counts as changed.
+ * Tracks which keys recent commits wrote, to detect whether a transaction's reads have changed. Memory is bounded: a read that is
+ * older than the oldest remembered write counts as changed.
  */
 import { RECENT_WRITES_MAX } from '../../../base/limits.ts';
 import { isWithin, type Key } from '../../engine/engine.ts';
@@ -8,7 +8,7 @@ import { compareKeys, lowerBound } from '../../engine/key-order.ts';
 
 type Written = { readonly sequence: number; readonly key: Key };
 
-/** The keys of one large commit. `set` is made when somebody asks: during a backlog nobody may. */
+/** The keys of one large commit. `set` is built on demand, because during a backlog there may be no lookups. */
 type Batch = { readonly sequence: number; readonly keys: readonly Key[]; set?: ReadonlySet<Key> };
 
 const BATCH_KEYS_MIN = 256;
@@ -21,7 +21,7 @@ export class RecentWrites {
   onNote: ((sequence: number, key: Key) => void) | undefined;
   readonly #max: number;
   readonly #last = new Map<Key, number>();
-  /** In order of sequence numbers; what stands before `#start` is forgotten. */
+  /** In order of sequence numbers. Elements before `#start` are forgotten. */
   #writes: Written[] = [];
   #start = 0;
   /** Oldest first, with a bound of their own. */

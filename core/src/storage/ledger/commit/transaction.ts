@@ -1,9 +1,8 @@
 /**
- * A transaction over the durable state: it remembers what it read and when, and what it will write.
+ * A transaction over the durable state. It records what it read and when, and buffers its writes.
  *
- * A read counts from the number of the last durable commit at the moment it began. The engine may already
- * show a commit that is newer; then the read counts as changed, which costs a needless rerun, never a wrong
- * answer.
+ * A read is dated with the number of the last durable commit when it began. The engine may already show a newer commit. The read
+ * then counts as changed, which costs a needless retry but never gives a wrong result.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';
@@ -27,11 +26,11 @@ import { DamagedPage } from '../pages/pages.ts';
 import type { StateMachine } from '../state-machine.ts';
 import type { ReadRange } from './recent-writes.ts';
 
-/** Reads of one key, while another node writes it again and again, before it counts as damaged. */
+/** How often a key that another node keeps writing is read again before it counts as damaged. */
 const READS_MAX = 8;
 /** Keys of a listing that are checked in one step. */
 const STEP_KEYS = 64;
-/** UTF-16 units; in UTF-8 at most three times as many bytes, which fits the length field of a record. */
+/** UTF-16 units; in UTF-8 at most three times as many bytes, which fits the length field of a WAL entry. */
 const KEY_LENGTH_MAX = 16_384;
 
 export class Transaction implements LedgerTransaction {
@@ -65,15 +64,15 @@ export class Transaction implements LedgerTransaction {
       } catch (error) {
         throw error instanceof DamagedData && keyClassOf(key) !== 'own' ? this.#damaged(key) : error;
       }
-      const isWhole = await this.#isWhole(key, value, sequence).catch(async (error: unknown) => {
+      const isIntact = await this.#isIntact(key, value, sequence).catch(async (error: unknown) => {
         if (machine.content.rows !== content.rows) return;
         if (!(error instanceof DamagedPage && machine.integrity.isSealed) || attempt >= READS_MAX)
           throw error;
         await machine.repairPages?.();
       });
-      // The pages are new, or another generation took its place meanwhile and the rows of this one are being deleted.
-      if (isWhole === undefined || machine.content.rows !== content.rows) continue;
-      if (isWhole) return value;
+      // The index pages are new, or another generation has replaced this one, whose rows are being deleted.
+      if (isIntact === undefined || machine.content.rows !== content.rows) continue;
+      if (isIntact) return value;
       const { catchUp } = machine;
       if (catchUp === undefined || attempt >= READS_MAX) throw this.#damaged(key);
       await catchUp();
@@ -111,7 +110,7 @@ export class Transaction implements LedgerTransaction {
         { ...rest, limit: range.limit - found.length },
       );
       found.push(...page.entries);
-      // A page cut short by its bytes is given out as it is.
+      // A page that was cut short by `bytesMax` is returned as it is.
       if (range.bytesMax !== undefined && found.length > 0) break;
       rest = page.rest;
     }
@@ -141,18 +140,18 @@ export class Transaction implements LedgerTransaction {
   }
 
   /** A replicated value that differs from its hash in the index is damaged, unless it was just written (R6). */
-  async #isWhole(key: Key, value: Bytes | undefined, sequence: number): Promise<boolean> {
+  async #isIntact(key: Key, value: Bytes | undefined, sequence: number): Promise<boolean> {
     const { content, recent, sha256, reads } = this.machine;
     const keyClass = keyClassOf(key);
     if (keyClass === undefined || keyClass === 'own' || recent.changed(key, sequence)) return true;
-    // What another node repairs is in no index that is known here.
+    // Data that another node is repairing is in no index that this node knows.
     if (reads && content.repairing) return true;
     const expected = await find(content[keyClass], sha256(slabUtf8(key)));
     if (expected === undefined || value === undefined) return expected === value;
     return equalConstantTime(expected, sha256(value));
   }
 
-  /** One read of the engine with our own writes merged in, and what is left of the range behind it. */
+  /** Reads one page from the engine and merges our own writes in. Also returns the rest of the range. */
   async #page(
     range: Range,
   ): Promise<{ readonly entries: readonly Entry[]; readonly rest: Range | undefined }> {
@@ -160,7 +159,7 @@ export class Transaction implements LedgerTransaction {
     const { rows } = content;
     const sequence = this.machine.sequence;
     const own = this.#ownWithin(range.from, range.to);
-    // Entries that this transaction deletes take places of the page: the engine is asked for as many more.
+    // Entries that this transaction deletes would use up the page's limit, so the engine is asked for that many more.
     const wanted = Math.min(range.limit + own.length, engine.limits.rangeEntriesMax);
     const page = await engine.range({
       ...range,
@@ -203,7 +202,7 @@ export class Transaction implements LedgerTransaction {
     }
   }
 
-  /** On a shared storage only the writer keeps the finding: a repair has no WAL entry, so a reader would never learn of it. */
+  /** On a shared storage only the writer records the damage: a repair has no WAL entry, so a reader would never learn of it. */
   #damaged(key: Key): DamagedEntry {
     const { integrity, reads, membership, sha256 } = this.machine;
     const keyHash = toHex(sha256(utf8(key)));

@@ -1,5 +1,5 @@
 /**
- * The copy by files: one embedded store links the files of a generation, and another makes a new generation of them.
+ * File-level copy: one embedded store hard-links the files of a generation, and another creates a new generation from them.
  *
  *   files/sender.ts  →  a transport  →  files/receiver.ts
  *
@@ -17,14 +17,14 @@ import type { Head, Ledger } from '../ledger.ts';
 /** Checksumming and encrypting one piece holds up other requests for about 2 ms. */
 export const PIECE_BYTES_MAX: number = 1024 * 1024;
 
-/** The bytes of some files, once and in their order, on either side of a transport. Calls do not overlap. */
+/** The contents of a list of files, streamed once and in order, on either side of a transport. Calls must not overlap. */
 export type FileStream = {
   readonly files: readonly FileSize[];
   /** The next piece, which never spans two files. It is valid until the next call. */
   next(): Promise<Bytes>;
 };
 
-/** Until it is released, it keeps the disk space of its files on the sender. */
+/** A stream that keeps its files, and their disk space, on the sender until it is released. */
 export type HeldFiles = FileStream & { release(): Promise<void> };
 
 /** On the sender, a piece has `bytesMax` bytes, or fewer at the end of a file. It is empty after the last file. */
@@ -35,8 +35,8 @@ export type ResumableExport = FileExport & {
   rewind(offset: number): Promise<boolean>;
 };
 
-/** `progress` hears 0 bytes when the list of files is accepted, and then the bytes so far. */
-export type Receiving = { progress(bytes: number, totalBytes: number): void; readonly signal: Signal };
+/** Options of a receive. `progress` is called with 0 bytes when the list of files is accepted, and then with the bytes so far. */
+export type ReceiveOptions = { progress(bytes: number, totalBytes: number): void; readonly signal: Signal };
 
 /** The replicated entries and their Merkle index, exactly as they are at `head`. */
 export type Checkpoint = {
@@ -46,13 +46,13 @@ export type Checkpoint = {
   readonly files: readonly FileSize[];
 };
 
-/** All that replication can reach of the copy by files. */
+/** The interface of the file-level copy that replication uses. */
 export interface FileCopies {
   /** Version of the files' format. Both sides of a copy need the same. */
   readonly format: number;
   export(): Promise<Checkpoint & ResumableExport>;
   /** The staged ledger at the checkpoint's head. Throws Divergence unless the index has the Merkle roots of that head. */
-  import(checkpoint: Checkpoint & FileStream, receiving: Receiving): Promise<Ledger>;
+  import(checkpoint: Checkpoint & FileStream, receiving: ReceiveOptions): Promise<Ledger>;
 }
 
 export function bytesOf({ files }: Pick<FileStream, 'files'>): number {

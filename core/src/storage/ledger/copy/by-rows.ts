@@ -1,7 +1,7 @@
 /**
- * The copy by rows: pages in key order, from any store into any other. `copyInKeyOrder` is the loop, which also serves the initial sync of
- * a secondary. `copyGeneration` runs it over a ledger: for `operator migrate`, the conversion of an old embedded store, and the
- * upgrade of a Raft cluster.
+ * Row-level copy: pages in key order, from any store into any other. `copyInKeyOrder` is the loop, which also serves the initial
+ * sync of a secondary. `copyGeneration` runs it over a ledger: for `operator migrate`, the conversion of an old embedded store,
+ * and the upgrade of a Raft cluster.
  *
  * - The cursor only moves forward, and the target has every row up to it. So a copy resumes at any cursor that it has reported.
  * - The copy of a generation has a row for each retained WAL entry, and no other: the embedded store takes only consecutive ones.
@@ -23,7 +23,7 @@ type Sha256 = (message: Bytes) => Bytes;
 /** The last key that was copied, and the rows and bytes up to it. */
 export type Cursor = { readonly key: Key; readonly rows: number; readonly bytes: number };
 
-/** Gives `take` the next pages after the key `after`, one at a time. Returns whether there may be more. */
+/** Passes the next pages after the key `after` to `take`, one at a time. Returns whether there may be more. */
 export type RowSource = (after: Key, take: (page: Page) => Promise<void>) => Promise<boolean>;
 
 export type RowCopy = {
@@ -45,11 +45,11 @@ export type GenerationCopy = Pick<RowCopy, 'target' | 'progress'> & {
   readonly pageBytesMax: number;
   /** Pages in memory at once. With 1, a page is read only after `progress` has returned for the previous one. */
   readonly pagesMax: number;
-  /** Called when all entries are copied: the head that they belong to. */
+  /** Called when all entries are copied. Returns the head that they belong to. */
   readonly head: () => Promise<HeadDocument> | HeadDocument;
 };
 
-/** How far the copy of a generation has come, as it is stored. `source` identifies the state of the data that was being copied. */
+/** The stored progress of a generation's copy. `source` identifies the state of the data that was being copied. */
 export type ResumePoint = { readonly source: string; readonly next: Key };
 
 const START: Cursor = { key: '', rows: 0, bytes: 0 };
@@ -116,7 +116,7 @@ export function readAhead(pages: AsyncIterator<Page>, pagesMax: number): RowSour
     const oldest = reading.shift() ?? pages.next();
     while (reading.length + 1 < pagesMax) {
       const page = pages.next();
-      // A failure is thrown when its turn comes.
+      // A failure is thrown later, where the promise is awaited.
       page.catch(() => undefined);
       reading.push(page);
     }

@@ -1,4 +1,4 @@
-/** Entries as a follower asks for them: by the hash of their key when tries differ, or all in key order. */
+/** Reads entries for a secondary: by key hash during a Merkle sync, or all of them in key order. */
 import { type Bytes, equalConstantTime, fromHex } from '../../../base/bytes.ts';
 import { FETCH_PARALLEL_MAX } from '../../../base/limits.ts';
 import { DamagedData, type Entry, type Key, keyAfter, prefixEnd } from '../../engine/engine.ts';
@@ -8,12 +8,12 @@ import type { ReplicatedClass } from '../merkle/classes.ts';
 import { find } from '../merkle/trie.ts';
 import type { StateMachine } from '../state-machine.ts';
 
-/** Entries of one page of a scan: a few milliseconds of work for each side. */
+/** Entries per page of a scan: a few milliseconds of work for each side. */
 const SCAN_ENTRIES_MAX = 512;
-/** Of a page that its reader takes in several steps. */
+/** Entries per page of `settledScan`, whose reader processes a page in several steps. */
 const SETTLED_ENTRIES_MAX = 4096;
 
-/** As `Ledger.scan`. Nothing is checked here: the receiver compares the root of all that it got. */
+/** As `Ledger.scan`. Nothing is verified here: the receiver compares the Merkle root of all that it got. */
 export async function scanEntries(
   machine: StateMachine,
   after: Key,
@@ -22,7 +22,7 @@ export async function scanEntries(
 ): Promise<readonly Entry[]> {
   const { engine } = machine;
   const { rows } = machine.content;
-  // Own entries lie between the two, and never leave this cluster.
+  // `own/` sorts between the two prefixes, and never leaves this cluster.
   for (const prefix of ['local/', 'shared/']) {
     const from = compareKeys(after, prefix) < 0 ? prefix : keyAfter(after);
     if (!from.startsWith(prefix)) continue;
@@ -45,8 +45,8 @@ export async function settledScan(machine: StateMachine, after: Key, bytesMax: n
 }
 
 /**
- * The entries that are there, in the order asked for, each as it is now or was a moment ago. Throws DamagedEntry for
- * one whose value differs from its hash in the index: a damaged value is never passed on (R6).
+ * Returns the entries that exist, in the requested order, each with its current or a very recent value. Throws DamagedEntry for a
+ * value that differs from its hash in the Merkle index: a damaged value is never passed on (R6).
  */
 export async function fetchEntries(
   machine: StateMachine,
@@ -81,7 +81,7 @@ async function fetchEntry(
   };
   const first = await read();
   if (first.exact) return first.entry;
-  // A commit may have come between the reads; with nobody writing there is no such excuse.
+  // A commit may have come between the reads. Read again while commits are blocked, so that a mismatch means damage.
   const second = await machine.exclusive(read);
   if (second.exact) return second.entry;
   const key = await machine.index.keyOf(keyClass, hash);
@@ -91,7 +91,7 @@ async function fetchEntry(
   return undefined;
 }
 
-/** Undefined also if the engine finds the row damaged. */
+/** Returns the stored value of `key`. Undefined if it is missing, or if the engine finds the row damaged. */
 export function readableValue(
   { engine, content }: Pick<StateMachine, 'engine' | 'content'>,
   key: Key,

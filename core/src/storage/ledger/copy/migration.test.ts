@@ -6,7 +6,7 @@ import type { StorageEngine } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { encodeDocument, LOST_LOG_ROW, RowKeys } from '../layout/rows.ts';
 import { contents, failingAt, open, rowsOf, valueAt, wrapped, write } from '../testing/world.ts';
-import { type Copied, type CopyOptions, type CopyStep, copyStorage } from './migration.ts';
+import { type CopyOptions, type CopyResult, type CopyStep, copyStorage } from './migration.ts';
 
 const { crypto } = testEnv();
 
@@ -30,7 +30,7 @@ async function copy(
   from: MemoryDisk,
   to: StorageEngine,
   options: Partial<CopyOptions> = {},
-): Promise<Copied & { readonly steps: readonly CopyStep['kind'][] }> {
+): Promise<CopyResult & { readonly steps: readonly CopyStep['kind'][] }> {
   const steps: CopyStep['kind'][] = [];
   const done = await copyStorage(small(from), to, {
     ...{ crypto, aheadMax: 3, progress: ({ kind }) => steps.push(kind) },

@@ -1,5 +1,5 @@
 /**
- * `operator migrate`: a copy by rows of everything that one engine holds, while nobody writes.
+ * `operator migrate`: a row-level copy of everything that one engine holds, while no server writes.
  *
  * - The resume point is in the destination, in the same commits as the rows.
  * - The row that names the current generation is written last, after the comparison. Until then no server starts there.
@@ -30,7 +30,7 @@ export type CopyOptions = {
   readonly crypto: Pick<Crypto, 'sha256'>;
   /** Begins with this row instead of the one where an earlier copy stopped. */
   readonly start?: Key;
-  /** Throws away what an earlier copy left. */
+  /** Discards what an earlier copy left. */
   readonly reset?: boolean;
   /** Pages that are read ahead of the one that is written. */
   readonly aheadMax: number;
@@ -42,14 +42,17 @@ export type CopyStep =
   | { readonly kind: 'copied'; readonly rows: number; readonly bytes: number; readonly next: Key }
   | { readonly kind: 'comparing' };
 
-export type Copied = { readonly rows: number; readonly root: string; readonly index: number };
+export type CopyResult = { readonly rows: number; readonly root: string; readonly index: number };
 
-/** Throws Fault with a sentence for the operator when the two cannot be, or are not, equal. */
+/**
+ * Copies `source` to `destination` and compares them. Throws Fault, with a message for the operator, if the copy is impossible or
+ * differs.
+ */
 export async function copyStorage(
   source: StorageEngine,
   destination: StorageEngine,
   options: CopyOptions,
-): Promise<Copied> {
+): Promise<CopyResult> {
   const sha256 = (message: Bytes): Bytes => options.crypto.sha256(message);
   const generation = await readCurrent(source, sha256);
   if (generation === undefined) throw new Fault('the source contains no data');
@@ -108,8 +111,8 @@ export async function copyStorage(
 }
 
 /**
- * What the Merkle index covers is computed from the stored values and compared with the head; WAL entries have their
- * hashes with them; the rest is compared value by value.
+ * Verifies the copy. The Merkle roots are computed from the stored values and compared with the head. WAL entries carry their own
+ * hashes. Everything else is compared value by value.
  */
 async function compare(
   source: StorageEngine,

@@ -1,6 +1,6 @@
 /**
- * Repair: data is brought to the state of another cluster without the log, entry by entry. Until it is
- * settled the data is partially synced and no index describes it; the head row says so, across crashes.
+ * Repair: brings the data to another cluster's state entry by entry, without the WAL. Until the repair is settled, the data is
+ * partially synced and no index describes it. The head row records this, so it survives a crash.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -18,7 +18,7 @@ export async function beginRepair(machine: StateMachine): Promise<void> {
   await machine.write(draft);
 }
 
-/** Takes over `head` when our roots are its roots. Rows of the log before it are left to `sweepLog`. */
+/** Ends the repair at `head`, if our Merkle roots match it. WAL rows before it are left to `sweepLog`. */
 export async function settle(machine: StateMachine, head: Head, own: readonly Write[] = []): Promise<void> {
   const { content } = machine;
   assert(content.repairing, 'settle: no repair is under way');
@@ -47,7 +47,7 @@ export function mustBeAt(content: Content, head: Head): void {
   }
 }
 
-/** Deletes one batch of log rows that belong to no record of ours. Whether there may be more. */
+/** Deletes one batch of WAL rows that are outside the retained WAL. Returns whether there may be more. */
 export async function sweepLog(machine: StateMachine): Promise<boolean> {
   const { rows, oldest, head } = machine.content;
   const stale: Key[] = [];
@@ -70,11 +70,12 @@ export async function sweepLog(machine: StateMachine): Promise<boolean> {
   return stale.length === SWEEP_ROWS_MAX;
 }
 
-/** Moves the oldest record towards `index` by one batch. Whether it is there. */
+/** Truncates one batch of the WAL towards `index`. Returns whether it has reached `index`. */
 export async function truncate(machine: StateMachine, index: number): Promise<boolean> {
   const { rows, oldest, head, repairing } = machine.content;
   const target = Math.min(index, head.index + 1);
-  // What a repair gives up must still be there when it goes on with another primary, which lacks more of it.
+  // Keep the WAL during a repair. If the repair continues with another primary that lacks more of our writes, those must still be
+  // there.
   if (repairing || target <= oldest) return true;
   const next = Math.min(target, oldest + SWEEP_ROWS_MAX);
   const draft = machine.draft();

@@ -47,7 +47,7 @@ export type RepairPlan = { readonly from?: Head | undefined; readonly to?: Head 
 type Difference = { readonly row: Key; readonly write: Write | undefined };
 
 const MIB = 1024 * 1024;
-/** Of the differences in one commit, unless a single one is larger. */
+/** Size of the differences in one commit, unless a single one is larger. */
 const PAGE_BYTES = MIB;
 const NO_PLAN: Write = { key: PLAN_KEY, value: undefined };
 
@@ -154,7 +154,7 @@ export class Differences implements StagedRepair {
   }
 }
 
-/** As `Following.endRepair`. Returns whether the WAL begins anew. Other commits have their turns in between. */
+/** As `Following.endRepair`. Returns whether the WAL restarts. Other commits can run in between. */
 export async function endRepair(machine: StateMachine): Promise<boolean> {
   if (!machine.content.repairing) return false;
   const { from, to } = (await planOf(machine)) ?? {};
@@ -253,7 +253,7 @@ function rowOf({ sha256 }: StateMachine, key: Key): Key {
   return DIFFERENCES_PREFIX + toHex(sha256(utf8(key)));
 }
 
-/** As a log row with one op, so that it has a checksum. */
+/** Encodes a difference as a WAL row with one op, so that it has a checksum. */
 function encode({ sha256 }: StateMachine, { key, value }: Write): Bytes {
   const ops = [{ key, value, was: undefined }];
   const bytes = encodeRecord({ ...START, time: 0, previousHash: START.hash, ops });

@@ -1,9 +1,12 @@
-/** Rows that wait for their table; undefined is a deletion. Only ranges sort the keys, so writes alone pay nothing for it. */
+/**
+ * Rows that are not yet written to their table; undefined is a deletion. Only range reads sort the keys, so writes alone pay
+ * nothing for it.
+ */
 import type { Bytes } from '../../../base/bytes.ts';
 import { isWithin, type Key, type Range } from '../../engine/engine.ts';
 import { lowerBound } from '../../engine/key-order.ts';
 
-/** One range sorts so many keys in, and looks at each of the rest. */
+/** One range read sorts this many new keys in, and checks the remaining ones individually. */
 const STEP_KEYS = 64;
 
 export class BufferedRows extends Map<Key, Bytes | undefined> {
@@ -16,7 +19,7 @@ export class BufferedRows extends Map<Key, Bytes | undefined> {
     return this;
   }
 
-  /** In no particular order. */
+  /** Returns the keys within `range`, in no particular order. */
   keysWithin(range: Range): readonly Key[] {
     const sorted = this.#sorted;
     for (const key of this.#unsorted.splice(-STEP_KEYS)) sorted.splice(lowerBound(sorted, key), 0, key);

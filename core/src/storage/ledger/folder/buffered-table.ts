@@ -1,4 +1,7 @@
-/** A table with the rows that are in the WAL and not yet in it. They are written behind the commits, many at once. */
+/**
+ * A table plus a write-behind buffer of the rows that are in the WAL but not yet in the table. They are written in batches after
+ * their commits.
+ */
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { type Entry, type Key, type Range, rangeAfter, type Write } from '../../engine/engine.ts';
@@ -19,7 +22,7 @@ export class BufferedTable {
   readonly #turns = new Mutex();
   #newer = new BufferedRows();
   #newerBytes = 0;
-  /** On their way into the table. They stay here after a failure. */
+  /** Rows that are being written to the table. They stay here after a failure. */
   #older = new BufferedRows();
   #olderBytes = 0;
 
@@ -94,13 +97,13 @@ export class BufferedTable {
     this.#olderBytes = 0;
   }
 
-  /** Page by page. The values of buffered rows are not copied yet. */
+  /** Merges the table's rows with the buffered ones, page by page. The values of buffered rows are not copied yet. */
   async *#merged(range: Range, buffered: Rows): AsyncGenerator<readonly Entry[]> {
     const sign = range.reverse === true ? -1 : 1;
     const added: Entry[] = [];
     for (const [key, value] of buffered)
       if (value) added.push({ key, value: range.keysOnly ? EMPTY : value });
-    // The next one is the last.
+    // Sorted in reverse, so that the next entry is the last element.
     added.sort((a, b) => sign * compareKeys(b.key, a.key));
     const limit = Math.min(range.limit + buffered.size - added.length, this.table.limits.rangeEntriesMax);
     for (let rest: Range | undefined = { ...range, limit }; rest !== undefined; ) {

@@ -1,4 +1,4 @@
-/** A file that is replaced whole: a JSON document, any bytes behind it, and a checksum of both. */
+/** A file that is replaced atomically: a JSON document, optional bytes after it, and a checksum of both. */
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, text, utf8 } from '../../../base/bytes.ts';
 import { type Pace, UNPACED } from '../../../base/pace.ts';
@@ -43,8 +43,9 @@ export async function encodeChecked(
 }
 
 /**
- * Undefined when the file is missing, DamagedFile when it is damaged. `partsOf` gives the arrays that take the bytes behind the
- * document. The document has the shape that this program wrote, but its checksum is compared only at the end.
+ * Reads such a file. Returns undefined if it is missing, and throws DamagedFile if it is damaged. `partsOf` returns the buffers
+ * for the bytes after the document. The document has the shape that this program wrote, but its checksum is compared only at the
+ * end.
  */
 export async function readChecked<Document>(
   volume: Volume,
@@ -61,7 +62,7 @@ export async function readChecked<Document>(
     const document = JSON.parse(text(json));
     let checksum = volume.checksum(json);
     let offset = HEADER_BYTES + length;
-    // Another format may be a flipped bit, so the checksum decides first.
+    // An unknown format may be due to a flipped bit, so the checksum is compared first.
     const parts =
       document.format === STORE_FORMAT ? partsOf(document) : [new Uint8Array((await file.size()) - offset)];
     for (const part of parts) {

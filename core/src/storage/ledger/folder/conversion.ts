@@ -1,8 +1,9 @@
 /**
- * Converts an embedded store of format 1 or 2, where every row is in the root, with a copy by rows. No other code reads such a store.
+ * Converts an embedded store of format 1 or 2, where every row is in the root, with a row-level copy. No other code reads such a
+ * store.
  *
- * The old rows stay as they are until one commit to the root ends the conversion. Before it, the old version opens them as ever,
- * and an interrupted conversion goes on where it stopped. Damage is converted too: the index still reveals it.
+ * The old rows stay as they are until one commit to the root ends the conversion. Before it, the old version still opens them,
+ * and an interrupted conversion resumes where it stopped. Damage is converted too: the index still reveals it.
  */
 
 import { type Bytes, toHex } from '../../../base/bytes.ts';
@@ -35,7 +36,7 @@ const PROGRESS_ROW = 'conversion';
 const PROGRESS_MS = 5000;
 const PAGE_BYTES_MAX: number = 1024 * 1024;
 
-/** Brings `root` to this format, which takes no work for a new one. Afterwards its rows below `g/` are of no use. */
+/** Converts `root` to the current format, which takes no work for a new store. Afterwards its rows below `g/` are obsolete. */
 export async function convertStore(root: StorageEngine, volume: Volume, env: FolderEnv): Promise<void> {
   const sha256 = (message: Bytes) => env.crypto.sha256(message);
   if (await hasFormatMarker(root, sha256)) return;
@@ -49,7 +50,7 @@ export async function convertStore(root: StorageEngine, volume: Volume, env: Fol
     ...(await root.range({ from: COPY_ROW, to: keyAfter(CURRENT_ROW), limit: 2 })),
     ...(await root.range({ from: prefixEnd(GENERATIONS), limit: root.limits.rangeEntriesMax })),
   ];
-  // An unfinished copy begins anew, and its row still keeps a server from starting.
+  // An unfinished copy restarts, and its row still keeps a server from starting.
   const restarted = encodeDocument({ format: 1, source: '', next: '' }, sha256);
   const moved = others.map(({ key, value }) => ({
     key: rootRow(key),
@@ -119,7 +120,7 @@ class Conversion {
         target: (page) => store.commit(page, 'ordinary'),
         progress: async ({ key, rows }) => {
           const step = key.startsWith(data) ? 'copying the entries' : 'copying the WAL';
-          if (this.#tell(step, rows)) await this.#note({ source, next: keyAfter(key) });
+          if (this.#logProgress(step, rows)) await this.#note({ source, next: keyAfter(key) });
         },
       });
       await store.checkpoint();
@@ -137,7 +138,7 @@ class Conversion {
     }
   }
 
-  /** Index rows that do not give the head's roots are left behind: the ledger then builds its index from the data. */
+  /** Index rows that do not match the head's Merkle roots are not converted: the ledger then builds its index from the data. */
   async #writeIndex(store: GenerationStore, { head }: HeadDocument): Promise<void> {
     const index = new PagedIndex(store, this.#env);
     const pace = paceOf(this.#env);
@@ -147,7 +148,7 @@ class Conversion {
         let count = 0;
         const counted = (rows: number) => {
           count += rows;
-          this.#tell('reading the Merkle index', count);
+          this.#logProgress('reading the Merkle index', count);
         };
         const trie = await trieOfIndex(this.#root, this.#rows, keyClass, this.#sha256, counted).catch(
           unlessFault,
@@ -174,7 +175,7 @@ class Conversion {
     for await (const page of pagesOf(this.#root, prefix)) {
       for (const { value } of page) yield value.subarray(HASH_BYTES);
       count += page.length;
-      this.#tell('writing the Merkle index', count);
+      this.#logProgress('writing the Merkle index', count);
     }
   }
 
@@ -184,7 +185,7 @@ class Conversion {
       for (const { key, value } of page)
         checksum = this.#volume.checksum(value, this.#volume.checksum(slabUtf8(key), checksum));
       count += page.length;
-      this.#tell('verifying the copy', count);
+      this.#logProgress('verifying the copy', count);
     }
     return `${count}/${checksum}`;
   }
@@ -194,8 +195,8 @@ class Conversion {
     return this.#root.commit([write], this.#fence, 'urgent');
   }
 
-  /** Whether it was time for a line. */
-  #tell(step: string, rows: number): boolean {
+  /** Logs the progress if that is due, and returns whether it was. */
+  #logProgress(step: string, rows: number): boolean {
     const { clock, log } = this.#env;
     if (clock.monotonic() - this.#loggedAt < PROGRESS_MS) return false;
     this.#loggedAt = clock.monotonic();

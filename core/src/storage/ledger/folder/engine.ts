@@ -35,7 +35,7 @@ import {
   GenerationStore,
   pathOf,
   type StoreHome,
-  unlessNoRoom,
+  unlessNoFreeSpace,
 } from './generation-store.ts';
 import { formatMarker, MEMBER_ROW, PREPARED_ROW, readPrepared, rootRow } from './root-rows.ts';
 import { rangeOver } from './sections.ts';
@@ -50,14 +50,14 @@ export class FolderEngine implements StorageEngine {
   readonly #volume: Volume;
   readonly #env: FolderEnv;
   readonly #stores = new Map<number, GenerationStore>();
-  /** Why a member could not open these generations. Whatever uses one fails with that. */
+  /** Why a Raft member could not open these generations. Any use of one fails with that error. */
   readonly #lost = new Map<number, unknown>();
-  /** The generation that the root names, and the row `current` that readers get instead. */
+  /** After `setAside`: the generation that the root still names, and the `current` row that readers get instead. */
   #aside: { readonly generation: number; readonly pointer: Bytes | undefined } | undefined;
   #home: StoreHome;
   readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
   readonly #commits = new Mutex();
-  /** Of the root too. */
+  /** Also the fence of the root engine. */
   #fence: FencingToken | undefined;
   #failure: unknown;
   /** Why writing has stopped for now. */
@@ -88,7 +88,7 @@ export class FolderEngine implements StorageEngine {
     };
   }
 
-  /** `root` has this format already (`conversion.ts`), and stays the caller's until this resolves. */
+  /** `root` must have the current format (`conversion.ts`). The caller owns it until this resolves. */
   static async open(root: StorageEngine, volume: Volume, env: FolderEnv): Promise<FolderEngine> {
     const engine = new FolderEngine(root, volume, env);
     try {
@@ -114,7 +114,7 @@ export class FolderEngine implements StorageEngine {
     for (const generation of kept) if (generation !== undefined) await this.#openComplete(generation);
     for (const generation of await this.#onDisk()) {
       if (kept.has(generation)) continue;
-      // Without a current one, it is a copy that goes on, or data whose root was lost.
+      // If there is no current generation, this is a copy that will resume, or data whose root was lost.
       if (current === undefined && !isMoved && !this.isMember && (await this.#openIfUsed(generation)))
         continue;
       await this.#drop(generation);
@@ -174,7 +174,7 @@ export class FolderEngine implements StorageEngine {
     return this.#read(generation, (store) => store.get(key), undefined);
   }
 
-  /** Only the rows of generations are in ranges. */
+  /** Ranges cover only the rows of generations. */
   async range(range: Range): Promise<readonly Entry[]> {
     assertRange(range, this.limits);
     assert(range.from.startsWith(GENERATIONS), 'a range of the embedded store begins in a generation');
@@ -235,7 +235,7 @@ export class FolderEngine implements StorageEngine {
     // A generation is durable before a row names it.
     if (written(CURRENT_ROW) || written(PREPARED_ROW)) {
       for (const generation of [...this.#stores.keys()])
-        await this.#read(generation, (store) => store.sync().catch(unlessNoRoom), undefined);
+        await this.#read(generation, (store) => store.sync().catch(unlessNoFreeSpace), undefined);
     }
     await commit();
     this.#home = { ...this.#home, isMember };
@@ -245,8 +245,8 @@ export class FolderEngine implements StorageEngine {
   async #dropAside(): Promise<void> {
     const aside = this.#aside;
     this.#aside = undefined;
-    // NoRoom would deny the commit. The next start deletes what is left.
-    if (aside !== undefined) await this.#drop(aside.generation).catch(unlessNoRoom);
+    // Throwing NoFreeSpace would claim that the commit failed. The next start deletes what is left.
+    if (aside !== undefined) await this.#drop(aside.generation).catch(unlessNoFreeSpace);
   }
 
   async #commitToGeneration(writes: readonly Write[], need: SpacePriority): Promise<void> {
@@ -323,7 +323,7 @@ export class FolderEngine implements StorageEngine {
   async #drop(generation: number): Promise<void> {
     this.#lost.delete(generation);
     await this.#closeStore(generation);
-    // First, so that nobody opens a part of it after a crash.
+    // Removed first, so that a partially deleted generation is not opened after a crash.
     await this.#volume.remove(`${pathOf(generation)}/state`);
     await this.#volume.remove(pathOf(generation));
   }
@@ -333,7 +333,7 @@ export class FolderEngine implements StorageEngine {
   }
 }
 
-/** A member repairs itself. */
+/** Removes the advice for operators from the error, because a Raft member repairs itself. */
 function withoutAdvice(error: unknown): unknown {
   return error instanceof LostFile ? new DamagedData(error.problem, error) : error;
 }

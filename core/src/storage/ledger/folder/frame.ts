@@ -10,27 +10,30 @@ import { FRAME_HEADER_BYTES } from './segments.ts';
 const KINDS = [
   /** `rows` has all its rows. */
   'rows',
-  /** The ops of its records are rows too. */
+  /** The ops of its WAL entries count as rows too. */
   'records',
-  /** Only a second copy of records, which changes nothing. */
+  /** Only a second copy of WAL entries, which changes nothing. */
   'moved',
 ] as const;
 
 export type Frame = {
   readonly kind: (typeof KINDS)[number];
-  /** Afterwards the log has the records from `oldest` up to the last of `records`, which begin with `first`. */
+  /**
+   * After this frame, the log has the WAL entries from `oldest` up to the last of `records`. `first` is the index of the first of
+   * `records`.
+   */
   readonly oldest: number;
   readonly first: number;
-  /** As log rows. */
+  /** WAL entries, encoded as log rows. */
   readonly records: readonly Bytes[];
-  /** The head row under `HEAD`, a member's place in the commit log under `APPLIED`, and entries under their own keys. */
+  /** The head row under `HEAD`, a Raft member's position in the commit log under `APPLIED`, and entries under their own keys. */
   readonly rows: readonly Write[];
 };
 
 export const HEAD = 'head';
 export const APPLIED = 'applied';
 
-/** With room for the header in front. */
+/** Encodes a frame, leaving space for the header in front. */
 export function encodeFrame({ kind, oldest, first, records, rows }: Frame): Bytes {
   const keys = rows.map(({ key }) => slabUtf8(key));
   let size = FRAME_HEADER_BYTES + 25;
@@ -48,7 +51,7 @@ export function encodeFrame({ kind, oldest, first, records, rows }: Frame): Byte
   return out.finish();
 }
 
-/** Of a payload whose checksum is right. Its values are views. */
+/** Decodes a payload whose checksum has been verified. The values are views of it. */
 export function decodeFrame(payload: Bytes): Frame {
   const input = new BinaryReader(payload);
   const kind = KINDS[input.uint8()] as Frame['kind'];

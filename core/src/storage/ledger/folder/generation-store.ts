@@ -3,7 +3,7 @@
  * entries follow into two tables, so that the one with the replicated entries can be sent to a secondary.
  *
  * Invariant: `state` describes a position of the WAL, the tables hold at least every commit before it, and the WAL has every
- * commit behind it. Writing a commit into the tables again changes nothing. No table gets a commit before the WAL has synced it.
+ * commit after it. Writing a commit into the tables again changes nothing. No table gets a commit before the WAL has synced it.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../../base/bytes.ts';
@@ -66,9 +66,9 @@ type State = {
   readonly number: number;
 };
 
-/** With more rows waiting for the tables, commits wait too. */
+/** Above this size of rows waiting for the tables, commits wait too. */
 const BUFFERED_BYTES_MAX: number = 8 * 1024 * 1024;
-/** A member whose table is damaged buffers so much, until a copy replaces it. */
+/** A Raft member whose table is damaged buffers this much, until a copy replaces the table. */
 const DAMAGED_BYTES_MAX: number = 64 * 1024 * 1024;
 const MOVED_FRAME_BYTES: number = 128 * 1024;
 const MARKS: Key = 'checkpoint/';
@@ -90,7 +90,7 @@ export class GenerationStore implements GenerationFolder {
   #log: LogBounds;
   #stored: State;
   #retained = Number.POSITIVE_INFINITY;
-  /** Work behind the commits: whether it runs, and why it failed last. */
+  /** The background writes to the tables: whether they are running, and why they last failed. */
   #isDraining = false;
   #isCheckpointing = false;
   #trouble: unknown;
@@ -123,7 +123,7 @@ export class GenerationStore implements GenerationFolder {
     ];
   }
 
-  /** An empty generation, in the place of whatever its folder holds. */
+  /** Creates an empty generation, replacing whatever its folder holds. */
   static async create(home: StoreHome, generation: number): Promise<GenerationStore> {
     const [{ volume }, path] = [home, pathOf(generation)];
     await volume.remove(path);
@@ -131,7 +131,7 @@ export class GenerationStore implements GenerationFolder {
     return GenerationStore.around(home, generation);
   }
 
-  /** A generation without commits, with the tables that its folder has already. */
+  /** Creates a generation without commits around the tables that its folder already has. */
   static async around(home: StoreHome, generation: number): Promise<GenerationStore> {
     const [{ volume }, path] = [home, pathOf(generation)];
     const state = { position: WAL_START, head: undefined, log: NO_LOG, number: 0 };
@@ -183,8 +183,8 @@ export class GenerationStore implements GenerationFolder {
   }
 
   /**
-   * Throws for a WAL with which a single node would not open the generation. It changes no file. A write or a checkpoint of
-   * another process can look like damage, but not twice in the same place.
+   * Throws if a single node would not open the generation with this WAL. It changes no file. A write or a checkpoint of another
+   * process can look like damage, but not twice at the same position.
    */
   static async checkWal(volume: Volume, generation: number): Promise<void> {
     const path = pathOf(generation);
@@ -229,7 +229,7 @@ export class GenerationStore implements GenerationFolder {
     const redo = async (stored: StoredFrame) => {
       const frame = decodeFrame(stored.payload);
       this.#take(frame, rowsIn(frame), stored.position);
-      if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoRoom);
+      if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoFreeSpace);
     };
     if (this.#isMember) {
       this.#segments = await Segments.openDeferred(this.volume, this.path, position);
@@ -249,7 +249,7 @@ export class GenerationStore implements GenerationFolder {
       });
     this.#log = left;
     // Ranges would have to sort the replayed rows.
-    if (this.#data.isDue) await this.#drain().catch(unlessNoRoom);
+    if (this.#data.isDue) await this.#drain().catch(unlessNoFreeSpace);
   }
 
   async #replaceState(): Promise<void> {
@@ -264,7 +264,7 @@ export class GenerationStore implements GenerationFolder {
     this.#log = withinRuns(this.#log);
     // The Merkle index has yet to say which segments it needs.
     this.retain(WAL_START);
-    await this.checkpoint().catch(unlessNoRoom);
+    await this.checkpoint().catch(unlessNoFreeSpace);
   }
 
   async get(row: Key): Promise<Bytes | undefined> {
@@ -312,7 +312,7 @@ export class GenerationStore implements GenerationFolder {
     this.#segments.checkWritable();
     const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
     if (this.#trouble !== undefined || this.#isOverfull())
-      await this.#drain().catch(mayBuffer ? unlessNoRoom : undefined);
+      await this.#drain().catch(mayBuffer ? unlessNoFreeSpace : undefined);
     if (!(await this.#data.table.takes(2 * bytes, need))) throw new NoFreeSpace('no space left on device');
   }
 
@@ -320,7 +320,7 @@ export class GenerationStore implements GenerationFolder {
     await this.#segments?.sync();
   }
 
-  /** `commit` makes the store a member's. Until then, earlier versions ignore what this adds. */
+  /** Makes this a Raft member's store, at the moment of `commit`. Until then, earlier versions ignore what this adds. */
   becomeMember(commit: () => Promise<void>): Promise<void> {
     return this.#commits.run(async () => {
       await this.#segments.deferAfter(commit);
@@ -362,7 +362,7 @@ export class GenerationStore implements GenerationFolder {
 
   async linkAll(path: string): Promise<readonly FileSource[]> {
     // The receiver then replays little, and no damage to an older frame stops it. On a full disk a flush would fail the table.
-    if (!this.#isClosed && (await this.hasFreeSpace(0))) await this.checkpoint().catch(unlessNoRoom);
+    if (!this.#isClosed && (await this.hasFreeSpace(0))) await this.checkpoint().catch(unlessNoFreeSpace);
     return this.#checkpoints.run(async () => {
       if (this.#isClosed) throw new Fault('the storage is closed');
       const sources: FileSource[] = [];
@@ -372,7 +372,7 @@ export class GenerationStore implements GenerationFolder {
       }
       // Taken after the tables, so that they are not ahead of it.
       const { end } = this.#segments;
-      await this.sync().catch(unlessNoRoom);
+      await this.sync().catch(unlessNoFreeSpace);
       for (const file of await this.#segments.filesBefore(end))
         sources.push({ ...(await linkFile(this, file.name, path)), ...file });
       const state = concat(...(await encodeChecked(this.volume, this.#stored)));
@@ -417,7 +417,7 @@ export class GenerationStore implements GenerationFolder {
     return this.#commits.run(() => this.#segments.rotate());
   }
 
-  /** Removes deleted rows from the tables, and truncated records from the WAL as far as `retain` allows. */
+  /** Removes deleted rows from the tables, and truncated entries from the WAL as far as `retain` allows. */
   async compact(): Promise<void> {
     await this.#commits.run(() => this.#moveOldestRecords());
     await this.checkpoint();
@@ -425,7 +425,7 @@ export class GenerationStore implements GenerationFolder {
     await this.#own.table.compact();
   }
 
-  /** A checkpoint spares the next start the WAL. */
+  /** A checkpoint saves the next start from replaying the WAL. */
   async close({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
     if (checkpoint) await this.checkpoint().catch((error: unknown) => this.#checkpointFailed(error));
     this.#isClosed = true;
@@ -446,7 +446,7 @@ export class GenerationStore implements GenerationFolder {
   #workBehind(hasTruncated: boolean): void {
     if (!this.#isDraining && (this.#data.isDue || this.#own.isDue)) {
       this.#isDraining = true;
-      // The next commit hears of a failure.
+      // The next commit reports a failure.
       void this.#drain()
         .catch(() => undefined)
         .then(() => {
@@ -465,7 +465,7 @@ export class GenerationStore implements GenerationFolder {
       });
   }
 
-  /** A member goes on with its WAL while a damaged table takes no rows, as on a full disk. */
+  /** A Raft member keeps writing its WAL while a damaged table accepts no rows, as it does on a full disk. */
   #troubleOf(error: unknown): unknown {
     if (!(this.#isMember && error instanceof DamagedData)) return error;
     this.#isTableDamaged = true;
@@ -502,7 +502,7 @@ export class GenerationStore implements GenerationFolder {
     return Math.min(position.segment, segmentNeeded(log), this.#retained);
   }
 
-  /** Copies the records that share a segment with truncated ones, so that the segment can go. */
+  /** Copies the retained WAL entries that share a segment with truncated ones, so that the segment can be deleted. */
   async #moveOldestRecords(): Promise<void> {
     await this.#segments.rotate();
     const log = this.#log;
@@ -523,7 +523,7 @@ export class GenerationStore implements GenerationFolder {
     this.#log = { ...log, runs: [...runs, ...kept] };
   }
 
-  /** In a frame. */
+  /** Returns the key that `row` has in a frame. */
   #keyOf(row: Key): Key {
     const { data, head, applied } = this.#rows;
     if (row.startsWith(data)) return row.slice(data.length);
@@ -611,6 +611,7 @@ function checkpointMark(number: number): Key {
   return MARKS + number;
 }
 
-export function unlessNoRoom(error: unknown): void {
+/** For `catch`: ignores NoFreeSpace, and rethrows any other error. */
+export function unlessNoFreeSpace(error: unknown): void {
   if (!(error instanceof NoFreeSpace)) throw error;
 }

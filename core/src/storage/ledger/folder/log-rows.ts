@@ -9,10 +9,10 @@ import { LOST_LOG_ROW } from '../layout/rows.ts';
 import { decodeFrame, type Frame } from './frame.ts';
 import type { Segments } from './segments.ts';
 
-/** The records from `index` up to the next run's are in the frames from this position on. */
+/** The WAL entries from `index` up to that of the next run are in the frames from this position on. */
 type Run = WalPosition & { readonly index: number };
 
-/** `next` is the index behind the last record. */
+/** `next` is the index after the last WAL entry. */
 export type LogBounds = { readonly oldest: number; readonly next: number; readonly runs: readonly Run[] };
 
 export type LogWrite = { readonly index: number; readonly value: Bytes | undefined };
@@ -22,8 +22,9 @@ export const NO_LOG: LogBounds = { oldest: 1, next: 1, runs: [] };
 const RUN_BYTES: number = 128 * 1024;
 
 /**
- * What `writes` do to the log. A record that does not follow the last one replaces it and all behind it, or else begins the
- * log anew. A deletion takes the oldest record, or else all from there on: the ledger does nothing else.
+ * Computes the effect of `writes` on the log. A WAL entry that does not follow the last one replaces the entry at its index and
+ * all later ones, or else restarts the log. A deletion removes the oldest WAL entry, or else all from its index on. The ledger
+ * makes no other changes.
  */
 export function changeOf(
   log: LogBounds,
@@ -59,7 +60,7 @@ export function advanced(
   const last = log.runs.at(-1);
   const isFar = last?.segment !== position.segment || position.offset - last.offset >= RUN_BYTES;
   let { runs } = log;
-  // Replaced records stay in their frames, so what replaces them is a run of its own.
+  // Replaced WAL entries stay in their frames, so their replacements start a new run.
   if (first !== log.next || (records.length > 0 && isFar))
     runs = [...runs.filter(({ index }) => index < first), { index: first, ...position }];
   const start = oldest === log.oldest ? 0 : runs.findLastIndex(({ index }) => index <= oldest);
@@ -72,7 +73,7 @@ export function withoutSegmentsBefore(log: LogBounds, segment: number): LogBound
   return runs.length === log.runs.length ? log : { ...log, oldest: runs[0]?.index ?? log.next, runs };
 }
 
-/** Without the records whose place is unknown, after a replay that began without a checkpoint. */
+/** Drops the WAL entries whose position is unknown, after a replay that began without a checkpoint. */
 export function withinRuns(log: LogBounds): LogBounds {
   return { ...log, oldest: Math.max(log.oldest, log.runs[0]?.index ?? log.next) };
 }

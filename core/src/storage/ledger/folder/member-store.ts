@@ -1,4 +1,4 @@
-/** The embedded store as a member of a Raft cluster has it. `engine` may be a wrapper of the store's own. */
+/** The embedded store of a Raft member. `engine` may be a wrapper of the store's own. */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type {
@@ -14,7 +14,7 @@ import type { LedgerEnv } from '../env.ts';
 import { readCurrent } from '../layout/generations.ts';
 import { CURRENT_ROW, encodeDocument } from '../layout/rows.ts';
 import type { MemberStore, Prepared } from '../member/store.ts';
-import { unlessNoRoom } from './generation-store.ts';
+import { unlessNoFreeSpace } from './generation-store.ts';
 import { MEMBER_ROW, PREPARED_ROW, readPrepared } from './root-rows.ts';
 
 type StoreEnv = Pick<LedgerEnv, 'crypto' | 'log'>;
@@ -23,7 +23,10 @@ export async function isMemberStore(engine: Pick<StorageEngine, 'get'>): Promise
   return (await engine.get(MEMBER_ROW)) !== undefined;
 }
 
-/** One commit, with `rootWrites`. Earlier versions refuse the store afterwards. A ledger's inbox must be empty by then. */
+/**
+ * Converts a single node's store to a Raft member's, in one commit with `rootWrites`. Earlier versions refuse the store
+ * afterwards. The ledger's inbox must be empty by then.
+ */
 export function becomeMemberStore(
   engine: StorageEngine,
   fence: FencingToken,
@@ -85,9 +88,9 @@ class FolderMemberStore implements MemberStore {
     this.#prepared = prepared;
   }
 
-  /** NoRoom only concerns the sync mark. A failed sync of the WAL is a Fault. */
+  /** NoFreeSpace only concerns the sync mark. A failed sync of the WAL is a Fault. */
   async sync(generation: number): Promise<void> {
-    if (this.#folders.isOpen(generation)) await this.#folders.sync(generation).catch(unlessNoRoom);
+    if (this.#folders.isOpen(generation)) await this.#folders.sync(generation).catch(unlessNoFreeSpace);
   }
 
   checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void> {

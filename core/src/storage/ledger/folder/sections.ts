@@ -4,7 +4,7 @@ import { compareKeys } from '../../engine/key-order.ts';
 
 export type Section = {
   readonly prefix: Key;
-  /** Gets a range within the prefix. */
+  /** Reads a range that lies within the prefix. */
   readonly read: (range: Range & { readonly to: Key }) => Promise<readonly Entry[]>;
 };
 

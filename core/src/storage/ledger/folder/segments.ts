@@ -3,11 +3,11 @@
  *
  *   frame   4 bytes length | 4 bytes checksum of the payload | 4 bytes checksum of these 8 and the frame's offset | payload
  *
- * An empty frame ends a segment. Frames are synced one by one, so only the last can be torn: damage before a whole frame is
- * a loss of commits, and a start that has to replay them refuses it.
+ * An empty frame ends a segment. Frames are synced one by one, so only the last can be torn: damage before an intact frame is a
+ * loss of commits, and a start that has to replay them refuses it.
  *
- * A member of a Raft cluster has its commits in the commit log too, so it defers the sync. Then any frame behind the sync mark
- * can be torn, and a start cuts the WAL at the first. A segment is always synced before the next one begins.
+ * A member of a Raft cluster has its commits in the commit log too, so it defers the sync. Then any frame after the sync mark can
+ * be torn, and a start cuts the WAL at the first. A segment is always synced before the next one begins.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -24,7 +24,10 @@ export const WAL_START: WalPosition = { segment: 1, offset: 0 };
 export const FRAME_HEADER_BYTES = 12;
 
 const READ_BYTES: number = 256 * 1024;
-/** Zeros are written ahead, for this part of a segment: a sync that changes no file size spares the file system's own journal. */
+/**
+ * The file is preallocated with zeros, in steps of this fraction of a segment. A sync that changes no file size avoids the file
+ * system's journal.
+ */
 const AHEAD_PART = 1 / 64;
 const SEGMENT_NAME = /^wal-(\d+)$/;
 
@@ -36,7 +39,7 @@ export class Segments {
   /** The segment of `#end`, once it is open, and its size. */
   #file: VolumeFile | undefined;
   #size = 0;
-  /** Whether a part of a refused frame may still lie behind `#end`. */
+  /** Whether a part of a refused frame may still lie after `#end`. */
   #isTorn = false;
   #droppedBytes = 0;
   /** Present while syncs are deferred. */
@@ -51,7 +54,7 @@ export class Segments {
     this.#end = end;
   }
 
-  /** Gives `redo` every commit behind `from`, and cuts a torn one off. */
+  /** Opens the WAL, passes every commit after `from` to `redo`, and truncates a torn frame. */
   static async open(
     volume: Volume,
     folder: string,
@@ -75,7 +78,7 @@ export class Segments {
     return segments;
   }
 
-  /** The same with deferred syncs. The caller replays the commits afterwards, when they are known to be durable. */
+  /** Like `open`, with deferred syncs. The caller replays the commits afterwards, when they are known to be durable. */
   static async openDeferred(volume: Volume, folder: string, from: WalPosition): Promise<Segments> {
     const mark = new SyncMark(volume, folder);
     try {
@@ -88,8 +91,9 @@ export class Segments {
   }
 
   /**
-   * Where a replay without a checkpoint begins. It changes no file, and gives `visit` every commit from there on. Undefined
-   * unless the frames are whole up to the end of the last segment: a replay that stopped earlier would undo later commits.
+   * Finds where a replay without a checkpoint begins, and passes every commit from there on to `visit`. It changes no file.
+   * Returns undefined unless the frames are intact up to the end of the last segment: a replay that stopped earlier would undo
+   * later commits.
    */
   static async wholeFrom(
     volume: Volume,
@@ -103,12 +107,12 @@ export class Segments {
     let end = from;
     for await (const frame of segments.#frames(from)) {
       if (frame.payload.length > 0) visit(frame);
-      end = behind(frame);
+      end = positionAfter(frame);
     }
     return end.segment >= last && (await segments.#nextHeader(end)).segment > end.segment ? from : undefined;
   }
 
-  /** The whole commits behind `from`, in a WAL that another process may be writing. It changes no file. */
+  /** Yields the complete commits after `from`, in a WAL that another process may be writing. It changes no file. */
   static async *peek(volume: Volume, folder: string, from: WalPosition): AsyncGenerator<StoredFrame> {
     for await (const frame of new Segments(volume, folder, from.segment, from).#frames(from))
       if (frame.payload.length > 0) yield frame;
@@ -122,7 +126,7 @@ export class Segments {
     await segments.#checkEnd(file).finally(() => file?.close());
   }
 
-  /** Of a last frame that was not whole at the start. */
+  /** Size of the torn last frame that was found at the start. */
   get droppedBytes(): number {
     return this.#droppedBytes;
   }
@@ -135,7 +139,10 @@ export class Segments {
     return this.#oldest;
   }
 
-  /** `frame` begins with FRAME_HEADER_BYTES of room. Gives its position. After NoRoom nothing of it is stored. */
+  /**
+   * Appends `frame`, whose first FRAME_HEADER_BYTES are reserved for the header, and returns its position. After NoFreeSpace
+   * nothing of it is stored.
+   */
   async append(frame: Bytes): Promise<WalPosition> {
     if (this.#mark !== undefined && this.#mark.position === undefined) await this.sync();
     if (this.#end.offset >= this.#volume.segmentBytes) await this.rotate();
@@ -184,7 +191,7 @@ export class Segments {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** The files with the frames before `end`. Only the last has a size, since the others no longer change. */
+  /** The files with the frames up to `end`. Only the last has a size, since the others no longer change. */
   async filesBefore(end: WalPosition): Promise<readonly { name: string; bytes?: number }[]> {
     const ended = (await numbersIn(this.#volume, this.#folder)).filter((number) => number < end.segment);
     const last = end.offset > 0 ? [{ name: nameOf(end.segment), bytes: end.offset }] : [];
@@ -198,19 +205,19 @@ export class Segments {
     if (!isBefore(reached, until)) return;
     for await (const frame of this.#frames(from)) {
       if (frame.payload.length > 0) yield frame;
-      reached = behind(frame);
+      reached = positionAfter(frame);
       if (!isBefore(reached, until)) return;
     }
     throw this.#damaged(reached);
   }
 
-  /** The same, without the commits that are damaged or removed. */
+  /** Like `since`, but skips the commits that are damaged or removed. */
   async *intactSince(from: WalPosition): AsyncGenerator<StoredFrame> {
     const until = this.#end;
     for (let reached = from; isBefore(reached, until); reached = await this.#nextHeader(reached)) {
       for await (const frame of this.#frames(reached)) {
         if (frame.payload.length > 0) yield frame;
-        reached = behind(frame);
+        reached = positionAfter(frame);
         if (!isBefore(reached, until)) return;
       }
     }
@@ -310,7 +317,7 @@ export class Segments {
   async #readToEnd(numbers: readonly number[], redo: (frame: StoredFrame) => Promise<void>): Promise<void> {
     for await (const frame of this.#frames(this.#end)) {
       if (frame.payload.length > 0) await redo(frame);
-      this.#end = behind(frame);
+      this.#end = positionAfter(frame);
     }
     if (numbers.some((number) => number > this.#end.segment)) throw this.#damaged(this.#end);
   }
@@ -347,7 +354,7 @@ export class Segments {
     }
   }
 
-  /** Up to the first frame that is not whole. */
+  /** Yields the frames up to the first that is not intact. */
   async *#frames(from: WalPosition): AsyncGenerator<StoredFrame> {
     for (let { segment, offset } = from; ; segment++, offset = 0) {
       const file = await this.#volume.open(this.#pathOf(segment));
@@ -373,7 +380,7 @@ export class Segments {
     }
   }
 
-  /** Where a frame may begin behind the damaged one at this position: in its segment, or else at the start of the next. */
+  /** Finds where a frame may begin after the damaged one at this position: in its segment, or else at the start of the next. */
   async #nextHeader({ segment, offset }: WalPosition): Promise<WalPosition> {
     const next = { segment: segment + 1, offset: 0 };
     const file = await this.#volume.open(this.#pathOf(segment));
@@ -429,7 +436,7 @@ async function numbersIn(volume: Volume, folder: string): Promise<readonly numbe
 }
 
 /** Where the next frame begins. */
-function behind({ position: { segment }, payload, end }: StoredFrame): WalPosition {
+function positionAfter({ position: { segment }, payload, end }: StoredFrame): WalPosition {
   return payload.length > 0 ? { segment, offset: end } : { segment: segment + 1, offset: 0 };
 }
 

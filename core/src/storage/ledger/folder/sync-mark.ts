@@ -1,5 +1,5 @@
 /**
- * The file that says how far a member's WAL is synced. A power loss may tear any frame behind that position. Tables and
+ * The file that says how far a member's WAL is synced. A power loss may tear any frame after that position. Tables and
  * checkpoints hold only commits before it, so a WAL that ends earlier is damaged.
  *
  *   8 bytes segment | 8 bytes offset | 4 bytes checksum
@@ -33,13 +33,13 @@ export class SyncMark {
     if (bytes?.length !== MARK_BYTES) return;
     const checksum = new BinaryWriter(4).uint32(this.#volume.checksum(bytes.subarray(0, -4))).finish();
     if (!equalConstantTime(checksum, bytes.subarray(-4))) return;
-    // The last process may have only written it.
+    // The last process may have written it without a sync.
     await this.#file?.sync();
     const input = new BinaryReader(bytes);
     this.#position = { segment: input.uint64(), offset: input.uint64() };
   }
 
-  /** In place, within one sector, so that it takes one sync and no room. */
+  /** Writes in place, within one sector, so that it needs one sync and no free space. */
   async write(position: WalPosition): Promise<void> {
     this.#file ??= await this.#volume.create(this.#path);
     await this.#file.write(0, encodeSyncMark(this.#volume, position));

@@ -1,9 +1,10 @@
 /**
- * The inbox on the embedded store (docs/decisions/0075-durable-before-applied.md).
+ * The inbox of the embedded store: WAL entries that a secondary has made durable but not yet applied
+ * (docs/decisions/0075-durable-before-applied.md).
  *
  * Invariants
- *   R4  Its records continue the hash chain from the head, in the head's epoch. Only their old values are not checked yet.
- *   R1  A file is removed only when its records are in the WAL, or cannot be read any more.
+ *   R4  Its WAL entries continue the hash chain from the head, in the head's epoch. Only their old values are not checked yet.
+ *   R1  A file is removed only when its entries are in the WAL, or cannot be read any more.
  *   -   None of them changes the keys, the seal, the epochs or the features, so the applied ones are current.
  */
 import { messageOf } from '@holdfast/api/values';
@@ -25,9 +26,9 @@ const APPLIED_AT_ONCE = /^shared\/core\/(features\/|[^/]*$)/;
 /** While the primary has more to send, applying waits until nothing has arrived for this long, ms. */
 const QUIET_MS = 50;
 const RETRY_MS = 1000;
-/** Records that are checked in one step. */
+/** WAL entries that are checked in one step. */
 const STEP_RECORDS = 64;
-/** A record takes room in the inbox, in the WAL and in a table. */
+/** A WAL entry takes disk space in the inbox, in the WAL and in a table. */
 const COPIES = 3;
 
 export type InboxLimits = { readonly bytesMax: number; readonly opsMax: number };
@@ -37,12 +38,12 @@ export class FileInbox implements Inbox {
   readonly #folder: () => GenerationFolder;
   readonly #limits: InboxLimits;
   readonly #files: InboxFiles;
-  /** Whoever needs both takes `#applying` first. */
+  /** Lock order: a caller that needs both takes `#applying` first. */
   readonly #applying = new Mutex();
   readonly #changingFiles = new Mutex();
   readonly #scope: Scope = createScope();
   #isWorking = false;
-  /** Until then more records are expected, monotonic ms. */
+  /** More WAL entries are expected until this time, in monotonic ms. */
   #receivingUntil = 0;
   #divergence: Divergence | undefined;
   #failure: string | undefined;
@@ -67,7 +68,7 @@ export class FileInbox implements Inbox {
     return this.lastIndex === undefined ? undefined : this.#failure;
   }
 
-  /** Applies what an earlier run has left. When that fails, as on a full disk, it goes on in the background. */
+  /** Applies what an earlier process has left. If that fails, as on a full disk, it continues in the background. */
   async recover(): Promise<void> {
     const { env, content } = this.#machine;
     let acknowledged = 0;
@@ -116,7 +117,7 @@ export class FileInbox implements Inbox {
     await this.#changingFiles.run(() => this.#files.endNewest());
   }
 
-  /** The last record on this disk. */
+  /** The position of the last WAL entry on this disk. */
   #tip(): Position {
     return this.#files.all.at(-1)?.last ?? this.#machine.content.head;
   }
@@ -129,7 +130,7 @@ export class FileInbox implements Inbox {
     return this.#total('bytes') >= this.#limits.bytesMax || this.#total('ops') >= this.#limits.opsMax;
   }
 
-  /** False when the records must be applied at once instead. */
+  /** Stores the WAL entries in the inbox. Returns false if they must be applied at once instead. */
   async #store(records: readonly EncodedRecord[], bytes: number, head: Head | undefined): Promise<boolean> {
     const { env, failure } = this.#machine;
     if (failure !== undefined) throw failure;
@@ -146,12 +147,12 @@ export class FileInbox implements Inbox {
     }
   }
 
-  /** Throws Divergence unless the records continue the chain. Undefined when one of them cannot wait. */
+  /** Throws Divergence unless the WAL entries continue the chain. Returns undefined if one of them must be applied at once. */
   *#check(records: readonly EncodedRecord[]): Steps<Run | undefined> {
     let run: Run = { last: this.#tip(), ops: 0, head: undefined };
     for (const encoded of records) {
       const { record } = verified(this.#machine, encoded);
-      // A record that the engine refuses would fail every start from here.
+      // A WAL entry that the engine refuses would make every later start fail.
       if (record.ops.length > RECORD_OPS_MAX) return undefined;
       if (record.ops.some(({ key }) => APPLIED_AT_ONCE.test(key))) return undefined;
       assertFollows(record, run.last);
@@ -240,7 +241,7 @@ export class FileInbox implements Inbox {
     await this.#files.remove(first);
   }
 
-  /** A file no longer has what was synced to it. Nothing behind the gap can be applied. */
+  /** Handles a file that has lost synced data. Nothing after the gap can be applied. */
   async #giveUp(): Promise<void> {
     this.#lost(this.#machine.content.head.index, this.#tip().index);
     await this.#files.endNewest();
@@ -273,7 +274,7 @@ function extended({ ops }: Run, { encoded, record }: WalEntry): Run {
   return { last, ops: ops + record.ops.length, head: undefined };
 }
 
-/** Those of `records` that continue the chain behind `position`, up to `lastIndex`. */
+/** Yields those of `records` that continue the chain after `position`, up to `lastIndex`. */
 function* continuing(
   records: Iterable<WalEntry>,
   position: Position,

@@ -8,15 +8,15 @@ import { encodeBatch, firstIndexOf, lastIndexIn, nameOf, recordsIn } from './for
 /** A file is applied as a whole: enough to share the cost of a commit, and little enough to hold in memory. */
 const FILE_BYTES: number = 2 * 1024 * 1024;
 
-/** What is known of consecutive records once they are checked. */
+/** A summary of consecutive WAL entries that have been checked. */
 export type Run = {
   readonly last: Position;
   readonly ops: number;
-  /** The primary's head, when it sent one with the last record. */
+  /** The primary's head, if it sent one with the last WAL entry. */
   readonly head: Head | undefined;
 };
 
-/** It is known by the index of its `first` record. Anything behind `last` was never acknowledged. */
+/** An inbox file, identified by the index of its `first` WAL entry. Anything after `last` was never acknowledged. */
 export type InboxFile = Run & { readonly first: number; readonly bytes: number };
 
 type FileContent = {
@@ -47,7 +47,7 @@ export class InboxFiles {
     return (await volume.list(path)).flatMap((name) => firstIndexOf(name) ?? []).sort((a, b) => a - b);
   }
 
-  /** Takes a file that a start has found as the newest. */
+  /** Registers a file that was found at startup as the newest. */
   adopt(file: InboxFile): void {
     this.#files = [...this.#files, file];
   }
@@ -98,7 +98,7 @@ export class InboxFiles {
     }
   }
 
-  /** A crash may bring the file back. Its records are then behind the head, or off its chain, and are ignored. */
+  /** A crash may bring the file back. Its WAL entries are then older than the head, or off its chain, and are ignored. */
   async remove(first: number): Promise<void> {
     this.#files = this.#files.filter((file) => file.first !== first);
     await this.#folder().volume.remove(this.#pathOf(first));

@@ -11,7 +11,7 @@ import { decodeRecord } from '../wal/record.ts';
 const VERSION = 1;
 /** What a crash leaves in place of a first block that was never synced. */
 const UNWRITTEN = 0;
-/** The length in front of a batch, and the checksum behind it. */
+/** The length before a batch, and the checksum after it. */
 const FRAMING_BYTES = 8;
 
 type Checksum = (bytes: Bytes) => number;
@@ -20,13 +20,13 @@ export function nameOf(firstIndex: number): string {
   return `inbox-${String(firstIndex).padStart(16, '0')}`;
 }
 
-/** Undefined for any other file. */
+/** Parses the name of an inbox file. Undefined for any other file. */
 export function firstIndexOf(name: string): number | undefined {
   const [, digits] = /^inbox-(\d{16})$/.exec(name) ?? [];
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** What to append to a file that has `offset` bytes. The records are known to form a chain. */
+/** Returns the bytes to append to a file that has `offset` bytes. The WAL entries must form a chain. */
 export function encodeBatch(records: readonly EncodedRecord[], offset: number, checksum: Checksum): Bytes {
   const lastHash = fromHex(records.at(-1)?.hash ?? '');
   assert(lastHash?.length === HASH_BYTES, 'a batch ends with a record whose hash was checked');
@@ -43,7 +43,7 @@ export function encodeBatch(records: readonly EncodedRecord[], offset: number, c
   return batch;
 }
 
-/** The records of a file, up to the first batch that is torn or damaged. Throws Fault for an unknown version (R27). */
+/** Yields the WAL entries of a file, up to the first batch that is torn or damaged. Throws Fault for an unknown version (R27). */
 export function* recordsIn(file: Bytes, checksum: Checksum): Generator<WalEntry> {
   for (const batch of batchesIn(file, checksum)) {
     if (batch === undefined) return;
@@ -51,13 +51,13 @@ export function* recordsIn(file: Bytes, checksum: Checksum): Generator<WalEntry>
   }
 }
 
-/** Of the last intact batch, also behind a damaged one. 0 without any. */
+/** Returns the last index of the last intact batch, even after a damaged one. 0 if there is none. */
 export function lastIndexIn(file: Bytes, checksum: Checksum): number {
   const batch = [...batchesIn(file, checksum)].findLast((each) => each !== undefined);
   return (batch && [...recordsOfBatch(new BinaryReader(batch))].at(-1)?.record.index) ?? 0;
 }
 
-/** Undefined stands for a batch that differs from its checksum. */
+/** Yields undefined for a batch that does not match its checksum. */
 function* batchesIn(file: Bytes, checksum: Checksum): Generator<Bytes | undefined> {
   const input = new BinaryReader(file);
   const version = input.left > 0 ? input.uint8() : UNWRITTEN;
@@ -72,7 +72,7 @@ function* batchesIn(file: Bytes, checksum: Checksum): Generator<Bytes | undefine
   }
 }
 
-/** No record is hashed a second time: each names the hash of the one before it. */
+/** No WAL entry is hashed a second time: each names the hash of the one before it. */
 function* recordsOfBatch(input: BinaryReader): Generator<WalEntry> {
   const lastHash = toHex(input.view(HASH_BYTES));
   const next = () => {

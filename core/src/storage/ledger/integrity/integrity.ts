@@ -1,13 +1,13 @@
 /**
- * What a ledger knows about damage to its stored data. Reads and checks report here. Whatever must not spread damage asks
- * here, and the scrubber acts on it. It is in memory: after a start, the first check finds the damage again.
+ * The known damage to a ledger's stored data. Reads and checks report to it, code that must not spread damage consults it, and
+ * the scrubber acts on it. It is kept only in memory: after a start, the first check finds the damage again.
  */
 import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Key } from '../../engine/engine.ts';
 import type { ReplicatedClass } from '../merkle/classes.ts';
 
 /** An entry that is damaged, missing, or not in the Merkle index. */
-export type Finding = {
+export type DamageFinding = {
   readonly keyClass: ReplicatedClass;
   /** Hex. */
   readonly keyHash: string;
@@ -16,8 +16,8 @@ export type Finding = {
   readonly isMisplaced?: boolean;
 };
 
-/** A check of all data has passed. `adoptedAt` is the WAL index at which an operator last adopted damage; 0 for never. */
-export type Passed = { readonly adoptedAt: number };
+/** The result of a full check that passed. `adoptedAt` is the WAL index at which an operator last adopted damage; 0 for never. */
+export type PassedCheck = { readonly adoptedAt: number };
 
 /** More damage than this is repaired in several rounds. */
 export const FINDINGS_MAX = 100_000;
@@ -25,7 +25,7 @@ export const FINDINGS_MAX = 100_000;
 type Source = { readonly content: { readonly damaged: boolean }; sha256(message: Bytes): Bytes };
 
 export class Integrity {
-  /** Told of new damage, of its end, and of a requested check. */
+  /** Called when damage is found, when it is all repaired, and when a check is requested. */
   onChange: (() => void) | undefined;
   /**
    * The node is starting or sealed. Neither an operator nor a peer can repair it then, so a damaged page of the Merkle index is
@@ -33,13 +33,13 @@ export class Integrity {
    */
   isSealed = false;
   readonly #source: Source;
-  #findings = new Map<string, Finding>();
+  #findings = new Map<string, DamageFinding>();
   #isUnlocated = false;
   #isNew = false;
   /** Checks are numbered from 1. */
   #begun = 0;
   #requested = 0;
-  #passed: (Passed & { readonly check: number }) | undefined;
+  #passed: (PassedCheck & { readonly check: number }) | undefined;
 
   constructor(source: Source) {
     this.#source = source;
@@ -69,7 +69,7 @@ export class Integrity {
     return this.#findings.size;
   }
 
-  findings(): readonly Finding[] {
+  findings(): readonly DamageFinding[] {
     return [...this.#findings.values()];
   }
 
@@ -77,8 +77,8 @@ export class Integrity {
     return this.#findings.size > 0 && this.#findings.has(this.#hashOf(key));
   }
 
-  /** Without a finding: a check has failed, and cannot say where. */
-  report(finding?: Finding): void {
+  /** Records damage. Without `finding`, a check has failed and cannot locate the damage. */
+  report(finding?: DamageFinding): void {
     if (finding === undefined) {
       if (this.isDamaged) return;
       this.#isUnlocated = true;
@@ -94,8 +94,8 @@ export class Integrity {
     this.onChange?.();
   }
 
-  /** The result of a comparison of all data replaces what was known. */
-  compared(findings: readonly Finding[], isUnlocated: boolean): void {
+  /** Replaces the known damage with the result of a full comparison. */
+  compared(findings: readonly DamageFinding[], isUnlocated: boolean): void {
     this.#findings = new Map(findings.map((finding) => [finding.keyHash, finding]));
     this.#isUnlocated = isUnlocated;
     this.#isNew = false;
@@ -109,7 +109,7 @@ export class Integrity {
     if (other.isCheckRequested) this.requestCheck();
   }
 
-  /** A write makes an entry and its hash agree. */
+  /** Clears the findings of `keys`, because a write makes an entry and its hash agree. */
   written(keys: Iterable<Key>): void {
     if (this.#findings.size === 0) return;
     for (const key of keys) this.#findings.delete(this.#hashOf(key));
@@ -120,16 +120,16 @@ export class Integrity {
     return this.#requested > (this.#passed?.check ?? 0);
   }
 
-  /** Asks for a check of all data that begins after this call. The returned function tells when one has passed. */
-  requestCheck(): () => Passed | undefined {
+  /** Requests a full check that begins after this call. The returned function gives the result once one has passed. */
+  requestCheck(): () => PassedCheck | undefined {
     const check = this.#begun + 1;
     this.#requested = check;
     this.onChange?.();
     return () => ((this.#passed?.check ?? 0) >= check && !this.isDamaged ? this.#passed : undefined);
   }
 
-  /** Call the returned function if the check passes. */
-  beginCheck(): (passed: Passed) => void {
+  /** Registers the start of a full check. Call the returned function if it passes. */
+  beginCheck(): (passed: PassedCheck) => void {
     const check = ++this.#begun;
     return (passed) => {
       if (check > (this.#passed?.check ?? 0)) this.#passed = { ...passed, check };

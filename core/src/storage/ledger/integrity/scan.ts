@@ -29,12 +29,12 @@ type Sha256 = (message: Bytes) => Bytes;
 
 export type Readable = Pick<StorageEngine, 'get' | 'range' | 'limits'>;
 
-/** Most bytes of values in one page: requests wait while it is hashed. */
+/** Maximum bytes of values in one page. Requests wait while it is hashed. */
 const PAGE_BYTES_MAX = 128 * 1024;
 const PAGE_ENTRIES_MAX = 512;
-/** With fewer changed keys than this a scan ends while commits wait. */
+/** Once fewer keys than this have changed, a scan finishes with commits blocked. */
 const LATE_KEYS_MAX = 256;
-/** Between two lines about the progress of loading the index, ms. */
+/** Interval of the log lines on the progress of loading the index, ms. */
 const PROGRESS_MS = 5000;
 const KEY_HASH = /^[0-9a-f]{64}$/;
 
@@ -59,14 +59,14 @@ export async function* pagesIn(
     const page = await engine.range({ ...range, from, limit });
     const last = page.at(-1);
     if (last === undefined) return;
-    // A damaged key may be out of order, and must not lead the scan in a circle.
+    // A damaged key may be out of order, and must not make the scan loop forever.
     if (compareKeys(last.key, from) < 0) throw new DamagedData('the stored keys are out of order');
     yield page;
     from = keyAfter(last.key);
   }
 }
 
-/** The trie that the index rows of a class describe, without malformed rows. `progress` hears the size of each page. */
+/** The trie that the index rows of a class describe, without malformed rows. `progress` gets the size of each page. */
 export async function trieOfIndex(
   engine: Readable,
   rows: RowKeys,
@@ -107,7 +107,7 @@ export async function trieOfData(
   return runPaced(sorter.finish(sha256), pace);
 }
 
-/** The same as pages of `index`, in a new file. `progress` hears the size of each page of entries. */
+/** Like `trieOfData`, but writes the trie as pages of `index`, in a new file. `progress` gets the size of each page of entries. */
 export async function pagesOfData(
   engine: Readable,
   rows: RowKeys,
@@ -126,7 +126,7 @@ export async function pagesOfData(
   return gathered.pages(index, keyClass, pace);
 }
 
-/** Logs from time to time how many entries it was told of. */
+/** Returns a progress callback that periodically logs the number of entries so far. */
 export function loadProgress({ clock, log }: StateMachine['env']): (rows: number) => void {
   let entries = 0;
   let loggedAt = clock.monotonic();
@@ -139,9 +139,8 @@ export function loadProgress({ clock, log }: StateMachine['env']): (rows: number
 }
 
 /**
- * Scans both classes with `scan` while writes go on, and gives `conclude` the tries that fit the content that
- * is durable at its call, which runs while nothing is written. `reread` gives the hash of a key's value as it
- * is stored now.
+ * Scans both classes with `scan` while writes continue. It then blocks commits, and calls `conclude` with tries that match the
+ * durable content at that moment. `reread` returns the hash of a key's current stored value.
  */
 export async function scanOnline<T, B extends Backing>(
   machine: StateMachine,

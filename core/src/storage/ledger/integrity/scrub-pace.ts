@@ -4,7 +4,7 @@ import { intervalAfter, Throttle, TIME_SHARES } from '../../../base/budget.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import type { CheckStep } from '../ledger.ts';
 
-/** After a node starts or becomes active: nobody has checked its disk meanwhile. */
+/** Delay of the first scrub after a node starts or becomes active. Its disk has not been checked meanwhile. */
 export const FIRST_SCRUB_MS = 10_000;
 /** Scrubs take this share of a node's time in the long run. The pause between two stays within these bounds. */
 const LONG_RUN_SHARE = 1 / 1000;
@@ -12,17 +12,17 @@ const PAUSE_MS_MIN: number = 5 * 60 * 1000;
 export const PAUSE_MS_MAX: number = 24 * 60 * 60 * 1000;
 /** The length of a step. Each commit that falls into one is slower. */
 const WORK_MS = 2;
-/** On a busy node each step waits for a turn, so short steps would not reach the guaranteed share. */
+/** On a busy node each step waits for a turn of the event loop, so short steps would not reach the guaranteed share. */
 const AWAITED_WORK_MS = 20;
 export const SLEEP_MS_MAX = 1000;
-/** With more entries than this it sleeps first, so that a new secondary connects and catches up before. */
+/** With more entries than this, a scrub sleeps first, so that a new secondary can connect and catch up. */
 const SMALL_ENTRIES_MAX = 2000;
 const FIRST_SLEEP_MS = 500;
 export const PROGRESS_LOG_MS = 60_000;
 
 export type ScrubPace = { readonly step: CheckStep; pauseMs(atLeastMs?: number): number };
 
-/** For one scrub. */
+/** Creates the throttle for one scrub. */
 export function scrubPace(
   env: Pick<Env, 'budget' | 'clock' | 'timers' | 'log'>,
   isAwaited: () => boolean,

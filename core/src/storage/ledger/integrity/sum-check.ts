@@ -139,7 +139,7 @@ class SumCheck {
     if (valueHash !== undefined) addEntry(this.#balance, -1, keyHash, valueHash);
   }
 
-  /** False when entries do not have the hash that their parent has for them. */
+  /** Adds the index to the balance. Returns false if some entries do not match the hash in their parent node. */
   async #addIndex(trie: Trie, pace: Pace): Promise<boolean> {
     const { sha256 } = this.#machine;
     let parts = 0;

@@ -1,4 +1,4 @@
-/** The check of all that is stored against the Merkle index, and the rebuilding of the index from the data. */
+/** Verifies all stored data against the Merkle index, and rebuilds the index from the data. */
 
 import { type Bytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -10,14 +10,17 @@ import { REPLICATED_CLASSES, type Tries } from '../merkle/classes.ts';
 import type { IndexStore } from '../merkle/index-store.ts';
 import { differences, ENTRY_BYTES, HASH_BYTES, type Trie, viewAt } from '../merkle/trie.ts';
 import type { StateMachine } from '../state-machine.ts';
-import { isRight } from './heal.ts';
-import { FINDINGS_MAX, type Finding } from './integrity.ts';
+import { type DamageFinding, FINDINGS_MAX } from './integrity.ts';
+import { matchesIndex } from './repair-entries.ts';
 import { scanOnline, storedHash, trieOfData } from './scan.ts';
 
 /** What is reported for damage that cannot be located. */
 const EVERYWHERE = 'shared/';
 
-/** Roots of the data as it is stored, and where data, index rows and index differ. `machine.integrity` gets the entries. */
+/**
+ * Returns the Merkle roots of the stored data, and where data, index rows and index differ. Reports the damaged entries to
+ * `machine.integrity`.
+ */
 export async function verify(machine: StateMachine): Promise<Verification> {
   const { index, integrity } = machine;
   const { rows } = machine.content;
@@ -28,13 +31,13 @@ export async function verify(machine: StateMachine): Promise<Verification> {
   });
   const corrupted = new Set([...data.corrupted, ...(await index.damagedPaths(machine))]);
   if (integrity.isIndexLost && corrupted.size === 0) corrupted.add(EVERYWHERE);
-  // A shared storage that has lost its last commits is not damaged. This throws then.
+  // A shared storage that has lost its last commits is not damaged. In that case this call throws.
   if (corrupted.size > 0) await machine.catchUp?.();
   const { root, sharedRoot, localRoot } = data;
   return { root, sharedRoot, localRoot, corrupted: [...corrupted].sort() };
 }
 
-/** Makes the trie follow the data, while writes go on. */
+/** Rebuilds the trie from the stored data, while writes continue. */
 export function adoptData(machine: StateMachine<IndexStore<'memory'>>): Promise<void> {
   return scanData(machine, async (tries) => {
     const draft = machine.draft({ ...machine.content, ...tries });
@@ -67,7 +70,7 @@ async function verifyData(machine: StateMachine): Promise<Verification> {
     for (const finding of integrity.isIndexLost ? [] : integrity.findings()) {
       const { key, keyClass, keyHash } = finding;
       if (key === undefined || known.has(keyHash)) continue;
-      const reads = async () => isRight(machine, { key, value: await readableValue(machine, key) });
+      const reads = async () => matchesIndex(machine, { key, value: await readableValue(machine, key) });
       if (await machine.exclusive(reads)) continue;
       findings.push(finding);
       corrupted.push(`${keyClass}/${keyHash.slice(0, 4)}`);
@@ -80,7 +83,10 @@ async function verifyData(machine: StateMachine): Promise<Verification> {
   }
 }
 
-/** In a table of the embedded store, a damaged key or block also fails direct reads of entries that a scan finds or never reaches. */
+/**
+ * Reads every entry directly. In a table of the embedded store, a damaged key or block also fails direct reads of entries that a
+ * scan finds or never reaches.
+ */
 export async function readEach(machine: StateMachine): Promise<void> {
   const { integrity, sha256 } = machine;
   const pace = paceOf(machine.env);
@@ -98,16 +104,16 @@ export async function readEach(machine: StateMachine): Promise<void> {
   integrity.compared(integrity.findings(), integrity.isUnlocated);
 }
 
-/** The entries in which the two differ at these places. */
+/** Returns the entries in which the two tries differ at these paths. */
 async function findingsAt(
   machine: StateMachine,
-  places: readonly string[],
+  paths: readonly string[],
   found: Tries,
   expected: Tries,
-): Promise<Finding[]> {
+): Promise<DamageFinding[]> {
   const pace = paceOf(machine.env);
-  const findings: Finding[] = [];
-  for (const place of places) {
+  const findings: DamageFinding[] = [];
+  for (const place of paths) {
     if (findings.length >= FINDINGS_MAX) break;
     const keyClass = place.startsWith('shared/') ? 'shared' : 'local';
     const path = place.slice(keyClass.length + 1);

@@ -36,8 +36,8 @@ const FORMAT = 1;
 /** In place of a format number, once the data is in a Raft cluster. Earlier versions name it when they refuse to start. */
 const MOVED_TO_RAFT = 'raft-cluster';
 
-/** `staleIndex`: the stored form of its index is to be rewritten. */
-export type Loaded<Index extends IndexStore> = Generation<Index> & { readonly staleIndex: boolean };
+/** An opened generation. `staleIndex` means that the stored form of its index must be rewritten. */
+export type LoadedGeneration<Index extends IndexStore> = Generation<Index> & { readonly staleIndex: boolean };
 
 export class Generations<Index extends IndexStore = IndexStore> {
   readonly layout: Layout<Index>;
@@ -49,7 +49,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
   readonly #env: LedgerEnv;
   readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
   readonly #live = new Set<number>();
-  /** Their deletion has begun, and has not succeeded. */
+  /** Generations whose deletion has begun, and has not succeeded yet. */
   readonly #dropping = new Set<number>();
   #last = 0;
 
@@ -65,7 +65,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
   }
 
   /** The current generation with its index; a new and empty one when the engine is empty. */
-  async open(): Promise<Loaded<Index>> {
+  async open(): Promise<LoadedGeneration<Index>> {
     await this.#findLast();
     const generation = await readCurrent(this.#engine, this.#sha256);
     if (generation === undefined) {
@@ -81,8 +81,11 @@ export class Generations<Index extends IndexStore = IndexStore> {
     return this.load(generation);
   }
 
-  /** A complete generation. Its head gets the Merkle roots of what is stored: after a loss, peers are to see that theirs differ. */
-  async load(generation: number): Promise<Loaded<Index>> {
+  /**
+   * Loads a complete generation. Its head gets the Merkle roots of the stored data, so that after a loss peers see that theirs
+   * differ.
+   */
+  async load(generation: number): Promise<LoadedGeneration<Index>> {
     const stored = await this.#withoutTries(new RowKeys(generation));
     const index = this.layout.indexOf(stored.rows, this.#env);
     const { tries, isStale }: LoadedIndex<BackingOf<Index>> = await index.load(stored);
@@ -97,13 +100,13 @@ export class Generations<Index extends IndexStore = IndexStore> {
     this.abandon(content.rows.generation);
   }
 
-  /** Goes on with `generation`, whose content is known already. */
+  /** Continues with `generation`, whose content is already known. */
   async resume(generation: number): Promise<void> {
     this.#live.add(generation);
     await this.#findLast();
   }
 
-  /** A new generation with only its head row. `content` is what `reserve` gave. */
+  /** Creates a generation with only its head row. `content` comes from `reserve`. */
   async create(content: Content<'memory'> = this.reserve()): Promise<Generation<Index>> {
     await this.#commit([headRow(content, this.#sha256)]).catch(async (error: unknown) => {
       if (error instanceof NoFreeSpace) await this.#engine.folders?.drop(content.rows.generation);
@@ -127,7 +130,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
     return this.#dropping.size > 0 || (this.#engine.folders?.list().length ?? 0) > 1;
   }
 
-  /** Deletes a folder, or one batch of rows, of no live generation. Returns whether there may be more. */
+  /** Deletes a folder, or one batch of rows, of a generation that is not live. Returns whether there may be more. */
   async sweep(): Promise<boolean> {
     for (const [row, generation] of await this.#others()) {
       if (this.#live.has(generation) || this.isPinned(generation)) continue;
@@ -198,7 +201,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
   }
 }
 
-/** Deletes every generation, while no ledger is open. Whether there were any. */
+/** Deletes every generation, while no ledger is open. Returns whether there were any. */
 export async function deleteGenerations(
   layout: Layout,
   commit: (writes: readonly Write[]) => Promise<void>,
@@ -235,7 +238,7 @@ export async function readCurrent(
   return generation;
 }
 
-/** The write after which no ledger opens in an engine. */
+/** Returns the write that marks an engine as moved to Raft. No ledger opens in it afterwards. */
 export function movedToRaft(sha256: (message: Bytes) => Bytes): Write {
   return { key: CURRENT_ROW, value: encodeDocument({ format: MOVED_TO_RAFT }, sha256) };
 }

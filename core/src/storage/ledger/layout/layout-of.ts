@@ -1,4 +1,4 @@
-/** The one place that tells the embedded store from the engines of rows. */
+/** The only code that distinguishes the embedded store from the row engines. */
 
 import type { RowEngine, StorageEngine } from '../../engine/engine.ts';
 import { isEmbedded } from '../../engine/engine.ts';
@@ -7,6 +7,6 @@ import type { Layout } from './layout.ts';
 import { RowLayout } from './row-layout.ts';
 
 export function layoutOf(engine: StorageEngine): Layout {
-  // The compiler cannot tell that any other is one of rows.
+  // The compiler cannot tell that any other engine is a RowEngine.
   return isEmbedded(engine) ? new PagedLayout(engine) : new RowLayout(engine as RowEngine);
 }

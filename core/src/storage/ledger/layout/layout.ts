@@ -1,6 +1,6 @@
 /**
- * How a ledger lies in its engine: as rows alone (`row-layout.ts`), or in the folders of the embedded store
- * (`pages/paged-layout.ts`). `layoutOf` chooses, and nothing else in a ledger asks which it is.
+ * How a ledger is laid out in its engine: as rows only (`row-layout.ts`), or in the folders of the embedded store
+ * (`pages/paged-layout.ts`). `layoutOf` chooses, and no other code of the ledger depends on which it is.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -16,33 +16,33 @@ import type { RowKeys } from './rows.ts';
 
 export interface Layout<Index extends IndexStore = IndexStore> {
   readonly engine: StorageEngine;
-  /** Of a generation that has had a commit. */
+  /** Returns the index store of a generation that has had a commit. */
   indexOf(rows: RowKeys, env: LedgerEnv): Index;
-  /** Starts the upkeep of a ledger. */
+  /** Starts the layout's maintenance work for a ledger. */
   upkeepOf(machine: StateMachine<Index>, generations: Generations<Index>): Upkeep<Index>;
   /** Index of the oldest WAL entry that a stored generation has. */
   oldestOf(rows: RowKeys, document: HeadDocument): Promise<number>;
   /** Whether a generation has WAL entries in its inbox, while no ledger is open. */
   hasUnapplied(rows: RowKeys): Promise<boolean>;
-  /** The index rows that go with rows that are copied here. */
+  /** Returns the index rows for data rows that are copied into this engine. */
   indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: (message: Bytes) => Bytes): readonly Write[];
   /** Deletes a generation, or a batch of its rows. `first` is the first that is left. */
   drop(rows: RowKeys, first: Key, commit: (writes: readonly Write[]) => Promise<void>): Promise<void>;
 }
 
-/** The work of an open ledger that depends on its layout. It outlives a change of the generation. */
+/** The maintenance work of an open ledger that depends on its layout. It outlives a change of the generation. */
 export interface Upkeep<Index extends IndexStore = IndexStore> {
   readonly inbox: (Inbox & { recover(): Promise<void>; close(): Promise<void> }) | undefined;
   /** As `Repairing.repairIndex`. `progress` may throw to end it. */
   repairIndex(progress: Progress): Promise<void>;
   /** Rebuilds the Merkle index from the data as it is. */
   reindex(progress: Progress): Promise<void>;
-  /** One step towards `Committing.truncateBefore`. Whether it was the last. */
+  /** One step of `Committing.truncateBefore`. Returns whether it was the last. */
   truncate(index: number): Promise<boolean>;
   /** One step of `Generations.sweep`. */
   sweep(): Promise<boolean>;
   compact(): Promise<boolean>;
   fileCopies(ledgerOver: (staged: StateMachine<Index>) => Ledger): FileCopies | undefined;
-  /** Waits for its work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
+  /** Waits for the background work, and starts no more. `checkpoint` saves the next start from replaying the WAL. */
   stop(options: { readonly checkpoint: boolean }): Promise<void>;
 }

@@ -4,8 +4,8 @@
  *   current                     which generation is the current one
  *   copy                        how far a copy into this storage is; no server starts on it
  *   g/<n>/head                  position, roots and state of generation n
- *   g/<n>/applied               on a member of a Raft cluster: its place in the commit log
- *   g/<n>/log/<16 digits>       a log record and its hash
+ *   g/<n>/applied               on a member of a Raft cluster: its position in the commit log
+ *   g/<n>/log/<16 digits>       a WAL entry and its hash
  *   g/<n>/data/<key>            a value
  *   g/<n>/index/<class>/<hex>   by SHA-256 of the key: SHA-256 of the value, then the key
  *
@@ -24,7 +24,7 @@ const HASH_BYTES = 32;
 const INDEX_DIGITS = 16;
 
 export const CURRENT_ROW: Key = 'current';
-/** There until everything has been copied here from another storage. */
+/** Present until a copy from another storage is complete. */
 export const COPY_ROW: Key = 'copy';
 export const GENERATIONS: Key = 'g/';
 
@@ -85,7 +85,7 @@ export function generationOf(row: Key): number | undefined {
   return found === null ? undefined : Number(found[1]);
 }
 
-/** The index rows that go with these writes, of which only those of replicated entries have one. */
+/** Returns the index rows for these writes. Only writes of replicated entries have one. */
 export function indexRowsOf(writes: readonly Write[], rows: RowKeys, sha256: Sha256): readonly Write[] {
   return writes.flatMap(({ key: row, value }) => {
     const key = row.startsWith(rows.data) ? row.slice(rows.data.length) : '';
@@ -101,19 +101,19 @@ export function encodeIndexRow(key: Bytes, valueHash: Bytes): Bytes {
   return slabConcat(valueHash, key);
 }
 
-/** The hash of the value in an index row, as a view. Throws Fault when `row` is none. */
+/** The hash of the value in an index row, as a view. Throws Fault if `row` is malformed. */
 export function valueHashOf(row: Bytes): Bytes {
   if (row.length <= HASH_BYTES) throw new Fault('a row of the Merkle tree is damaged');
   return row.subarray(0, HASH_BYTES);
 }
 
-/** A log row: the record and behind it its hash, so that the row can be checked alone. */
+/** Encodes a log row: the WAL entry followed by its hash, so that the row can be verified on its own. */
 export function encodeLogRow(bytes: Bytes, hash: Bytes): Bytes {
   assert(hash.length === HASH_BYTES, 'log row: hash of a wrong length');
   return slabConcat(bytes, hash);
 }
 
-/** Undefined when the record does not have the hash behind it (R6). */
+/** Decodes a log row. Returns undefined if the WAL entry does not match its hash (R6). */
 export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): EncodedRecord | undefined {
   const bytes = row.subarray(0, Math.max(0, row.length - HASH_BYTES));
   const hash = sha256(bytes);
@@ -122,10 +122,10 @@ export function decodeLogRow(index: number, row: Bytes, sha256: Sha256): Encoded
     : undefined;
 }
 
-/** Holds the place of a log row whose bytes are lost. It decodes as a damaged one. */
+/** A placeholder for a log row whose bytes are lost. It decodes as a damaged one. */
 export const LOST_LOG_ROW: Bytes = Uint8Array.of(0);
 
-/** A JSON document behind its SHA-256. */
+/** Encodes a JSON document, preceded by its SHA-256. */
 export function encodeDocument(document: unknown, sha256: Sha256): Bytes {
   const body = utf8(JSON.stringify(document));
   return slabConcat(sha256(body), body);

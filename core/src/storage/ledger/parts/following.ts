@@ -2,7 +2,7 @@
 
 import { Mutex } from '../../../base/mutex.ts';
 import { applyWalEntries, patch, patchFromWal } from '../apply/from-primary.ts';
-import { BulkFilling } from '../copy/filling.ts';
+import { BulkLoader } from '../copy/bulk-load.ts';
 import { beginRepair, settle } from '../copy/repair.ts';
 import { Differences, dropDifferences, endRepair } from '../copy/staged-repair.ts';
 import type { Following, Inbox } from '../ledger.ts';
@@ -19,7 +19,7 @@ export type FollowingDeps = {
 };
 
 export function following({ machine, log, inbox, isFillable, sweep }: FollowingDeps): Following {
-  let filling = isFillable ? new BulkFilling(machine) : undefined;
+  let filling = isFillable ? new BulkLoader(machine) : undefined;
   const endings = new Mutex();
   function beginLogAnew(): void {
     log.beginAnew();

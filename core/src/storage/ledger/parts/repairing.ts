@@ -2,7 +2,7 @@
 
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { discardDamaged, heal, salvage } from '../integrity/heal.ts';
+import { discardDamaged, repairEntries, salvage } from '../integrity/repair-entries.ts';
 import { isIntact } from '../integrity/sum-check.ts';
 import { verify } from '../integrity/verify.ts';
 import type { Upkeep } from '../layout/layout.ts';
@@ -30,7 +30,7 @@ export function repairing({ machine, upkeep, closed, indexRepair }: RepairingDep
       await indexRepair();
       return isIntact(machine, step);
     },
-    heal: (candidates) => heal(machine, candidates),
+    heal: (candidates) => repairEntries(machine, candidates),
     salvage: (keep) => salvage(machine, keep),
     repairIndex: (progress) => upkeep.repairIndex(untilClosed(progress)),
     async reindex(progress, isUseless) {

@@ -30,7 +30,7 @@ import {
   type Checkpoint,
   type FileStream,
   PIECE_BYTES_MAX,
-  type Receiving,
+  type ReceiveOptions,
   type ResumableExport,
 } from '../by-files.ts';
 import { settle } from '../repair.ts';
@@ -74,12 +74,12 @@ export function exportCheckpoint(
   });
 }
 
-/** A staged generation beside `current`, at the head of the checkpoint. */
+/** Creates a staged generation beside `current`, at the head of the checkpoint. */
 export function importCheckpoint(
   current: StateMachine<IndexPages>,
   generations: Generations<IndexPages>,
   checkpoint: Checkpoint & FileStream,
-  receiving: Receiving,
+  receiving: ReceiveOptions,
 ): Promise<StateMachine<IndexPages>> {
   const { folders } = current.index;
   const empty = generations.reserve();
@@ -104,7 +104,7 @@ export function importCheckpoint(
   });
 }
 
-/** The memory of the directory is bounded by the size of the pages, for which the disk has room. */
+/** The memory of the directory is bounded by the size of the pages, for which the disk has free space. */
 function planIndex(keyClass: ReplicatedClass, sizes: Sizes, refuse: (why: string) => never): ReceivedIndex {
   const pages = `pages-${keyClass}`;
   const bytes = sizes.get(pages) ?? refuse('the index pages are missing');
@@ -149,7 +149,7 @@ async function stage(
   }
 }
 
-/** What the ledger derives from entries. */
+/** Reads the state that the ledger derives from entries: the epochs and the features. */
 async function stateIn(engine: Readable, { rows }: Content): Promise<Pick<Content, 'epochs' | 'features'>> {
   const epochs = await engine.get(rows.dataRow(EPOCHS_KEY));
   let features: Features = [];

@@ -6,13 +6,16 @@ import type { GenerationFolders } from '../../../engine/volume.ts';
 import { linkFile } from '../../folder/generation-store.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import type { StateMachine } from '../../state-machine.ts';
-import type { FileExport, FileStream, Receiving } from '../by-files.ts';
+import type { FileExport, FileStream, ReceiveOptions } from '../by-files.ts';
 import { receiveFiles } from './receiver.ts';
 import { exportFiles } from './sender.ts';
 
 const GENERATION_FILE = /^(state|synced|index|wal-\d{8,15}|pages-(shared|local)-\d{1,15})$/;
 
-/** It holds up no commit. It also works during a repair and on a full disk, because this may be the last store with the data. */
+/**
+ * Exports the current generation without blocking commits. It also works during a repair and on a full disk, because this may be
+ * the last store with the data.
+ */
 export function exportGeneration(machine: StateMachine<IndexPages>): Promise<FileExport> {
   return exportFiles(machine, async (folder, path) => {
     const sources = [...(await folder.linkAll(path))];
@@ -26,7 +29,7 @@ export function importGeneration(
   folders: GenerationFolders,
   generation: number,
   stream: FileStream,
-  receiving: Receiving,
+  receiving: ReceiveOptions,
 ): Promise<void> {
   return receiveFiles(folders, generation, stream, receiving, {
     whose: "the other node's",

@@ -1,7 +1,8 @@
 /**
  * The receiving side of every copy by files.
  *
- * - The list of files is untrusted. Nothing is written until the disk has room, and the plan has a target for every name.
+ * - The list of files is untrusted. Nothing is written until the disk is known to have enough free space, and the plan has a
+ *   target for every name.
  * - Every file is durable, and has its announced size, before the generation is opened.
  * - A failure leaves nothing of the generation. No root row names it yet, so a start after a crash deletes it too.
  */
@@ -10,9 +11,9 @@ import type { Bytes } from '../../../../base/bytes.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { GenerationFolders, Volume, VolumeFile } from '../../../engine/volume.ts';
 import { pathOf } from '../../folder/generation-store.ts';
-import { bytesOf, type FileStream, type Receiving } from '../by-files.ts';
+import { bytesOf, type FileStream, type ReceiveOptions } from '../by-files.ts';
 
-/** Where a file goes: to a path within the generation's folder, or into memory of its size. */
+/** The destination of a file: a path within the generation's folder, or a buffer of the file's size. */
 export type Target = string | Bytes;
 export type Sizes = ReadonlyMap<string, number>;
 
@@ -33,7 +34,7 @@ type Plan<Opened> = {
 };
 
 const MIB: number = 1024 * 1024;
-/** So little is left to sync at the end, and other writers to this disk never wait for more. */
+/** Sync after this many bytes, so that little is left to sync at the end and other writers to this disk never wait for more. */
 const SYNC_BYTES: number = 16 * MIB;
 const TABLE_FILE = /^([a-z]+)\/[A-Za-z0-9][A-Za-z0-9-]*(\.[a-z]+)?$/;
 
@@ -41,7 +42,7 @@ export async function receiveFiles<Opened>(
   folders: GenerationFolders,
   generation: number,
   stream: FileStream,
-  receiving: Receiving,
+  receiving: ReceiveOptions,
   set: FileSet<Opened>,
 ): Promise<Opened> {
   assert(!folders.isOpen(generation), 'a copy becomes a new generation');
@@ -87,16 +88,16 @@ async function accept<Opened>(folders: GenerationFolders, stream: FileStream, se
   return { files, open };
 }
 
-/** Takes the files of a stream in their order. Each part is synced while the next arrives. */
+/** Writes the files of a stream in order. Each part is synced while the next arrives. */
 class FileWriter {
   synced: Promise<void> = Promise.resolve();
   readonly #volume: Volume;
   readonly #stream: FileStream;
-  readonly #receiving: Receiving;
+  readonly #receiving: ReceiveOptions;
   readonly #bytes: { received: number; unsynced: number; readonly total: number };
   #file: VolumeFile | undefined;
 
-  constructor(volume: Volume, stream: FileStream, receiving: Receiving) {
+  constructor(volume: Volume, stream: FileStream, receiving: ReceiveOptions) {
     this.#volume = volume;
     this.#stream = stream;
     this.#receiving = receiving;
@@ -139,7 +140,7 @@ class FileWriter {
     await this.synced;
     this.#bytes.unsynced = 0;
     this.synced = sync();
-    // The next call hears of a failure.
+    // The next call reports a failure.
     this.synced.catch(() => undefined);
   }
 }

@@ -15,7 +15,7 @@ import { PIECE_BYTES_MAX, type ResumableExport } from '../by-files.ts';
 
 type Links = {
   readonly sources: readonly FileSource[];
-  /** The links keep replaced files on the disk. Whether the copy ends when clients need that room. */
+  /** Whether the copy is aborted when clients need the disk space. Its hard links keep replaced files on the disk. */
   readonly endsOnFullDisk: boolean;
   /** How far the reader may rewind. */
   readonly rewindBytes: number;
@@ -23,7 +23,10 @@ type Links = {
 
 const EXPORTS_POLL_MS = 1000;
 
-/** `link` links the files of the copy into the new folder `path`. No file of the Merkle index changes meanwhile. */
+/**
+ * Starts a file-level export. `link` links the files of the copy into the new folder `path`. No file of the Merkle index changes
+ * meanwhile.
+ */
 export async function exportFiles<Linked extends Links>(
   machine: StateMachine<IndexPages>,
   link: (folder: GenerationFolder, path: string, pages: PagedIndex) => Promise<Linked>,

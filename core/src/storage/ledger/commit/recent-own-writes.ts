@@ -1,13 +1,13 @@
 /**
- * What this node wrote last below own/. No record tells of it, so when a database fails over and lacks the last commits it
- * can be put back from here only.
+ * This node's latest writes below `own/`. They are in no WAL entry, so if a database fails over and loses its last commits, they
+ * can be put back only from here.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { OWN_MEMORY_BYTES_MAX } from '../../../base/limits.ts';
 import type { Key } from '../../engine/engine.ts';
 
-export class OwnMemory {
+export class RecentOwnWrites {
   readonly #bytesMax: number;
   readonly #writes = new Map<Key, Bytes | undefined>();
   #bytes = 0;
@@ -19,7 +19,7 @@ export class OwnMemory {
   note(writes: ReadonlyMap<Key, Bytes | undefined>): void {
     for (const [key, value] of writes) {
       this.#forget(key);
-      // A value may be a piece of a slab.
+      // Copy the value, which may be part of a shared slab.
       this.#writes.set(key, value?.slice());
       this.#bytes += sizeOf(key, value);
     }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../../base/testing/env.ts';
-import { Gathering } from './gathering.ts';
+import { CommitDelay } from './commit-delay.ts';
 
 test('a commit waits until most clients of the last one are back', async () => {
   const env = testEnv();
-  const gathering = new Gathering(env);
+  const gathering = new CommitDelay(env);
   gathering.committed(20, 10);
   let queued = 10;
   const group = gathering.wait(queued)?.then(() => queued);
@@ -18,7 +18,7 @@ test('a commit waits until most clients of the last one are back', async () => {
 
 test('nothing waits for a few clients, or after a pause', async () => {
   const env = testEnv();
-  const gathering = new Gathering(env);
+  const gathering = new CommitDelay(env);
   gathering.committed(7, 10);
   assert.equal(gathering.wait(1), undefined);
   gathering.committed(20, 1000);
@@ -28,7 +28,7 @@ test('nothing waits for a few clients, or after a pause', async () => {
 
 test('few commits wait for clients that do not come back', async () => {
   const env = testEnv();
-  const gathering = new Gathering(env);
+  const gathering = new CommitDelay(env);
   const waited = [];
   for (let commit = 0; commit < 100; commit++) {
     gathering.committed(20, 5);

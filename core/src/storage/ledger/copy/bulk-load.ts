@@ -1,8 +1,8 @@
 /**
- * The first data of a staged ledger. Values are written in key order, then the index in hash order: the engine only
- * appends, and each node of the trie is hashed once. The next commit is prepared while one is under way.
+ * Bulk load of an empty staged ledger. Values are written in key order, then the index in hash order: the engine only appends,
+ * and each node of the trie is hashed once. The next commit is prepared while one is under way.
  *
- * Until the end the head row knows of no entry. That is safe in a staged generation alone, which a crash throws away.
+ * The head row describes no entry until the end. That is safe only in a staged generation, which is discarded after a crash.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -19,13 +19,13 @@ import { GatheredIndex } from '../merkle/gathered-index.ts';
 import { BUCKETS, ENTRY_BYTES, HASH_BYTES } from '../merkle/trie.ts';
 import type { StateMachine } from '../state-machine.ts';
 
-/** A commit begins when so much waits. */
+/** A commit begins when this many rows or bytes are waiting. */
 const COMMIT_ROWS = 2048;
 const COMMIT_BYTES = 1024 * 1024;
-/** Rows between two looks at the clock. */
+/** Rows between two checks of the clock. */
 const STEP_ROWS = 64;
 
-export class BulkFilling implements Filling {
+export class BulkLoader implements Filling {
   readonly #machine: StateMachine;
   readonly #gathered: GatheredClasses;
   #last: Key = '';
@@ -105,7 +105,10 @@ export class BulkFilling implements Filling {
     );
   }
 
-  /** Builds the tries on its way, and gives undefined after each step of that. An entry that needs no row gives 'no-row'. */
+  /**
+   * Yields the index rows in hash order, and builds the tries on the way. Yields undefined after each step of that, and 'no-row'
+   * for an entry that needs no row.
+   */
   *#sortedIndexRows(): Generator<Write | 'no-row' | undefined, void, undefined> {
     const { index } = this.#machine;
     for (const keyClass of REPLICATED_CLASSES) {
@@ -129,7 +132,7 @@ export class BulkFilling implements Filling {
     await this.#stored();
     this.#added = { rows: 0, bytes: 0 };
     this.#storing = this.#store(this.#waiting.length);
-    // The next call hears of a failure.
+    // The next call reports a failure.
     this.#storing.catch(() => undefined);
   }
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { OwnMemory } from './own-memory.ts';
+import { RecentOwnWrites } from './recent-own-writes.ts';
 
 it('keeps the newest value of each key, and forgets what was written longest ago', () => {
-  const memory = new OwnMemory(250);
+  const memory = new RecentOwnWrites(250);
   const keys = () => memory.all().map(([key]) => key);
   for (const key of ['a', 'b', 'a']) memory.note(new Map([[key, new Uint8Array(100)]]));
   assert.deepEqual(keys(), ['b', 'a']);

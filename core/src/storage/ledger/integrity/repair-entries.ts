@@ -12,12 +12,12 @@ import { lookup } from '../merkle/trie.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { pagesOf } from './scan.ts';
 
-/** Of one commit. */
+/** Entries per commit. */
 const BATCH_ENTRIES_MAX = 128;
 const BATCH_BYTES_MAX: number = 512 * 1024;
 
-/** Writes those of `candidates` that repair a known finding, and returns how many did. */
-export async function heal(machine: StateMachine, candidates: readonly Write[]): Promise<number> {
+/** Writes those of `candidates` that repair known damage, and returns how many did. */
+export async function repairEntries(machine: StateMachine, candidates: readonly Write[]): Promise<number> {
   const waiting = candidates.filter(({ key }) => machine.integrity.has(key));
   let healed = 0;
   while (waiting.length > 0) {
@@ -26,7 +26,8 @@ export async function heal(machine: StateMachine, candidates: readonly Write[]):
       while (draft.entries.size < BATCH_ENTRIES_MAX && draft.bytes < BATCH_BYTES_MAX) {
         const write = waiting.pop();
         if (write === undefined) break;
-        if (machine.integrity.has(write.key) && isRight(machine, write)) draft.write(write.key, write.value);
+        if (machine.integrity.has(write.key) && matchesIndex(machine, write))
+          draft.write(write.key, write.value);
       }
       if (draft.entries.size > 0) await machine.write(draft, 'new', machine.locally);
       healed += draft.entries.size;
@@ -36,8 +37,9 @@ export async function heal(machine: StateMachine, candidates: readonly Write[]):
 }
 
 /**
- * Repairs what the storage itself can. A damaged key hides its neighbors from a scan or from a direct read, so both are tried.
- * Entries that the index lacks are removed: one whose value belongs to a damaged entry repairs that, and `keep` gets the others.
+ * Repairs what it can from the storage itself. A damaged key hides its neighbors from a scan or from a direct read, so both are
+ * tried. Entries that the Merkle index lacks are removed: one whose value belongs to a damaged entry repairs that entry, and the
+ * others are passed to `keep`.
  */
 export async function salvage(
   machine: StateMachine,
@@ -55,11 +57,11 @@ export async function salvage(
     if (valueHash !== undefined && key !== undefined) {
       owners.set(toHex(valueHash), key);
       read.push({ key, value: await readableValue(machine, key) });
-      if (read.length === BATCH_ENTRIES_MAX) healed += await heal(machine, read.splice(0));
+      if (read.length === BATCH_ENTRIES_MAX) healed += await repairEntries(machine, read.splice(0));
     }
     await pace();
   }
-  healed += await heal(machine, read);
+  healed += await repairEntries(machine, read);
   if (integrity.isUnlocated || integrity.isIndexLost) return healed;
   for (const keyClass of REPLICATED_CLASSES) {
     for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
@@ -74,10 +76,10 @@ export async function salvage(
         if (key === undefined) others.push(stray);
         else renamed.push({ key, value: stray.value });
       }
-      await heal(machine, renamed);
-      healed += await heal(machine, found);
+      await repairEntries(machine, renamed);
+      healed += await repairEntries(machine, found);
       if (others.length > 0) await keep(others);
-      healed += await heal(
+      healed += await repairEntries(
         machine,
         strays.map(({ key }) => ({ key, value: undefined })),
       );
@@ -97,14 +99,14 @@ export async function discardDamaged(
     await machine.exclusive(async () => {
       const row = machine.content.rows.dataRow(key);
       const value = await machine.engine.get(row);
-      if (value !== undefined && !isRight(machine, { key, value }) && isUseless({ key, value }))
+      if (value !== undefined && !matchesIndex(machine, { key, value }) && isUseless({ key, value }))
         await machine.commit([{ key: row, value: undefined }]);
     });
   }
 }
 
 /** Whether the index has this value for the key, or lacks the key and there is no value. */
-export function isRight(machine: StateMachine, { key, value }: Write): boolean {
+export function matchesIndex(machine: StateMachine, { key, value }: Write): boolean {
   if (machine.integrity.isIndexLost) return false;
   return sameValue(hashInIndex(machine, key), value && machine.sha256(value));
 }
