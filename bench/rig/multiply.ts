@@ -43,7 +43,7 @@ export async function multiply(
   await using sealer = await sealerOf(barrier);
   const staged = await ledger.stage();
   await staged.beginRepair();
-  const filling = staged.filling();
+  const filling = staged.bulkLoad();
   assert(filling !== undefined, 'a staged ledger can be filled');
   let bytes = 0;
   for (const entry of [...(await stored('local')), ...(await stored('shared'))]) {

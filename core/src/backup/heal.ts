@@ -20,7 +20,7 @@ export async function healFromBackup(deps: BackupDeps, settings: Settings, signa
   let healed = 0;
   const take = async (entries: readonly Entry[]) => {
     if (signal.aborted) throw signal.reason;
-    healed += await ledger.heal(entries);
+    healed += await ledger.repairEntries(entries);
     await pace();
   };
   for (const file of (

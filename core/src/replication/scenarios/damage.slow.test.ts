@@ -183,7 +183,7 @@ test('a copy with another hash repairs nothing', async () => {
   (await entryOf(a, 'victim')).flip();
   await sites.until('the scrub finds it', () => isDamaged(a));
   const key = ledgerOf(a).integrity.findings()[0]?.key ?? assert.fail();
-  assert.equal(await ledgerOf(a).heal([{ key, value: outdated.value }]), 0);
+  assert.equal(await ledgerOf(a).repairEntries([{ key, value: outdated.value }]), 0);
 });
 
 async function resynced() {

@@ -24,7 +24,7 @@ export async function copyByRows(
   signal: Signal,
 ): Promise<boolean> {
   const { primary, progress, bytesPerSecond } = source;
-  const filling = ledger.filling();
+  const filling = ledger.bulkLoad();
   if (filling === undefined || !source.scans) {
     // A copy that was started with a primary of a newer release keeps what it has.
     await filling?.finish(() => undefined);

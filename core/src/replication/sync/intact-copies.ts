@@ -18,7 +18,7 @@ export async function healFrom(
 ): Promise<number> {
   let healed = 0;
   const take = async ({ entries }: { readonly entries: readonly Entry[] }) => {
-    healed += await ledger.heal(entries);
+    healed += await ledger.repairEntries(entries);
   };
   for (const keyClass of classes) {
     const hashes = ledger.integrity

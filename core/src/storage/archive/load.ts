@@ -8,7 +8,7 @@
 
 import type { Entry, Key } from '../engine/engine.ts';
 import { compareKeys } from '../engine/key-order.ts';
-import type { EncodedRecord, Filling, Following, Head, Reading } from '../ledger/ledger.ts';
+import type { BulkLoad, EncodedRecord, Following, Head, Reading } from '../ledger/ledger.ts';
 import { BEGIN_NAME, type StateSink } from './archive.ts';
 
 const WAITING_BYTES_MAX = 32 * 1024 * 1024;
@@ -18,14 +18,14 @@ const PATCHED_AT_ONCE_MAX = 64;
 export class SnapshotLoader implements StateSink {
   readonly begin: string = BEGIN_NAME;
   readonly #ledger: Reading & Following;
-  #filling: Filling | undefined;
+  #filling: BulkLoad | undefined;
   #last: Key = '';
   readonly #waiting: (readonly EncodedRecord[])[] = [];
   #waitingBytes = 0;
 
   constructor(ledger: Reading & Following) {
     this.#ledger = ledger;
-    this.#filling = ledger.filling();
+    this.#filling = ledger.bulkLoad();
   }
 
   async entries(entries: readonly Entry[]): Promise<void> {

@@ -1,11 +1,11 @@
 /**
- * The WAL and the state that follows from it. Everything here is ciphertext. In the code a WAL entry is a "record".
+ * The ledger: the WAL and the state that results from it. Everything here is ciphertext. Identifiers call a WAL entry a "record".
  *
  * Invariants
- *   R1  `commit` resolves only after the record and all before it are durable.
- *   R2  one transaction, one record: its data and its log record are one engine commit.
- *   R4  records chain: a record holds the hash of the one before it, which is checked before it is stored anywhere.
- *   R5  `head().root` equals the root recomputed from the data. Records in the inbox count for neither until they are applied.
+ *   R1  `commit` resolves only after the WAL entry and all before it are durable.
+ *   R2  One transaction is one WAL entry, which is in the same engine commit as its data.
+ *   R4  WAL entries form a chain: each holds the hash of the previous one, which is checked before it is stored anywhere.
+ *   R5  `head().root` equals the Merkle root recomputed from the data. WAL entries in the inbox count for neither until applied.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -19,9 +19,10 @@ import type { Trie } from './merkle/trie.ts';
 import type { WriterAccess } from './writer-access.ts';
 
 /**
- * Who may hold an entry, by the first segment of its key:
- *   shared/  every follower          local/  DR followers only (tokens, leases, local mounts)
- *   own/     never leaves this cluster and is in no record (role, link secrets, stranded sets)
+ * Where an entry is replicated, by the first segment of its key:
+ *   shared/  every secondary
+ *   local/   DR secondaries only (tokens, leases, local mounts)
+ *   own/     never leaves this cluster and is in no WAL entry (role, link secrets, stranded sets)
  */
 export type KeyClass = 'shared' | 'local' | 'own';
 
@@ -31,30 +32,32 @@ export type Epoch = {
   /** 128 random bits in hex: two clusters that both promote get different ids (R7). */
   readonly id: string;
   readonly clusterId: string;
-  /** Index of the first record of this epoch, and hash of the record before it (hex). */
+  /** Index of the first WAL entry of this epoch, and hash of the WAL entry before it (hex). */
   readonly fromIndex: number;
   readonly fromHash: string;
   /** Milliseconds since 1970 on the promoting cluster. */
   readonly time: number;
 };
 
-/** A place in the log: equal positions mean equal histories. */
+/** A position in the WAL. Equal positions mean equal histories. */
 export type Position = {
   readonly epoch: { readonly counter: number; readonly id: string };
   readonly index: number;
-  /** SHA-256 of the encoded record at `index`, hex; of nothing (64 zeros) at index 0. */
+  /** SHA-256 of the encoded WAL entry at `index`, in hex. 64 zeros at index 0. */
   readonly hash: string;
 };
 
+/** The position of the last applied WAL entry, with the Merkle roots of the data at that point. */
 export type Head = Position & {
   /** Merkle root over both classes, then of each: SHA-256, hex. */
   readonly root: string;
   readonly sharedRoot: string;
   readonly localRoot: string;
-  /** Commit time of the head record, ms since 1970. */
+  /** Commit time of the last WAL entry, ms since 1970. */
   readonly time: number;
 };
 
+/** One write within a WAL entry. */
 export type Op = {
   readonly key: Key;
   /** undefined deletes. */
@@ -63,6 +66,7 @@ export type Op = {
   readonly was: Bytes | undefined;
 };
 
+/** A decoded WAL entry: one committed transaction. */
 export type LogRecord = {
   readonly epoch: { readonly counter: number; readonly id: string };
   readonly index: number;
@@ -71,7 +75,7 @@ export type LogRecord = {
   readonly ops: readonly Op[];
 };
 
-/** A record as it was written and as it is shipped: the same bytes, so that shipping encodes nothing again. */
+/** An encoded WAL entry. The same bytes are stored and replicated, so replication never encodes it again. */
 export type EncodedRecord = { readonly index: number; readonly hash: string; readonly bytes: Bytes };
 
 /** `records` are the WAL entries that changed the replicated `keys`. A repair has none. */
@@ -82,7 +86,10 @@ export class Conflict extends Error {
   override readonly name = 'Conflict';
 }
 
-/** What a follower found when a record did not fit: it must compare tries before it streams again (R4). */
+/**
+ * A replicated WAL entry does not fit the local history or data. The secondary must run a Merkle sync before it streams again
+ * (R4).
+ */
 export class Divergence extends Error {
   override readonly name = 'Divergence';
 }
@@ -94,14 +101,14 @@ export class DamagedEntry extends DamagedData {
   }
 }
 
-/** Reads made through it are validated at commit. Writes are seen by its own later reads. */
+/** A transaction on the ledger. Its reads are validated at commit, and see its own earlier writes. */
 export interface LedgerTransaction {
   get(key: Key): Promise<Bytes | undefined>;
   /** Counts as a read of `key` whose value came from a cache that `onChange` keeps exact. */
   observe(key: Key): void;
   /** Whether nothing has written `key` since this transaction first read it, nor is about to. */
   unchanged(key: Key): boolean;
-  /** `observe` for many keys. Validating them costs a step for each write since, and none for each of them. */
+  /** `observe` for many keys. The cost of validating them depends on the number of writes since, not on the number of keys. */
   observeAll(reads: ReadSet): void;
   /** Whether nothing has written any of `reads` since this transaction began, nor is about to. */
   allUnchanged(reads: ReadSet): boolean;
@@ -112,20 +119,20 @@ export interface LedgerTransaction {
 
 /** The keys, and the prefixes of the listings, that a cached value was computed from. */
 export interface ReadSet {
-  /** A shared storage may have shown one of its listings a commit that this standby node has yet to follow. */
+  /** One of its listings, read from a shared storage, may include a commit that this standby node has not applied yet. */
   readonly mayBeAhead: boolean;
   includes(key: Key): boolean;
   all(): { readonly keys: ReadonlySet<Key>; readonly folders: ReadonlySet<Key> };
 }
 
 export type CommitResult = {
-  /** Position of the record, or of the head when nothing replicated was written. */
+  /** Position of the WAL entry, or of the head if nothing replicated was written. */
   readonly position: Position;
-  /** Whether a record was appended. */
+  /** Whether a WAL entry was appended. */
   readonly appended: boolean;
 };
 
-/** One row of a comparison of tries. `path` is a prefix of hex digits of the key hash. */
+/** A node of the Merkle index, as a Merkle sync compares it. `path` is a prefix of hex digits of the key hash. */
 export type TrieNode = {
   readonly class: 'shared' | 'local';
   readonly path: string;
@@ -137,21 +144,21 @@ export type TrieNode = {
   readonly leaf?: readonly { readonly key: string; readonly value: string }[];
 };
 
-/** Fills an empty ledger far more cheaply than patches. Calls take turns; after a failure the filling goes on from `last`. */
-export interface Filling {
-  /** The last key that is stored, '' before the first, and how many entries are. */
+/** Loads an empty ledger far more cheaply than patches do. Calls are serialized. After a failure the load resumes from `last`. */
+export interface BulkLoad {
+  /** Returns the last stored key ('' before the first), and the number of stored entries. */
   last(): Promise<{ readonly key: Key; readonly entries: number }>;
   /** Takes the next entries in key order; throws Divergence for others. They are stored when the next call resolves. */
   add(entries: readonly Entry[]): Promise<void>;
-  /** Makes the Merkle index of all entries. `progress` hears how many it has, and may throw to interrupt. */
+  /** Builds the Merkle index of all entries. `progress` gets the number of entries so far, and may throw to interrupt. */
   finish(progress: (entries: number) => void): Promise<void>;
-  /** Whether `finish` has begun: no entry is taken any more. */
+  /** Whether `finish` has begun, after which no entry is accepted. */
   readonly isFull: boolean;
 }
 
 export type SettledPage = {
   readonly entries: readonly Entry[];
-  /** No entry is older than the call, or newer than this record. */
+  /** No entry is older than the call, or newer than the WAL entry with this index. */
   readonly index: number;
 };
 
@@ -166,24 +173,24 @@ export type CheckStep = (checked: number, total: number) => Promise<void>;
 
 /** WAL entries of a primary that are durable on this disk and wait to be applied. */
 export interface Inbox {
-  /** Index of the last record that waits; undefined when none does. */
+  /** Index of the last waiting WAL entry; undefined if there is none. */
   readonly lastIndex: number | undefined;
   /** Why the last attempt to apply them failed; undefined when it did not. */
   readonly failure: string | undefined;
   /**
-   * Resolves when `records` are durable. They are applied in the background, whatever the role or the seal does meanwhile.
-   * `head` is the primary's, when the records end there. Throws Divergence unless they continue the chain.
+   * Resolves when `records` are durable. They are applied in the background, even if the role changes or the node is sealed.
+   * `head` is the primary's head, if `records` end there. Throws Divergence unless they continue the chain.
    */
   receive(records: readonly EncodedRecord[], head: Head | undefined): Promise<void>;
-  /** Resolves when every record that was received before the call is applied. */
+  /** Resolves when every WAL entry that was received before the call is applied. */
   drain(): Promise<void>;
   /** Throws, once, the Divergence that applying has found: the caller must compare the data with the primary's. */
   throwDivergence(): void;
 }
 
-/** The data, the WAL and the Merkle index. Nothing here changes them. */
+/** Read access to the data, the WAL and the Merkle index. */
 export interface Reading {
-  /** The last record that is applied. */
+  /** The position of the last applied WAL entry. */
   head(): Head;
   /** Oldest first; the last one is current. Kept in `shared/core/epochs`. */
   epochs(): readonly Epoch[];
@@ -195,36 +202,36 @@ export interface Reading {
 
   begin(): LedgerTransaction;
   /**
-   * Throws Conflict when something that `transaction` read has changed since: for transactions that write
-   * nothing, and before what failed in one is believed. While another node writes, this follows its WAL first, unless the
-   * caller `isCaughtUp`. Then only a listing of a shared storage needs that: single entries were checked against the Merkle index.
+   * Throws Conflict if something that `transaction` read has changed since. Use it for transactions that write nothing, and
+   * before trusting an error that a transaction threw. While another node writes, this first applies its WAL, unless the caller
+   * `isCaughtUp`. In that case only a listing of a shared storage needs it: single entries were checked against the Merkle index.
    */
   validate(transaction: LedgerTransaction, isCaughtUp?: boolean): Promise<void>;
 
   /** WAL entries from `index` on, up to `bytesMax` (at least one), and up to a damaged one. Empty when `index` is not kept, or damaged. */
   read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]>;
-  /** Index of the oldest record that is still kept; head index + 1 when none is. */
+  /** Index of the oldest retained WAL entry; the head index + 1 if there is none. */
   oldest(): number;
-  /** `oldest`, or the index behind the last damaged record that `read` has met: a follower can stream only from here on. */
+  /** `oldest`, or the index after the last damaged WAL entry that `read` has found. A secondary can stream only from here on. */
   unbrokenFrom(): number;
-  /** Snapshots under way, each with the first record that it still needs. Retention treats them as followers. */
+  /** Snapshots in progress, each with the first WAL entry that it still needs. Retention treats them like secondaries. */
   readonly logReaders: Set<{ readonly needs: number }>;
   /** Resolves when the head index is above `index`, or rejects when the signal is aborted. */
   advanced(index: number, signal?: Signal): Promise<void>;
-  /** Called after each durable commit or apply with the keys that changed. Returns the way to stop it. */
+  /** Calls `listener` with the changed keys after each durable commit or apply. Returns a function that unsubscribes. */
   onChange(listener: ChangeListener): () => void;
-  /** Called when another generation took the place of all content: forget everything that was read. */
+  /** Calls `listener` when another generation has replaced all content, which invalidates everything that was read. */
   onReplace(listener: (head: Head) => void): () => void;
 
-  /** One page of replicated entries behind the key `after`, in key order, as they are stored. Empty at the end. */
+  /** One page of replicated entries after the key `after`, in key order, as they are stored. Empty at the end. */
   scan(after: Key, bytesMax: number): Promise<readonly Entry[]>;
-  /** A larger page, with a bound on its place in the log. It holds up no commit. */
+  /** Like `scan`, but returns a larger page, with an upper bound of its WAL position. It blocks no commit. */
   settledScan(after: Key, bytesMax: number): Promise<SettledPage>;
   /** The node at `path` of a class's trie; undefined when nothing is there. */
   node(keyClass: 'shared' | 'local', path: string): TrieNode | undefined;
   /** The index of a class at `head()`. */
   trie(keyClass: 'shared' | 'local'): Trie;
-  /** Entries by hex hash of their key. A damaged one throws DamagedEntry, or is left out and told to `onDamaged`. */
+  /** Entries by hex hash of their key. A damaged one throws DamagedEntry, or is left out and reported to `onDamaged`. */
   fetch(
     keyClass: 'shared' | 'local',
     keyHashes: readonly string[],
@@ -235,28 +242,31 @@ export interface Reading {
 /** This cluster's own writes, and the retention of its WAL. */
 export interface Committing {
   /**
-   * Validates what `transaction` read, then appends. Throws Conflict (nothing written), Refusal 413 when the
-   * record is over a limit, FencedError or Fault as the engine does.
+   * Validates what `transaction` read, then appends. Throws Conflict (nothing written), Refusal 413 when the WAL entry is over a
+   * limit, FencedError or Fault as the engine does.
    */
   commit(transaction: LedgerTransaction, passesFreeze?: boolean): Promise<CommitResult>;
   /** Reports how many entries with matching keys each commit has created. Returns a function that unsubscribes. */
   onCreate(matches: (key: Key) => boolean, listener: (count: number) => void): () => void;
   /** From now on, `clock` gives the time of each new WAL entry. */
   useClock(clock: Clock): void;
-  /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
+  /**
+   * The number of the last commit, including those that wrote only `own/`. Undefined while one may be in progress, and after one
+   * has failed.
+   */
   idleSequence(): number | undefined;
-  /** Whether this node's own disk, if it has one, has room for `bytes` more, or else for a client's write. */
+  /** Whether this node's own disk, if it has one, has free space for `bytes` more; by default for a client's write. */
   hasFreeSpace(bytes?: number): Promise<boolean>;
   /** As `StateMachine.wasRefused`. */
   wasRefused(): boolean;
   /** As `StateMachine.diskWait`. */
   diskWait(): number | undefined;
   writerAccess(): WriterAccess;
-  /** Opens a new epoch from the head with `extra` writes in the same record, as a promotion does. */
+  /** Opens a new epoch at the head, as a promotion does. The writes of `transaction` are in the same WAL entry. */
   openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;
   /**
-   * Stops all commits with `reason` (a Refusal) until `resume`; waits for those under way. Transactions that
-   * write own entries only still commit: they do not move the head, and a fence must be made durable.
+   * Rejects all commits with `reason` (a Refusal) until `resume`, and waits for those in progress. Transactions that write only
+   * below `own/` still commit: they do not move the head, and a fence must be made durable.
    */
   freeze(reason: Error): Promise<void>;
   resume(): void;
@@ -267,13 +277,13 @@ export interface Committing {
   compact(): Promise<boolean>;
 }
 
-/** Takes the data of another ledger: by its WAL, or by a Merkle sync. */
+/** Replicates the data of another ledger: from its WAL, or by a Merkle sync. */
 export interface Following {
   /** Only on the embedded store of a single node. */
   readonly inbox?: Inbox | undefined;
   /**
-   * Drains the inbox, then appends records that extend the head and fit their `was`; throws Divergence otherwise. With `own`
-   * rows, even none, everything is one commit, and must be small.
+   * Drains the inbox, then appends WAL entries that extend the head and whose `was` hashes match. Throws Divergence otherwise. If
+   * `own` is given, even empty, everything is one commit and must be small.
    */
   apply(records: readonly EncodedRecord[], own?: readonly Entry[]): Promise<void>;
 
@@ -282,15 +292,18 @@ export interface Following {
    * ledger says `repairing` in its persisted state until `settle`. Survives a crash.
    */
   beginRepair(): Promise<void>;
-  /** Writes fetched entries (value undefined deletes) without records. Only while repairing. */
+  /** Writes fetched entries (an undefined value deletes) without WAL entries. Only while repairing. */
   patch(writes: readonly Write[]): Promise<void>;
-  /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
-  filling(): Filling | undefined;
-  /** Applies records of the source without checking `was` or the chain to the local head. Only while repairing. */
+  /**
+   * The bulk load of a staged ledger that is being repaired and is still empty. Returns the same object until the load is
+   * finished.
+   */
+  bulkLoad(): BulkLoad | undefined;
+  /** Applies WAL entries of the source without checking `was` or the chain to the local head. Only while repairing. */
   patchFromWal(records: readonly EncodedRecord[]): Promise<void>;
   /**
-   * Ends the repair at the source's `head`: throws Divergence unless the local roots equal its roots. The log
-   * begins anew behind that head.
+   * Ends the repair at the source's `head`. Throws Divergence unless the local Merkle roots match it. The WAL restarts after that
+   * head.
    */
   settle(head: Head): Promise<void>;
 
@@ -305,13 +318,16 @@ export interface Following {
   dropDifferences(): Promise<void>;
 }
 
-/** Entries that must change in one commit, together with the own rows that `adopt` passes to `commit`. */
+/** Entries that must change in one commit, together with the `own/` rows that `adopt` passes to `commit`. */
 export type KeyEntries = {
   readonly keys: readonly Key[];
   adopt(writes: readonly Write[], commit: (own: readonly Entry[]) => Promise<void>): Promise<void>;
 };
 
-/** Reads as the data with the differences so far. A patch throws Fault when the disk has no room to apply them all. */
+/**
+ * A repair whose differences are stored beside the data. Reads see the data with the differences so far. A patch throws Fault if
+ * the disk lacks the free space to apply them all.
+ */
 export interface StagedRepair
   extends Pick<Reading, 'node' | 'fetch'>,
     Pick<Following, 'patch' | 'patchFromWal'> {
@@ -333,10 +349,16 @@ export interface Repairing {
   /** Whether `verify` would find nothing. It needs little memory however large the data is. */
   isIntact(step: CheckStep): Promise<boolean>;
   /** Writes those of `candidates` that are damaged here and have the hash that the index holds. Returns how many. */
-  heal(candidates: readonly Entry[]): Promise<number>;
-  /** After `verify`: repairs what the storage itself can. Entries that the index lacks go to `keep`, and are deleted. */
+  repairEntries(candidates: readonly Entry[]): Promise<number>;
+  /**
+   * After `verify`: repairs what it can from the storage itself. Entries that the index lacks are passed to `keep`, and are
+   * deleted.
+   */
   salvage(keep: (strays: readonly Entry[]) => Promise<void>): Promise<number>;
-  /** Writes the stored form of the Merkle index anew. No hash changes. Pages wait until the data is intact. */
+  /**
+   * Rewrites the stored form of the Merkle index, without changing any hash. Index pages are rewritten only once the data is
+   * intact.
+   */
   repairIndex(progress: Progress): Promise<void>;
   /** Rebuilds the Merkle index from the data as it is, and so adopts any damage. Damaged values that are useless are deleted. */
   reindex(progress: Progress, isUseless?: (entry: Entry) => boolean): Promise<void>;
@@ -346,7 +368,7 @@ export interface Repairing {
 export interface Staging {
   /** A second, empty ledger beside this one in the same engine, for a staged enable (R14). */
   stage(): Promise<Ledger>;
-  /** Only of the embedded store. An import gives a staged ledger too. */
+  /** File-level copies, which only the embedded store supports. An import also yields a staged ledger. */
   fileCopies(): FileCopies | undefined;
   /** Makes the staged ledger the current one in one commit and deletes the old generation afterwards. */
   adopt(staged: Ledger): Promise<void>;
@@ -356,6 +378,6 @@ export interface Staging {
 
 /** A consumer takes only the parts that it needs. */
 export interface Ledger extends Reading, Committing, Following, Repairing, Staging {
-  /** Ends all commits and the work in the background, and waits for what is under way. The engine stays open. */
+  /** Stops all commits and background work, and waits for what is in progress. The engine stays open. */
   close(options?: { readonly checkpoint?: boolean }): Promise<void>;
 }

@@ -9,14 +9,14 @@ import { layoutOf } from './layout/layout-of.ts';
 import { RowLayout } from './layout/row-layout.ts';
 import type { Ledger } from './ledger.ts';
 import { SharedLedger } from './shared-ledger.ts';
-import type { Seen, StandbyLedger } from './standby-ledger.ts';
+import type { LastKnownState, StandbyLedger } from './standby-ledger.ts';
 import { StateMachine } from './state-machine.ts';
 
 /**
- * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's
- * `acquire`. Throws Fault when what is stored cannot be trusted: a row that names the rest is damaged or of an
- * unknown format. Damaged data alone does not stop it: the log says so, reads of damaged entries fail, and
- * `verify` names them. What waits in the inbox is applied first.
+ * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's `acquire`. Throws Fault
+ * when what is stored cannot be trusted: a row that points to the others is damaged or of an unknown format. Damaged data alone
+ * does not stop it: the log says so, reads of damaged entries fail, and `verify` names them. What waits in the inbox is applied
+ * first.
  */
 export async function openLedger(
   engine: StorageEngine,
@@ -31,10 +31,14 @@ export async function openLedger(
 }
 
 /**
- * Opens what `engine` holds while another node may be writing it. `seen` is what this node knew when it closed its last
- * ledger over the same store: it spares reading the whole index, and what the store has lost since is put back.
+ * Opens the ledger of `engine` while another node may be writing it. `seen` is this node's state when it closed its last ledger
+ * over the same store. It avoids reading the whole index, and lets the node put back what the store has lost since.
  */
-export async function followLedger(engine: RowEngine, env: LedgerEnv, seen?: Seen): Promise<StandbyLedger> {
+export async function followLedger(
+  engine: RowEngine,
+  env: LedgerEnv,
+  seen?: LastKnownState,
+): Promise<StandbyLedger> {
   const content = seen?.content ?? emptyContent(0, (message) => env.crypto.sha256(message));
   const layout = new RowLayout(engine);
   const machine = new StateMachine(engine, undefined, env, {

@@ -1,4 +1,4 @@
-/** The ledger of one node over rows that several share. It follows their WAL, and writes once its node has taken over. */
+/** The ledger of one node over a storage that several nodes share. It follows their WAL, and writes once its node has taken over. */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { sameValue } from '../../base/bytes.ts';
@@ -9,7 +9,7 @@ import type { RecentOwnWrites } from './commit/recent-own-writes.ts';
 import { EngineLedger } from './engine-ledger.ts';
 import type { Generations } from './layout/generations.ts';
 import type { IndexRows } from './merkle/index-rows.ts';
-import type { Seen, StandbyLedger } from './standby-ledger.ts';
+import type { LastKnownState, StandbyLedger } from './standby-ledger.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export class SharedLedger extends EngineLedger<IndexRows> {
@@ -17,7 +17,11 @@ export class SharedLedger extends EngineLedger<IndexRows> {
   readonly #generations: Generations<IndexRows>;
   readonly #follower: StorageFollower;
 
-  constructor(machine: StateMachine<IndexRows>, generations: Generations<IndexRows>, seen: Seen | undefined) {
+  constructor(
+    machine: StateMachine<IndexRows>,
+    generations: Generations<IndexRows>,
+    seen: LastKnownState | undefined,
+  ) {
     super(machine, generations);
     this.#machine = machine;
     this.#generations = generations;
@@ -82,13 +86,13 @@ export class SharedLedger extends EngineLedger<IndexRows> {
     return missing.length > 0 || this.#follower.hasLost;
   }
 
-  #seen(): Seen {
+  #seen(): LastKnownState {
     const { content, tail, own } = this.#machine;
     const { missing, staleIndex, takeoversToDecline } = this.#follower;
     return { content, tail, own, missing, staleIndex, takeoversToDecline };
   }
 
-  /** Nobody else has written since: what differs was lost. */
+  /** Puts back lost writes below `own/`. No other node has written since, so whatever differs was lost. */
   async #putBackOwn(before: RecentOwnWrites): Promise<void> {
     const tx = this.parts.begin();
     for (const [key, value] of before.all()) {

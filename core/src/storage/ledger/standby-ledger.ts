@@ -1,4 +1,4 @@
-/** The ledger of one node of a cluster: it follows the active node until this node is to write. */
+/** The ledger of one node of a cluster. It follows the active node until this node becomes active. */
 import type { Bytes } from '../../base/bytes.ts';
 import type { FencingToken, Key } from '../engine/engine.ts';
 import type { RecentOwnWrites } from './commit/recent-own-writes.ts';
@@ -6,8 +6,8 @@ import type { Content } from './content.ts';
 import type { EncodedRecord, Ledger } from './ledger.ts';
 import type { LogTail } from './wal/log-tail.ts';
 
-/** What a ledger knew of its store when it was closed: the next one over the same store begins with it. */
-export type Seen = {
+/** A ledger's state when it was closed. The next ledger over the same store starts from it. */
+export type LastKnownState = {
   readonly content: Content<'memory'>;
   readonly tail: LogTail;
   readonly missing: readonly EncodedRecord[];
@@ -18,19 +18,19 @@ export type Seen = {
 };
 
 export interface StandbyLedger extends Ledger {
-  /** Brings it to what is stored now. Nothing happens once it writes. */
+  /** Catches up with what is stored now. Does nothing once this ledger writes. */
   follow(): Promise<void>;
   /**
-   * Brings it to every commit that was acknowledged before the call, usually with one read. Gives the stored values of `ownKeys`
-   * as of that read. Rejects when it writes, or when the storage cannot confirm its state or has lost WAL entries.
+   * Catches up with every commit that was acknowledged before the call, usually with one read. Returns the stored values of
+   * `ownKeys` as of that read. Rejects if this ledger writes, or if the storage cannot confirm its state or has lost WAL entries.
    */
   catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]>;
   /**
-   * Becomes the writer with the newest fence of the engine, and puts back from memory what the store has lost. Whether it
-   * had lost anything, be it put back or not. `own` is what this node wrote last below own/, when no other node has written
+   * Becomes the writer with the engine's newest fence, and puts back from memory what the store has lost. Returns whether
+   * anything was lost, even if it was put back. `own` is what this node last wrote below own/, if no other node has written
    * since.
    */
   write(fence: FencingToken, own?: RecentOwnWrites): Promise<boolean>;
-  /** What the next ledger over the same store may begin with, when this one is closed. Only a shared storage has it. */
-  seen(): Seen | undefined;
+  /** The state that the next ledger over the same store may start from, after this one is closed. Only for a shared storage. */
+  seen(): LastKnownState | undefined;
 }

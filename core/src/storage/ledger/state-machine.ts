@@ -1,9 +1,9 @@
 /**
- * The state machine of a ledger: its current content, which drafts replace one at a time, and the listeners to that. A draft comes
- * from this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
+ * The state machine of a ledger: its current content, which drafts replace one at a time, and the listeners for those changes. A
+ * draft comes from this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
  *
  * Invariants
- *   R1  The content advances, and listeners hear of it, only after the commit is durable.
+ *   R1  The content advances, and listeners are notified, only after the commit is durable.
  *   -   After a failed commit nothing is written any more, because what is on disk is unknown until it is read again. A full disk
  *       is no such failure: the engine says that nothing was written.
  */
@@ -29,10 +29,10 @@ import type { IndexChanges } from './merkle/index-changes.ts';
 import type { BackingOf, Generation, IndexStore } from './merkle/index-store.ts';
 import { LogTail } from './wal/log-tail.ts';
 
-/** So many of another ledger's WAL entries at once are a batch of a backlog. */
+/** This many WAL entries of another ledger in one call count as a batch of a backlog. */
 const BACKLOG_RECORDS_MIN = 128;
 
-/** A write to this key stands for a client's: it may not use the disk's reserve. */
+/** A write to this key simulates a client's write, so it may not use the disk's reserve. */
 export const WRITE_TEST_KEY = 'own/core/write-test';
 export const WRITE_TEST_BYTES = 4096;
 
@@ -44,13 +44,13 @@ type Waiter = {
   readonly reject: (error: unknown) => void;
 };
 
-/** Makes the rows of a draft durable, which lead to `content`. */
+/** Makes the rows of a draft durable. `content` is the resulting state. */
 export type Persist = (writes: readonly Write[], content: Content, need: SpacePriority) => Promise<void>;
 
-/** Of the current generation on a member of a Raft cluster, which writes its own store also while it follows. */
+/** What a Raft member needs to write the current generation. It writes its own store even while it is a follower. */
 export type Membership = {
   readonly fence: FencingToken;
-  /** Through the commit log. */
+  /** Commits through the Raft log. */
   readonly commit: Persist;
   hasIntactPeer(): boolean;
 };
@@ -65,8 +65,8 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   readonly indexed: IndexedKeys = new IndexedKeys();
   readonly own: RecentOwnWrites = new RecentOwnWrites();
   /**
-   * Where nodes share the store: while another one writes, the store may be ahead of what is known here, and this brings
-   * it here. While this one writes the store may have lost what it wrote: then this throws, and ends all writing.
+   * Set where nodes share the store. While another node writes, it catches up with the store, which may be ahead. While this node
+   * writes, it checks that the store has not lost what was written, and otherwise throws and stops all writing.
    */
   catchUp: (() => Promise<void>) | undefined;
   readonly #turn = new Mutex();
@@ -85,11 +85,11 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   readonly #diskCalls = { begun: 0, ended: 0 };
   /** Whether the storage has refused work since the last write to WRITE_TEST_KEY. */
   wasRefused = false;
-  /** Told after each write, and when other content takes the place of this. */
+  /** Called after each write, and when the content is replaced. */
   onWritten: (() => void) | undefined;
   /** Awaited before each batch of a backlog. */
   beforeBatch: (() => Promise<void>) | undefined;
-  /** After DamagedPage, outside `exclusive`. Undefined where the index has no pages. */
+  /** Rebuilds the index pages after DamagedPage; call it outside `exclusive`. Undefined where the index has no pages. */
   repairPages: (() => Promise<void>) | undefined;
 
   constructor(
@@ -112,7 +112,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
 
   readonly sha256 = (message: Bytes): Bytes => this.env.crypto.sha256(message);
 
-  /** For what repairs this node's files, and must never reach another member. */
+  /** Persists only on this node: for repairs of its files, which must never reach another Raft member. */
   readonly locally: Persist = (writes, _content, need) => this.commit(writes, need);
 
   get content(): Content<BackingOf<Index>> {
@@ -133,12 +133,12 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     return this.reads && this.membership === undefined;
   }
 
-  /** Whether another node writes. */
+  /** Whether this ledger is read-only, because another node writes. */
   get reads(): boolean {
     return this.#fence === undefined;
   }
 
-  /** Number of the last durable commit: what a read sees that begins now, or newer. */
+  /** Number of the last durable commit. A read that begins now sees that commit or a newer one. */
   get sequence(): number {
     return this.#durable;
   }
@@ -154,7 +154,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     return begun > ended && this.engine.folders !== undefined ? ended : undefined;
   }
 
-  /** Counts `call` for `diskWait`. */
+  /** Awaits `call`, and counts it as a wait for the disk in `diskWait`. */
   onDisk(call: Promise<void>): Promise<void> {
     const ended = () => {
       this.#diskCalls.ended += 1;
@@ -173,7 +173,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     return new Draft(base, this.sha256, this.#index);
   }
 
-  /** A number above all before, for writes that are about to be committed. */
+  /** Allocates the sequence number for writes that are about to be committed. */
   nextSequence(): number {
     this.#noted += 1;
     return this.#noted;
@@ -189,24 +189,24 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
         if (error instanceof NoFreeSpace) this.wasRefused = true;
         throw error;
       } finally {
-        // Nothing is under way now: numbers that were noted for work that came to nothing count no longer.
+        // Nothing is in progress now, so sequence numbers of work that was never committed no longer count as pending.
         if (this.#failure === undefined) this.#durable = this.#noted;
       }
     });
   }
 
-  /** `exclusive`, for work that applies so many WAL entries of another ledger. */
+  /** `exclusive`, for work that applies `records` WAL entries of another ledger. */
   applying<T>(records: number, work: () => Promise<T>): Promise<T> {
     if (records < BACKLOG_RECORDS_MIN || this.beforeBatch === undefined) return this.exclusive(work);
     return this.beforeBatch().then(() => this.exclusive(work));
   }
 
-  /** Resolves when the work that is under way now has ended, well or badly. */
+  /** Resolves when the work that is in progress now has succeeded or failed. */
   settled(): Promise<void> {
     return this.#turn.run(async () => undefined);
   }
 
-  /** Makes `draft` durable and tells everybody. The writes must not be noted yet unless `noted` says so. */
+  /** Makes `draft` durable and notifies the listeners. The writes must not be noted yet unless `noted` says so. */
   async write(
     draft: Draft<BackingOf<Index>>,
     noted: 'noted' | 'new' = 'new',
@@ -216,7 +216,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     if (draft.isLarge) await runPaced(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
-    await persist(writes, content, draft.need ?? this.#needOf(draft));
+    await persist(writes, content, draft.need ?? this.#priorityOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
     this.#index.committed(draft.entries.size);
@@ -225,8 +225,8 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     if (draft.own.has(WRITE_TEST_KEY)) this.wasRefused = false;
   }
 
-  /** The same index in another form. Only for work that runs in `exclusive`. */
-  rest(tries: Tries<BackingOf<Index>>): void {
+  /** Replaces the tries with another form of the same index. Only for work that runs in `exclusive`. */
+  replaceTries(tries: Tries<BackingOf<Index>>): void {
     this.#content = { ...this.#content, ...tries };
   }
 
@@ -236,7 +236,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.#take(draft, draft.content());
   }
 
-  /** Another node has dropped the WAL entries before `oldest`. */
+  /** Records that another node has truncated the WAL before `oldest`. */
   trimmed(oldest: number): void {
     this.#content = { ...this.#content, oldest };
   }
@@ -253,8 +253,8 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   }
 
   /**
-   * From now on this ledger writes, on top of `content`. What others wrote below own/ is in no WAL entry: whatever was read
-   * before counts as changed.
+   * Makes this ledger the writer, on top of `content`. Other nodes' writes below own/ are in no WAL entry, so all earlier reads
+   * count as changed.
    */
   begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {
     this.indexed.clear();
@@ -265,8 +265,8 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.recent.forgetUpTo(this.#durable - 1);
   }
 
-  /** What only this cluster keeps (its role above all), and a promotion, must get through on a disk that is nearly full. */
-  #needOf(draft: Draft): SpacePriority {
+  /** Writes below `own/` (above all the role) and a promotion must succeed on a nearly full disk. */
+  #priorityOf(draft: Draft): SpacePriority {
     const bulk =
       draft.records.length > 0 ||
       this.#content.repairing ||
@@ -287,7 +287,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     }
   }
 
-  /** Puts another content in the place of this one, after a commit that made it the current one. */
+  /** Replaces the content with another generation's, after a commit that made that one current. */
   replace({ content, index }: Generation<Index>): void {
     this.#index = index;
     const hasSameFiles = content === this.#content;
@@ -303,7 +303,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.onWritten?.();
   }
 
-  /** Ends all writing with `error`, and all waiting. */
+  /** Stops all writing with `error`, and rejects all waiters. */
   fail(error: unknown): Error {
     if (this.#failure === undefined) {
       const known = error instanceof FencedError || error instanceof Fault;

@@ -14,7 +14,7 @@ export type WriteWatcher = {
 export interface WriterAccess {
   /** Number of the last durable commit. */
   sequence(): number;
-  /** Whether a listing may show commits that the watcher has not been told of. */
+  /** Whether a listing may show commits that the watcher has not been notified of. */
   trailsStorage(): boolean;
   /** Resolves when the commit that is in progress has ended. */
   settled(): Promise<void>;

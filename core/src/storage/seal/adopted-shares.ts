@@ -1,4 +1,4 @@
-/** Makes shares that Vault or OpenBao generated the shares of a root key of ours, so that their holders keep them. */
+/** Adopts key shares that Vault or OpenBao generated as the shares of a Holdfast root key, so that their holders keep them. */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, toBase64, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -9,14 +9,14 @@ import { type ShareEntries, shareEntries } from './sealed-shares.ts';
 import { allShares } from './shamir/split.ts';
 
 export type AdoptedShares = { readonly shares: number; readonly threshold: number } & (
-  | /** A threshold of them, already verified. */ { readonly quorum: readonly Bytes[] }
-  /** What they combine to. An auto seal yields that, and no share. */
+  | /** A threshold of the shares, already verified. */ { readonly quorum: readonly Bytes[] }
+  /** The key that the shares combine to. An auto seal yields this key, and no share. */
   | { readonly key: Bytes }
 );
 
 /**
- * Without `rootKey` they become strict recovery keys. A configuration with `keyFingerprint` needs the storage feature
- * `adopted-recovery-keys`.
+ * Returns the seal entries for the adopted shares. Without `rootKey` they become strict recovery keys. A configuration with
+ * `keyFingerprint` needs the storage feature `adopted-recovery-keys`.
  */
 export function adoptShares(env: Env, adopted: AdoptedShares, rootKey: Bytes | undefined): ShareEntries {
   const { threshold } = adopted;

@@ -33,7 +33,7 @@ export class AutoSeal {
   readonly #wakeup: Wakeup;
   /** When the node may next unseal by itself, on the monotonic clock. */
   #notBefore = Number.NEGATIVE_INFINITY;
-  /** The problem that the log named last. */
+  /** The problem that was logged last. */
   #logged = '';
   /** The round that status requests share. They need no token, so they must not multiply the calls to a key service. */
   #requested: Promise<unknown> | undefined;
@@ -61,14 +61,14 @@ export class AutoSeal {
     this.#wakeup.wake();
   }
 
-  /** The node stays sealed for one retry interval, so that a failing start does not spin. */
+  /** Records that the node was sealed. It stays sealed for one retry interval, so that a failing start does not spin. */
   noteSealed(): void {
     this.rewrapper.interrupt();
     this.#notBefore = this.#deps.env.clock.monotonic() + SEAL_RETRY_MS;
     this.wake();
   }
 
-  /** Does what is due, or with `now` everything. It logs a failure, which the next round retries. */
+  /** Runs the unseal, checks and rewrap that are due, or all of them with `now`. It logs a failure, which the next round retries. */
   async round(now: boolean): Promise<SealPlan['kind'] | undefined> {
     const { opener, signal } = this.#deps;
     try {
@@ -92,7 +92,7 @@ export class AutoSeal {
     }
   }
 
-  /** Right after a start, an init or a reload, the state of a seal would be unknown. */
+  /** Waits briefly for the first checks. Right after a start, an init or a reload, the state of a seal would be unknown. */
   async awaitFirstChecks(entries: SealEntries | undefined): Promise<void> {
     const { env, opener, memory, signal } = this.#deps;
     if (opener.plan(entries).slots.every((slot) => memory.checks.isComplete(slot))) return;
@@ -112,7 +112,7 @@ export class AutoSeal {
     return this.rewrapper.rewrapAll().finally(() => this.wake());
   }
 
-  /** Whether it asked the seals for the root key. */
+  /** Tries to unseal. Returns whether it asked the seals for the root key. */
   async #unseal(entries: SealEntries, now: boolean): Promise<boolean> {
     const { env, opener, memory, signal } = this.#deps;
     const isDue = now || env.clock.monotonic() >= this.#notBefore;

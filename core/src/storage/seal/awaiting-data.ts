@@ -1,6 +1,6 @@
 /**
- * A cluster that was initialized only to receive a backup or an initial sync. Its health check fails, because it would refuse the
- * tokens of clients as invalid. The data that it receives replaces the mark.
+ * Marks a cluster that was initialized only to receive a backup or an initial sync. Its health check fails, because it would
+ * refuse the tokens of clients as invalid. The data that it receives replaces the mark.
  */
 import { putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';

@@ -1,7 +1,7 @@
-/** Ceremonies in which several key holders hand in shares one by one. */
+/** Key ceremonies, in which several key holders submit their shares one by one. */
 import type { Bytes } from '../../base/bytes.ts';
 
-/** The members that Vault sends today, and those it sent in 2018. */
+/** The status of a token ceremony, with the fields that Vault sends today and those that it sent in 2018. */
 export type CeremonyStatus = {
   readonly nonce: string;
   readonly started: boolean;
@@ -15,31 +15,31 @@ export type CeremonyStatus = {
   readonly otp_length: number;
   /** The shares are recovery keys on this cluster. Absent under a Shamir seal. */
   readonly recovery_seal?: true;
-  /** How often enough shares came in this attempt, and one was wrong. Absent before the first time. */
+  /** How often this attempt reached the threshold with a wrong share among them. Absent before the first time. */
   readonly failed_rounds?: number;
-  /** How the attempt before ended, for those who watched it from elsewhere; not told while one runs. */
+  /** How the previous attempt ended, for clients that were polling it. Absent while an attempt is running. */
   readonly last_attempt?: EndedAttempt;
 };
 
 export type EndedAttempt = {
   readonly nonce: string;
   readonly outcome: 'completed' | 'cancelled';
-  /** Why the node itself ended it, for key holders to read; absent when people did. */
+  /** Why the node itself ended it, for key holders to read. Absent if a user ended it. */
   readonly reason?: string;
   /** Only when the last key holder asked to deliver it. The starter's one-time password or PGP key still hides it. */
   readonly encoded_token?: string;
 };
 
-/** How the node itself ends an attempt: what it was for may be impossible in the next role. */
+/** The outcome when the node itself cancels an attempt, whose purpose may be impossible in its next role. */
 export const ENDED_BY_NODE = {
   outcome: 'cancelled',
   reason: 'this cluster changed its role or was sealed',
 } as const;
 
-/** Who calls, for the limits on what strangers can disturb. */
-export type Caller = {
+/** Identifies the caller, for the rate limits on unauthenticated requests. */
+export type CeremonyCaller = {
   readonly remoteAddress: string;
-  /** Of the attempt that is meant, '' when the caller does not say. */
+  /** The nonce of the attempt that the caller means, or '' if it gave none. */
   readonly nonce: string;
 };
 
@@ -51,7 +51,7 @@ export interface TokenCeremony {
     options: { readonly otp: string; readonly pgpKey: string },
     remoteAddress: string,
   ): Promise<CeremonyStatus>;
-  /** Hands in one share. A wrong set of shares never ends the attempt. */
+  /** Submits one share. A wrong set of shares never ends the attempt. */
   update(
     share: Bytes,
     nonce: string,
@@ -60,10 +60,10 @@ export interface TokenCeremony {
     rejectsWrong?: boolean,
   ): Promise<CeremonyStatus>;
   /**
-   * Ends the attempt. Without a caller it is the node itself, which changes its role or is sealed. Refusal 429 when callers
-   * cancelled too many without naming them, 400 when another one is named than is there.
+   * Cancels the attempt. Without a caller, the node itself cancels, because it changes its role or is sealed. Refusal 429 after
+   * too many cancellations without a nonce, and 400 if the nonce is not that of the current attempt.
    */
-  cancel(caller?: Caller): void;
+  cancel(caller?: CeremonyCaller): void;
 }
 
 export type RekeyOptions = {
@@ -73,11 +73,11 @@ export type RekeyOptions = {
   readonly pgpKeys: readonly string[];
   /** Keeps a copy of the encrypted shares in the store; only with OpenPGP keys. */
   readonly backup: boolean;
-  /** The new shares count only after a threshold of them was handed in. */
+  /** The new shares take effect only after a threshold of them has been submitted. */
   readonly verification: boolean;
 };
 
-/** Vault's answer of sys/rekey/init. */
+/** Vault's response of sys/rekey/init. */
 export type RekeyStatus = {
   readonly nonce: string;
   readonly started: boolean;
@@ -92,7 +92,7 @@ export type RekeyStatus = {
   /** As in `CeremonyStatus`. */
   readonly recovery_seal?: true;
   readonly warnings?: readonly string[];
-  /** The attempt before, when the node itself ended it; not told while one runs. */
+  /** The previous attempt, if the node itself ended it. Absent while an attempt is running. */
   readonly last_attempt?: EndedAttempt;
 };
 
@@ -113,22 +113,25 @@ export type RekeyVerified = {
   readonly warnings?: readonly string[];
 };
 
-/** The other clusters of a replication set, as a rekey sees them. Its results are warnings. With `only`, the shares stay. */
+/**
+ * Checks a rekey against the other clusters of the replication set. Its results are warnings. `only` means a root key rotation
+ * that keeps the shares.
+ */
 export interface RekeyGuard {
   /** After a rekey has replaced the root key: keeps the unused activation tokens valid. */
   keepActivations?(): Promise<void>;
   /** Refusal 400 on a cluster that does not own its key shares. */
   mustAllow?(): void;
   /**
-   * At the start and before each share. Refusal 503 where synchronous mode lacks a secondary. With `probes` only a
-   * secondary that speaks from now on counts as reachable, as always in synchronous mode.
+   * Called at the start and before each share. Refusal 503 where synchronous mode lacks a secondary. With `probes`, a secondary
+   * counts as reachable only if it responds from now on, as always in synchronous mode.
    */
   admit(probes: boolean, only?: 'rotation'): Promise<readonly string[]>;
-  /** After the commit: waits for the secondaries. It refuses nothing, because the new shares are nowhere else. */
+  /** After the commit: waits for the secondaries. It never refuses, because the response is the only copy of the new shares. */
   confirm(only?: 'rotation'): Promise<readonly string[]>;
 }
 
-/** Vault's answer of sys/rekey/verify. */
+/** Vault's response of sys/rekey/verify. */
 export type RekeyVerification = {
   readonly nonce: string;
   readonly started: boolean;
@@ -145,12 +148,12 @@ export interface RekeyCeremony {
   isFirst(): Promise<boolean>;
   /** As `start`, for a caller with `sudo`. While nobody has shares, it gives the new ones at once. */
   startAuthorized(options: RekeyOptions, remoteAddress: string): Promise<RekeyStatus | RekeyResult>;
-  /** Hands in one of the present shares; the last one gives the new shares. */
+  /** Submits one of the current shares. The last one returns the new shares. */
   update(share: Bytes, nonce: string, remoteAddress: string): Promise<RekeyStatus | RekeyResult>;
   /** As `TokenCeremony.cancel`. */
-  cancel(caller?: Caller): void;
+  cancel(caller?: CeremonyCaller): void;
   verification(): Promise<RekeyVerification>;
-  /** Hands in one of the new shares; the last one puts them to use. */
+  /** Submits one of the new shares. The last one makes them take effect. */
   verify(share: Bytes, nonce: string, remoteAddress: string): Promise<RekeyVerification | RekeyVerified>;
   /** Begins the verification again, under another nonce. */
   restartVerification(): Promise<RekeyVerification>;

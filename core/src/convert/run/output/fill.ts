@@ -51,7 +51,7 @@ export async function fill(
 }
 
 async function copyEntries(output: Output, staged: Ledger, { signal, progress }: FillOptions): Promise<void> {
-  const filling = staged.filling();
+  const filling = staged.bulkLoad();
   assert(filling !== undefined, 'the staged ledger is not empty');
   let entries = 0;
   const step = () => {

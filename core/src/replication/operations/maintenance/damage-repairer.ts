@@ -121,7 +121,7 @@ export class DamageRepairer {
     let healed = 0;
     for await (const entry of walBetween(ledger, ledger.oldest(), ledger.head().index, paceOf(env))) {
       if (ledger.integrity.count === 0) break;
-      healed += await ledger.heal(entriesOf(entry));
+      healed += await ledger.repairEntries(entriesOf(entry));
     }
     return healed;
   }

@@ -7,10 +7,10 @@ import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { nextEpoch } from '../epochs.ts';
 import { Conflict } from '../ledger.ts';
 import { followLedger } from '../open.ts';
-import type { Seen, StandbyLedger } from '../standby-ledger.ts';
+import type { LastKnownState, StandbyLedger } from '../standby-ledger.ts';
 import { contents, damageRecord, open, tamper, valueAt, write } from '../testing/world.ts';
 
-async function follower(disk: MemoryDisk, seen?: Seen, env = testEnv()): Promise<StandbyLedger> {
+async function follower(disk: MemoryDisk, seen?: LastKnownState, env = testEnv()): Promise<StandbyLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);
 }
 

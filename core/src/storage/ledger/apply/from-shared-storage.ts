@@ -21,7 +21,7 @@ import type { EncodedRecord, Position } from '../ledger.ts';
 import type { ReplicatedClass } from '../merkle/classes.ts';
 import type { IndexRows } from '../merkle/index-rows.ts';
 import type { Trie } from '../merkle/trie.ts';
-import type { Seen } from '../standby-ledger.ts';
+import type { LastKnownState } from '../standby-ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { decodeRecord } from '../wal/record.ts';
 import { storedBatches, storedHashAt, unbroken, unlessDivergence } from '../wal/stored-entries.ts';
@@ -50,7 +50,7 @@ export class StorageFollower {
   /** The last epoch in which WAL entries were permanently lost. */
   #lostIn = -1;
 
-  constructor(machine: StateMachine<IndexRows>, seen?: Seen) {
+  constructor(machine: StateMachine<IndexRows>, seen?: LastKnownState) {
     this.#machine = machine;
     this.#missing = seen?.missing ?? [];
     this.staleIndex = seen?.staleIndex ?? false;

@@ -73,7 +73,7 @@ const REPAIRS: Readonly<Record<string, (staged: Ledger) => Promise<void>>> = {
   records: (staged) => staged.patchFromWal(records),
   entries: (staged) => eachPage((page) => staged.patch(page)),
   async 'a first copy'(staged) {
-    const filling = staged.filling();
+    const filling = staged.bulkLoad();
     assert.ok(filling !== undefined);
     await eachPage((page) => filling.add(page));
     await filling.finish(() => undefined);

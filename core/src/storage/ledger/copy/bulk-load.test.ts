@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
 import { NoFreeSpace, type StorageEngine } from '../../engine/engine.ts';
-import { Divergence, type Filling, type Ledger } from '../ledger.ts';
+import { type BulkLoad, Divergence, type Ledger } from '../ledger.ts';
 import { open, rowsOf, wrapped, write } from '../testing/world.ts';
 
 async function sourceOf(count: number) {
@@ -19,12 +19,12 @@ async function emptyTarget(wrap?: (engine: StorageEngine) => StorageEngine) {
   const { ledger, disk } = await open(undefined, wrap);
   const staged = await ledger.stage();
   await staged.beginRepair();
-  const filling = staged.filling();
+  const filling = staged.bulkLoad();
   assert.ok(filling !== undefined);
   return { ledger, staged, filling, disk };
 }
 
-async function fill(source: Ledger, filling: Filling): Promise<void> {
+async function fill(source: Ledger, filling: BulkLoad): Promise<void> {
   for (let { key } = await filling.last(); !filling.isFull; ) {
     const page = await source.scan(key, 1500);
     if (page.length === 0) break;
@@ -46,7 +46,7 @@ it('a filling leaves the very rows that commits leave, and no own entry', async 
     rows(rowsOf(source.disk), /^g.1.(data.(?!own)|index)/),
   );
   assert.deepEqual(staged.epochs(), source.ledger.epochs());
-  assert.equal(staged.filling(), undefined);
+  assert.equal(staged.bulkLoad(), undefined);
 });
 
 it('a filling goes on after a full disk, whichever commit met it', async () => {
@@ -84,9 +84,9 @@ it('a filling refuses own entries, repeated keys and keys out of order', async (
 
 it('only a staged ledger without entries is filled', async () => {
   const { ledger, staged } = await emptyTarget();
-  assert.equal(ledger.filling(), undefined);
+  assert.equal(ledger.bulkLoad(), undefined);
   await staged.patch([{ key: 'shared/a', value: utf8('a') }]);
-  assert.equal(staged.filling(), undefined);
+  assert.equal(staged.bulkLoad(), undefined);
 });
 
 it('a scan gives no own entry, wherever it is told to begin', async () => {

@@ -12,7 +12,7 @@ import { compareKeys } from '../../engine/key-order.ts';
 import { assertReplicated } from '../apply/from-primary.ts';
 import { decodeEpochs, EPOCHS_KEY } from '../epochs.ts';
 import { type Features, featuresAfter } from '../features.ts';
-import { Divergence, type Epoch, type Filling } from '../ledger.ts';
+import { type BulkLoad, Divergence, type Epoch } from '../ledger.ts';
 import { REPLICATED_CLASSES, type Tries } from '../merkle/classes.ts';
 import type { GatheredClasses } from '../merkle/gathered-index.ts';
 import { GatheredIndex } from '../merkle/gathered-index.ts';
@@ -25,7 +25,7 @@ const COMMIT_BYTES = 1024 * 1024;
 /** Rows between two checks of the clock. */
 const STEP_ROWS = 64;
 
-export class BulkLoader implements Filling {
+export class BulkLoader implements BulkLoad {
   readonly #machine: StateMachine;
   readonly #gathered: GatheredClasses;
   #last: Key = '';
@@ -58,7 +58,7 @@ export class BulkLoader implements Filling {
   async add(entries: readonly Entry[]): Promise<void> {
     const { content, index } = this.#machine;
     assert(content.repairing && !this.isFull, 'add: the ledger is not being filled');
-    index.beginFilling();
+    index.beginBulkLoad();
     const pace = paceOf(this.#machine.env);
     for (const { key, value } of entries) {
       assertReplicated(key);
@@ -93,7 +93,7 @@ export class BulkLoader implements Filling {
       progress(this.#indexed);
     }
     await this.#storeAll();
-    await machine.index.endFilling(machine, this.#gathered, (tries) => this.#writeHead(tries));
+    await machine.index.endBulkLoad(machine, this.#gathered, (tries) => this.#writeHead(tries));
     this.isFinished = true;
     progress(this.#indexed);
   }

@@ -348,7 +348,7 @@ test('a staged generation is filled, adopted with its index, and the old folder 
   await fill(ledger, 10, 'old');
   const staged = await ledger.stage();
   await staged.beginRepair();
-  const filling = staged.filling();
+  const filling = staged.bulkLoad();
   assert.ok(filling);
   for (
     let page = await source.ledger.scan('', 1e6);

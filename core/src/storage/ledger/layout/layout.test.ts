@@ -13,7 +13,7 @@ import type { Generation } from '../merkle/index-store.ts';
 import type { storedTrie } from '../merkle/trie.ts';
 import { type followLedger, openLedger } from '../open.ts';
 import type { IndexPages } from '../pages/index-pages.ts';
-import type { Seen } from '../standby-ledger.ts';
+import type { LastKnownState } from '../standby-ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { write } from '../testing/world.ts';
 import { RowKeys } from './rows.ts';
@@ -35,10 +35,10 @@ export type PagesStayInTheirStore = [
   Accepted<Fits<StateMachine<IndexRows>, Read>>,
   Refused<Fits<StateMachine<IndexPages>, Read>>,
   Refused<Fits<StateMachine, Read>>,
-  Accepted<Fits<StateMachine<IndexRows>['content'], Seen['content']>>,
-  Refused<Fits<PagedContent, Seen['content']>>,
-  Refused<Fits<Content, Seen['content']>>,
-  Refused<Fits<ReturnType<typeof storedTrie>, Seen['content']['shared']>>,
+  Accepted<Fits<StateMachine<IndexRows>['content'], LastKnownState['content']>>,
+  Refused<Fits<PagedContent, LastKnownState['content']>>,
+  Refused<Fits<Content, LastKnownState['content']>>,
+  Refused<Fits<ReturnType<typeof storedTrie>, LastKnownState['content']['shared']>>,
   Refused<Fits<{ content: PagedContent; index: IndexRows }, Generation<IndexRows>>>,
   Refused<
     Fits<ReturnType<StateMachine<IndexPages>['draft']>, Parameters<StateMachine<IndexRows>['write']>[0]>

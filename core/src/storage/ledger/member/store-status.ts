@@ -1,6 +1,6 @@
-/** What a member of a Raft cluster tells the others about its store. It is sent as JSON. */
+/** The status of its store that a Raft member reports to the others. It is sent as JSON. */
 
-/** A place in the commit log. `bytes` is the size of all commits up to it. */
+/** A position in the commit log. `bytes` is the size of all commits up to it. */
 export type LogMark = { readonly sequence: number; readonly bytes: number };
 
 export type StoreState =
@@ -22,7 +22,7 @@ export type StoreStatus = {
   readonly walIndex?: number | undefined;
   /** The last commit that survives a power loss. */
   readonly synced: LogMark;
-  /** Of the writer: the oldest commit that the log keeps. */
+  /** Only from the writer: the oldest commit that the log retains. */
   readonly logStart?: number | undefined;
   /** The ID of the swap whose files it holds durably, until it has applied the swap or its cancellation. */
   readonly prepared?: string | undefined;
@@ -32,10 +32,10 @@ export type StoreStatus = {
   readonly compacted: number;
   /** What no Merkle root covers: whether `own/` has passed its last check, and 'intact' if the retained WAL has too. */
   readonly unindexed?: 'own-damaged' | 'own-intact' | 'intact' | undefined;
-  /** The ID of its request for a scrub of every store, and whether it was intact at the last such requests. */
+  /** The ID of its request for a scrub of every store, and its results for the last such requests. */
   readonly checkWanted?: string | undefined;
   readonly checks?: Readonly<Record<string, boolean>> | undefined;
-  /** While it takes a copy from the node `source`. */
+  /** Present while it receives a copy from the node `source`. */
   readonly copy?: CopyProgress | undefined;
 };
 

@@ -14,17 +14,17 @@ export interface MemberStore {
    */
   readonly engine: EmbeddedEngine;
   readonly fence: FencingToken;
-  /** Makes the commits durable that had resolved before the call. It holds up no commit, and costs nothing without one. */
+  /** Makes the commits durable that had resolved before the call. It blocks no commit, and costs nothing if there was none. */
   sync(generation: number): Promise<void>;
-  /** Throws NoRoom unless the disk takes a commit of `bytes`. */
+  /** Throws NoFreeSpace unless the disk accepts a commit of `bytes`. */
   checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
   /** As `GenerationFolder.isDamaged`. */
   isDamaged(generation: number): boolean;
-  /** A start opens this generation beside the current one. */
+  /** The generation that waits for a swap, if any. A start opens it beside the current one. */
   prepared(): Prepared | undefined;
   setPrepared(prepared: Prepared | undefined): Promise<void>;
   /**
-   * After the current generation has failed to load with DamagedData: an empty one takes its place. Its files stay, and each
+   * Replaces the current generation with an empty one, after it has failed to load with DamagedData. Its files stay, and each
    * start tries them again, until a commit names another current generation.
    */
   setAside(): Promise<void>;

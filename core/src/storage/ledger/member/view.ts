@@ -1,4 +1,4 @@
-/** What the vault of a Raft member knows of its own store and of the others'. */
+/** What the server on a Raft member knows about its own store and those of the other members. */
 import type { Signal } from '../../../base/env.ts';
 import type { StoreStatus } from './store-status.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Keeps the pages of a ledger's Merkle index: writes checkpoints while commits go on, and rebuilds damaged pages from the data.
- * A failure here costs memory and start time, never data.
+ * Maintains the pages of a ledger's Merkle index: writes checkpoints while commits go on, and rebuilds damaged pages from the
+ * data. A failure here costs memory and start time, never data.
  */
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { type Pace, paceOf, runPaced } from '../../../base/pace.ts';
@@ -15,11 +15,11 @@ import type { StateMachine } from '../state-machine.ts';
 import type { ReplicatedClass, Tries } from './classes.ts';
 import { rebased, storedTrie } from './trie.ts';
 
-/** A start replays fewer changes than this sooner than a close writes them. */
+/** With fewer changes than this, replaying them at the next start is faster than a checkpoint at close. */
 const CLOSING_CHANGES_MIN = 512;
-/** A close gives a checkpoint up after this long, ms: the process has to end soon. */
+/** A close abandons its checkpoint after this long, ms, because the process has to exit soon. */
 const CLOSING_MS_MAX = 8000;
-/** After a failure, ms. */
+/** Delay before a retry after a failure, ms. */
 const RETRY_MS = 10_000;
 /** A backlog has ended when no batch has come for this long, ms. */
 const BACKLOG_QUIET_MS = 1000;
@@ -43,7 +43,7 @@ export class Checkpointer {
     this.#machine = machine;
   }
 
-  /** After a commit, or a change of the generation. */
+  /** Starts a checkpoint or a rebuild if one is due. Call it after a commit, or a change of the generation. */
   review(): void {
     const { index, env, failure, integrity } = this.#machine;
     const { pages } = index;
@@ -62,7 +62,10 @@ export class Checkpointer {
       });
   }
 
-  /** Before each batch of a backlog, outside `exclusive`. It slows a backlog that outruns its checkpoints, and so bounds its memory. */
+  /**
+   * Call it before each batch of a backlog, outside `exclusive`. It throttles a backlog that outruns its checkpoints, which
+   * bounds its memory.
+   */
   async beforeBatch(): Promise<void> {
     const { index, env } = this.#machine;
     this.#backlogUntil = env.clock.monotonic() + BACKLOG_QUIET_MS;
@@ -79,9 +82,9 @@ export class Checkpointer {
   }
 
   /**
-   * Makes new pages of the data, while writes go on. Data that lacks the Merkle roots of the head is refused by
-   * 'only-if-intact', marked as damaged by 'despite-damage', and taken for right by 'accept-data'.
-   * `progress` hears the count of each page of entries.
+   * Builds new pages from the data, while writes continue. If the data lacks the Merkle roots of the head, 'only-if-intact'
+   * refuses it, 'despite-damage' marks it as damaged, and 'accept-data' accepts it as correct. `progress` gets the size of each
+   * page of entries.
    */
   async rebuild(
     rule: 'only-if-intact' | 'despite-damage' | 'accept-data',
@@ -129,14 +132,14 @@ export class Checkpointer {
     });
   }
 
-  /** After DamagedPage, for work that must not wait for an operator. Resolves when the pages are whole. */
+  /** Rebuilds the pages after DamagedPage, for work that must not wait for an operator. Resolves when they are intact. */
   async repairPages(): Promise<void> {
     this.review();
     await this.#hurried();
     if (this.#damaged?.pages === this.#machine.index.pages) await this.rebuild('despite-damage');
   }
 
-  /** Waits for the work in the background, and begins no more. `checkpoint` spares the next start the WAL. */
+  /** Waits for the background work, and starts no more. `checkpoint` saves the next start from replaying the WAL. */
   async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
     const { index, env } = this.#machine;
     this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
@@ -157,7 +160,7 @@ export class Checkpointer {
     return false;
   }
 
-  /** No commit need follow the last batch. */
+  /** Schedules a review, because no commit may follow the last batch. */
   #reviewLater(): void {
     if (this.#isDeferred) return;
     this.#isDeferred = true;
@@ -166,7 +169,7 @@ export class Checkpointer {
         this.#isDeferred = false;
         this.review();
       },
-      // It has stopped.
+      // The checkpointer has stopped.
       () => undefined,
     );
   }
@@ -179,15 +182,18 @@ export class Checkpointer {
     const { env } = this.#machine;
     const hasTime = () => pages.hasSlack && (env.budget?.load(env.clock.monotonic()) ?? 0) > 0;
     const pace = pages.spread.pace(env, SPREAD_PAUSE_MS, hasTime);
-    await pages.inBackground(() => this.writeInTurn(pages, async () => undefined, pace));
+    await pages.inBackground(() => this.writeLocked(pages, async () => undefined, pace));
   }
 
   async #write(pages: PagedIndex): Promise<void> {
-    await this.writeInTurn(pages, async () => undefined);
+    await this.writeLocked(pages, async () => undefined);
   }
 
-  /** Only within `pages.exclusively`. `work` runs between the same two commits at which the checkpoint is taken. */
-  async writeInTurn<T>(
+  /**
+   * Writes a checkpoint. Call it only within `pages.exclusively`. `work` runs between the same two commits at which the
+   * checkpoint is taken.
+   */
+  async writeLocked<T>(
     pages: PagedIndex,
     work: () => Promise<T>,
     spread?: Pace,
@@ -205,7 +211,7 @@ export class Checkpointer {
       const turns = paceOf(machine.env);
       const shared = await runPaced(rebased(before.shared, classes.shared.pages, machine.sha256), turns);
       const local = await runPaced(rebased(before.local, classes.local.pages, machine.sha256), turns);
-      machine.rest({ shared, local });
+      machine.replaceTries({ shared, local });
       pages.use(classes);
     });
     await pages.removeOldFiles();
@@ -232,7 +238,7 @@ export class Checkpointer {
       this.#retryAt = 0;
       this.#machine.env.log.write('warn', 'the Merkle tree is damaged and is being rebuilt');
     }
-    // Not within the lookup that has found it.
+    // Deferred, so that it does not run within the lookup that found the damage.
     void Promise.resolve().then(() => this.review());
   }
 

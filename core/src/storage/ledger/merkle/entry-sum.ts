@@ -14,7 +14,7 @@ import { ENTRY_BYTES, HASH_BYTES, partsOf, type Trie } from './trie.ts';
 export type EntrySum = Int32Array;
 
 const LANES = HASH_BYTES / 4;
-/** A step takes a 4096th of an index. */
+/** Each step covers 1/4096 of an index. */
 const STEP_DEPTH = 3;
 
 export function emptySum(): EntrySum {
@@ -29,12 +29,12 @@ export function isEmpty(sum: EntrySum): boolean {
   return sum.every((lane) => lane === 0);
 }
 
-/** A `sign` of -1 takes the entry out. */
+/** Adds an entry to `sum`, or subtracts it with a `sign` of -1. */
 export function addEntry(sum: EntrySum, sign: 1 | -1, keyHash: Bytes, valueHash: Bytes): void {
   addAt(sum, sign, keyHash, 0, valueHash, 0);
 }
 
-/** Those of a leaf or a page. */
+/** Adds the packed entries of a leaf or a page. */
 export function addEntries(sum: EntrySum, entries: Bytes): void {
   for (let at = 0; at < entries.length; at += ENTRY_BYTES)
     addAt(sum, 1, entries, at, entries, at + HASH_BYTES);

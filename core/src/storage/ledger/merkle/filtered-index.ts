@@ -1,8 +1,8 @@
 /**
  * The Merkle index of a selection of the shared entries. It is derived from the ledger's index, and no value is read.
  *
- * A selection that leaves out little is derived anew after each change, and shares its memory with the ledger's index. Any
- * other is derived once, and then follows the keys that change.
+ * A selection that leaves out little is derived again after each change, and shares its memory with the ledger's index. Any other
+ * is derived once, and then updated for the keys that change.
  */
 
 import { type Bytes, toHex } from '../../../base/bytes.ts';
@@ -35,7 +35,7 @@ export type IndexSnapshot = {
 
 type Staged = AsyncIterable<{ readonly writes: readonly Write[] }>;
 
-/** Up to this many excluded entries and ranges, deriving costs less than following. */
+/** Up to this many excluded entries and ranges, deriving again costs less than incremental updates. */
 const FEW_EXCLUDED = 256;
 /** Changed keys that are remembered between two snapshots; after more the index is derived anew. */
 const CHANGED_KEYS_MAX = 200_000;
@@ -68,7 +68,10 @@ export class FilteredIndex {
     return this.#snapshots > 0;
   }
 
-  /** At the ledger's head at some moment of this call, with the `staged` writes on top. Fault once the index is closed. */
+  /**
+   * Returns the index at the ledger's head at some moment during this call, with the `staged` writes on top. Throws Fault once
+   * the index is closed.
+   */
   snapshot(staged?: Staged): Promise<IndexSnapshot> {
     this.#snapshots += 1;
     return this.#mutex
@@ -119,7 +122,7 @@ export class FilteredIndex {
     return edit.finish();
   }
 
-  /** The ledger's index has changed without a write, as in a reindex. */
+  /** Call it when the ledger's index has changed without a write, as in a reindex. */
   reset(): void {
     this.#trie = undefined;
     this.#changed = undefined;

@@ -1,4 +1,4 @@
-/** The entries of one key class, gathered in key order, from which a Merkle index is built. */
+/** Collects the entries of one key class in key order, and builds a Merkle index from them. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { type Pace, runPaced, type Steps } from '../../../base/pace.ts';
@@ -20,7 +20,7 @@ export class GatheredIndex {
   readonly #keys = new KeyList();
   readonly #sorter = new TrieSorter();
   readonly #builder: TrieBuilder;
-  /** Of each bucket that is in the trie: the numbers of its keys. */
+  /** For each bucket that is already in the trie: the numbers of its keys. */
   readonly #arrivals: Uint32Array[] = [];
   #trie: Trie<'memory'> | undefined;
 
@@ -35,7 +35,7 @@ export class GatheredIndex {
     this.#sorter.add(this.#sha256(keyBytes), this.#sha256(value));
   }
 
-  /** Buckets enter the trie in their order. Gives the entries of this one. */
+  /** Moves a bucket into the trie, and returns its entries. Buckets must be moved in order. */
   *move(bucket: number): Steps<SortedBucket | undefined> {
     const sorted = yield* this.#sorter.move(bucket, this.#builder);
     if (sorted !== undefined) this.#arrivals.push(sorted.arrivals);
@@ -46,7 +46,7 @@ export class GatheredIndex {
     return this.#keys.at(arrival);
   }
 
-  /** Takes no entry afterwards. */
+  /** Builds the trie. No entry can be added afterwards. */
   async trie(pace: Pace): Promise<Trie<'memory'>> {
     for (let bucket = 0; this.#trie === undefined && bucket < BUCKETS; bucket++)
       await runPaced(this.move(bucket), pace);

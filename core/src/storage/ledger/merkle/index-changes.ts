@@ -1,11 +1,14 @@
-/** The hashes that the writes of one commit took out of the Merkle index and put in. Flat memory costs the garbage collector nothing. */
+/**
+ * The hashes that one commit removed from the Merkle index and added to it. They are in flat memory, which costs the garbage
+ * collector nothing.
+ */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { slabBytes } from '../../../base/slab.ts';
 import type { Key } from '../../engine/engine.ts';
 import { ENTRY_BYTES, HASH_BYTES } from './trie.ts';
 
-/** A `sign` of -1 takes the entry out. */
+/** A `sign` of -1 removes the entry. */
 export type IndexChange = {
   readonly key: Key;
   readonly sign: 1 | -1;
@@ -33,7 +36,7 @@ export class IndexChanges {
     this.#signs.push(sign);
   }
 
-  /** Counts the new entries whose keys match. An overwrite takes the old hash out just before, and does not count. */
+  /** Counts the new entries whose keys match. An overwrite removes the old hash just before, and does not count. */
   created(matches: (key: Key) => boolean): number {
     const keys = this.#keys;
     let count = 0;

@@ -30,7 +30,7 @@ export class IndexRows implements IndexStore<'memory'> {
     this.#env = env;
   }
 
-  /** That of another generation in the same engine. */
+  /** Returns the index store of another generation in the same engine. */
   of(rows: RowKeys): IndexRows {
     return new IndexRows(this.#engine, rows, this.#env);
   }
@@ -66,9 +66,9 @@ export class IndexRows implements IndexStore<'memory'> {
     return undefined;
   }
 
-  beginFilling(): void {}
+  beginBulkLoad(): void {}
 
-  async endFilling(
+  async endBulkLoad(
     machine: StateMachine,
     { shared, local }: GatheredClasses,
     writeHead: (tries: Tries) => Promise<void>,

@@ -20,21 +20,24 @@ export interface IndexStore<B extends Backing = Backing> extends IndexWriter {
   readonly backing: B;
   /** How many rows of the engine a replicated entry takes. */
   readonly rowsPerEntry: number;
-  /** The tries of `content`, from the cheapest source that has its Merkle roots. Nobody may write a replicated entry meanwhile. */
+  /**
+   * Loads the tries of `content` from the cheapest source that has its Merkle roots. No replicated entry may be written
+   * meanwhile.
+   */
   load(content: Content): Promise<LoadedIndex<B | 'memory'>>;
 
-  /** After a commit that wrote `count` entries. */
+  /** Called after a commit that wrote `count` entries. */
   committed(count: number): void;
 
-  /** Undefined if the index lacks the entry, or its row is damaged. */
+  /** Returns the key with this hash. Undefined if the index lacks the entry, or its row is damaged. */
   keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined>;
   /** What other threads can read of it, if anything. */
   shared(): SharedIndex | undefined;
 
-  /** Entries are about to be committed without `note`. */
-  beginFilling(): void;
+  /** Announces a bulk load, whose entries are committed without `note`. */
+  beginBulkLoad(): void;
   /** Makes `gathered` the index, once its rows are stored. `writeHead` runs in `exclusive`. */
-  endFilling(
+  endBulkLoad(
     machine: StateMachine,
     gathered: GatheredClasses,
     writeHead: (tries: Tries) => Promise<void>,
@@ -42,7 +45,7 @@ export interface IndexStore<B extends Backing = Backing> extends IndexWriter {
 
   /** Whether its stored form matches the tries of `machine`. It needs little memory, and commits go on. */
   isIntact(machine: StateMachine, pace: CountedPace): Promise<boolean>;
-  /** Where it does not, as class and trie path. The data has just been compared. */
+  /** Returns where its stored form differs from the tries, as class and trie path. The data has just been compared. */
   damagedPaths(machine: StateMachine): Promise<readonly string[]>;
 
   close(): Promise<void>;
@@ -58,7 +61,7 @@ export type LoadedIndex<B extends Backing> = {
 /** The tries that can go with a kind of index store. */
 export type BackingOf<Index extends IndexStore> = Index['backing'] | 'memory';
 
-/** An open generation. Whoever holds it closes its index. */
+/** An open generation. Its holder must close its index. */
 export type Generation<Index extends IndexStore = IndexStore> = {
   readonly content: Content<BackingOf<Index>>;
   readonly index: Index;

@@ -1,11 +1,11 @@
-/** Millions of keys that come in order, by their number. Neighbours begin alike, and a block keeps that part once. */
+/** A compact list of millions of sorted keys, addressed by number. Neighboring keys share a prefix, which each block stores once. */
 
 import { type Bytes, concat } from '../../../base/bytes.ts';
 import { slabConcat } from '../../../base/slab.ts';
 
 const BLOCK_KEYS = 256;
 
-/** The common part, then the rest of each key; and where each of these ends. */
+/** The common prefix, then the rest of each key. `ends` has the end offset of each of these parts. */
 type Block = { readonly bytes: Bytes; readonly ends: Uint32Array };
 
 export class KeyList {

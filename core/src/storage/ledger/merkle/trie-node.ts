@@ -1,4 +1,4 @@
-/** A part of a trie in the form in which two clusters compare it. */
+/** Converts a part of a trie to the form in which two clusters compare it. */
 import { toHex } from '../../../base/bytes.ts';
 import type { TrieNode } from '../ledger.ts';
 import type { ReplicatedClass } from './classes.ts';

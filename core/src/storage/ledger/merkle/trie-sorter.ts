@@ -4,10 +4,10 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Steps } from '../../../base/pace.ts';
 import { BUCKETS, compareAt, ENTRY_BYTES, HASH_BYTES, type Trie, TrieBuilder } from './trie.ts';
 
-/** Entries of a bucket stand in chunks of this many, so that a bucket grows without a copy. */
+/** A bucket stores its entries in chunks of this many, so that it grows without a copy. */
 const CHUNK_ENTRIES = 64;
-/** A number holds 53 bits: three bytes of a hash, and below them a place in the bucket. */
-const PLACES = 2 ** 29;
+/** A sort key fits a number's 53 bits: three bytes of a hash, and below them a position in the bucket. */
+const POSITIONS = 2 ** 29;
 const STEP_ENTRIES = 2048;
 
 type Bucket = { readonly chunks: Bytes[]; readonly arrivals: number[] };
@@ -15,7 +15,7 @@ type Bucket = { readonly chunks: Bytes[]; readonly arrivals: number[] };
 export type SortedBucket = {
   /** In order of key hashes, 64 bytes each. */
   readonly entries: Bytes;
-  /** For each of them, how many entries the sorter had got before it. */
+  /** For each entry, its sequence number among all that were added to the sorter. */
   readonly arrivals: Uint32Array;
 };
 
@@ -37,14 +37,17 @@ export class TrieSorter {
     arrivals.push(this.#count++);
   }
 
-  /** Takes a bucket out; undefined for an empty one. Equal key hashes stay in the order of their arrival. */
+  /**
+   * Removes a bucket and returns it sorted; undefined for an empty one. Equal key hashes stay in the order in which they were
+   * added.
+   */
   *take(bucket: number): Steps<SortedBucket | undefined> {
     const found = this.#buckets[bucket];
     this.#buckets[bucket] = undefined;
     return found && (yield* sorted(found));
   }
 
-  /** Moves a bucket into `builder`, which has those before it. */
+  /** Moves a bucket into `builder`, which already has the earlier buckets. */
   *move(bucket: number, builder: TrieBuilder): Steps<SortedBucket | undefined> {
     const moved = yield* this.take(bucket);
     if (moved === undefined) return undefined;
@@ -71,12 +74,12 @@ function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
     const at = offsetOf(place);
     const bits =
       ((chunk[at + 1] as number) << 16) | ((chunk[at + 2] as number) << 8) | (chunk[at + 3] as number);
-    numbers[place] = bits * PLACES + place;
+    numbers[place] = bits * POSITIONS + place;
   }
   yield;
   numbers.sort();
-  const bitsAt = (i: number) => Math.floor((numbers[i] as number) / PLACES);
-  const placeOf = (number: number) => number - Math.floor(number / PLACES) * PLACES;
+  const bitsAt = (i: number) => Math.floor((numbers[i] as number) / POSITIONS);
+  const placeOf = (number: number) => number - Math.floor(number / POSITIONS) * POSITIONS;
   const byHash = (a: number, b: number) =>
     compareAt(chunkOf(placeOf(a)), offsetOf(placeOf(a)), chunkOf(placeOf(b)), offsetOf(placeOf(b))) || a - b;
   const entries = new Uint8Array(count * ENTRY_BYTES);

@@ -1,23 +1,21 @@
 /**
  * The Merkle index of one key class: an adaptive hash trie over (SHA-256 of key, SHA-256 of value).
  *
- * It branches 16 ways by the hex digits of the key hash. A node with at most 32 entries is a leaf; with more
- * it is an inner node. So its shape, and with it the root hash, follows from the contents alone, in whatever
- * order they came.
+ * It branches 16 ways by the hex digits of the key hash. A node with at most 32 entries is a leaf; with more it is an inner node.
+ * So its shape, and with it the root hash, follows from the contents alone, in whatever order they came.
  *
  *   leaf  SHA-256(0x00 || key hash || value hash || ... in order of key hashes)
  *   inner SHA-256(0x01 || 16 child hashes), zeros for a child with nothing in it
  *   root of an empty trie: zeros
  *
- * A parent hashes its children (never XOR: correlated differences cancel). A trie is never changed: an edit
- * copies the path it touches, so that what readers see stays whole while a commit is under way, and a commit
- * that fails is simply forgotten.
+ * A parent hashes its children (never XOR: correlated differences cancel). A trie is never changed: an edit copies the path it
+ * touches, so that readers see a consistent trie while a commit is in progress, and a commit that fails is simply forgotten.
  *
- * Leaves are plain byte arrays of 64 bytes an entry: the trie of millions of entries is nearly only payload. An
- * array costs some 200 bytes besides, so an inner node over small leaves rests as one array, a twig.
+ * Leaves are plain byte arrays of 64 bytes an entry: the trie of millions of entries is nearly only payload. An array costs some
+ * 200 bytes besides, so an inner node over small leaves is packed into one array, called a twig.
  *
- * In the embedded store only what has changed since a checkpoint is in these forms. The rest is `Stored`, and is read from
- * pages when it is needed: then every function here may throw what `StoredLeaves` throws.
+ * In the embedded store only what has changed since a checkpoint is in these forms. The rest is `Stored`, and is read from pages
+ * when it is needed: then every function here may throw what `StoredLeaves` throws.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, toHex } from '../../../base/bytes.ts';
@@ -33,7 +31,10 @@ const LEAF_BYTES_MAX = LEAF_ENTRIES_MAX * ENTRY_BYTES;
 const HASHES_BYTES = BRANCHES * HASH_BYTES;
 /** An edit copies a whole twig: 8 KiB at most. */
 const TWIG_ENTRIES_MAX = 128;
-/** From this depth on a twig takes 16 full leaves. As arrays of their own they would be a million for the collector. */
+/**
+ * From this depth on a twig holds up to 16 full leaves. As separate arrays they would be a million objects for the garbage
+ * collector.
+ */
 const FULL_TWIGS_DEPTH = 4;
 /** Entries that a builder hashes in one step: about a millisecond. */
 const STEP_ENTRIES_MAX = 1024;
@@ -49,7 +50,7 @@ class Inner {
   /** The children's hashes, where `stale` does not say otherwise. */
   readonly hashes: Bytes;
   count: number;
-  /** A bit for each child whose hash is to be computed anew. */
+  /** A bit for each child whose hash must be recomputed. */
   stale: number;
   /** The edit that may change this node in place. */
   owner: object | undefined;
@@ -75,16 +76,16 @@ class Inner {
 export interface StoredLeaves {
   readonly depth: number;
   count(depth: number, prefix: number): number;
-  /** Of `count` neighbours. Zeros where the trie has no node. */
+  /** The hashes of `count` neighboring nodes. Zeros where the trie has no node. */
   hashes(depth: number, prefix: number, count?: number): Bytes;
-  /** The result may be a view of `room`, which is long enough. */
-  entries(depth: number, prefix: number, room?: Bytes): Bytes;
+  /** The entries below a node. The result may be a view of `buffer`, which is long enough. */
+  entries(depth: number, prefix: number, buffer?: Bytes): Bytes;
   lookup(keyHash: Bytes): Bytes | undefined;
-  /** `lookup`, without holding the thread up for the disk. */
+  /** `lookup`, without blocking the thread on the disk. */
   find(keyHash: Bytes): Promise<Bytes | undefined>;
 }
 
-/** A node that is as its pages have it. */
+/** A node that is unchanged from its pages. */
 class Stored {
   readonly pages: StoredLeaves;
   readonly depth: number;
@@ -103,7 +104,7 @@ const NOBODY: object = Object.freeze({});
 /** A leaf is its entries in order. A twig is longer than any leaf: 16 child hashes, then all entries below it. */
 type TrieTop = Inner | Bytes | Stored;
 
-/** Where the leaves of a trie are. One that has any in pages is of use only beside the files of its generation. */
+/** Where the leaves of a trie are. A trie with leaves in pages is usable only together with the files of its generation. */
 export type Backing = 'memory' | 'pages';
 
 export type Trie<B extends Backing = Backing> = {
@@ -132,7 +133,7 @@ export type TriePart = { readonly depth: number; readonly prefix: number; readon
 export type TrieView = {
   readonly hash: Bytes;
   readonly count: number;
-  /** For an inner node: what is not empty of its 16 children. */
+  /** For an inner node: those of its 16 children that are not empty. */
   readonly children: readonly { readonly digit: number; readonly hash: Bytes; readonly count: number }[];
   /** For a leaf: its entries in order, 64 bytes each; undefined for an inner node. */
   readonly entries: Bytes | undefined;
@@ -143,13 +144,13 @@ export function lookup(trie: Trie, keyHash: Bytes): Bytes | undefined {
   return lookupBelow(trie.top, keyHash);
 }
 
-/** `lookup` for a reader, which waits for a page without holding the thread up. */
+/** `lookup` for a reader, which waits for a page without blocking the thread. */
 export function find(trie: Trie, keyHash: Bytes): Bytes | undefined | Promise<Bytes | undefined> {
   const node = lowest(trie.top, keyHash);
   return node instanceof Stored ? node.pages.find(keyHash) : node && valueHashIn(entriesIn(node), keyHash);
 }
 
-/** The same in the sorted entries of a leaf or a page. */
+/** `lookup` in the sorted entries of a leaf or a page. */
 export function valueHashIn(entries: Bytes, keyHash: Bytes): Bytes | undefined {
   const at = position(entries, keyHash);
   return at < 0 ? undefined : entries.subarray(at * ENTRY_BYTES + HASH_BYTES, (at + 1) * ENTRY_BYTES);
@@ -232,10 +233,10 @@ export function* partsOf(
   }
 }
 
-/** The same trie, in which all that `pages` have too is `Stored`. It refers to no other pages. */
+/** Returns the same trie, with every part that `pages` also have replaced by a `Stored` node. It refers to no other pages. */
 export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps<Trie> {
-  /** Of a node that differs from the pages. Most of its children do not, and cost only a comparison. */
-  function* rest(top: TrieTop, depth: number, prefix: number): Steps<TrieTop> {
+  /** Rebases a node that differs from the pages. Most of its children do not, and cost only a comparison. */
+  function* rebaseChanged(top: TrieTop, depth: number, prefix: number): Steps<TrieTop> {
     const node = loaded(top, sha256);
     if (!(node instanceof Inner)) return node;
     assert(node.stale === 0, 'trie: reads a hash that is not computed yet');
@@ -248,14 +249,14 @@ export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps
       const at = digit * HASH_BYTES;
       if (stored !== undefined && compareAt(node.hashes, at, stored, at) === 0)
         children[digit] = new Stored(pages, depth + 1, first + digit);
-      else children[digit] = yield* rest(child, depth + 1, first + digit);
+      else children[digit] = yield* rebaseChanged(child, depth + 1, first + digit);
     }
     yield;
     return new Inner(depth, children, node.hashes.slice(), node.count, 0, NOBODY);
   }
   if (trie.count === 0) return EMPTY_TRIE;
   if (equal(trie.root, pages.hashes(0, 0))) return storedTrie(pages);
-  return { ...trie, backing: 'pages', top: yield* rest(trie.top, 0, 0) };
+  return { ...trie, backing: 'pages', top: yield* rebaseChanged(trie.top, 0, 0) };
 }
 
 const editedPage = new Uint8Array(TWIG_ENTRIES_MAX * ENTRY_BYTES);
@@ -347,7 +348,11 @@ export class TrieEdit<B extends Backing = Backing> {
     else this.#replaced = editedPage.slice(offset + HASH_BYTES, offset + ENTRY_BYTES);
     editedPage.set(keyHash, offset);
     editedPage.set(valueHash, offset + HASH_BYTES);
-    return atRest(editedPage.subarray(0, entries.length + (at < 0 ? ENTRY_BYTES : 0)), depth, this.#sha256);
+    return foldedNodeOf(
+      editedPage.subarray(0, entries.length + (at < 0 ? ENTRY_BYTES : 0)),
+      depth,
+      this.#sha256,
+    );
   }
 
   /** Changes a twig with one copy and one hash. Undefined for a leaf, and for a twig that may outgrow its form. */
@@ -360,7 +365,7 @@ export class TrieEdit<B extends Backing = Backing> {
     while (to < twig.length && digitAt(twig, depth, to) === digit) to += ENTRY_BYTES;
     if (to - from === LEAF_BYTES_MAX) return undefined;
     const at = position(twig.subarray(from, to), keyHash);
-    // The hashes in front are as long as eight entries.
+    // The hashes at the front are as long as eight entries.
     const changed =
       at < 0
         ? withEntry(twig, from / ENTRY_BYTES - at - 1, keyHash, valueHash)
@@ -385,10 +390,10 @@ export class TrieEdit<B extends Backing = Backing> {
     const at = position(node, keyHash);
     assert(at >= 0, 'trie: deletes what is not there');
     if (node.length === ENTRY_BYTES) return undefined;
-    const rest = new Uint8Array(node.length - ENTRY_BYTES);
-    rest.set(node.subarray(0, at * ENTRY_BYTES));
-    rest.set(node.subarray((at + 1) * ENTRY_BYTES), at * ENTRY_BYTES);
-    return rest;
+    const rebaseChanged = new Uint8Array(node.length - ENTRY_BYTES);
+    rebaseChanged.set(node.subarray(0, at * ENTRY_BYTES));
+    rebaseChanged.set(node.subarray((at + 1) * ENTRY_BYTES), at * ENTRY_BYTES);
+    return rebaseChanged;
   }
 
   /** A leaf with one entry more, or the inner node that it becomes. */
@@ -400,7 +405,7 @@ export class TrieEdit<B extends Backing = Backing> {
 
   #own(node: Inner): Inner {
     if (node.owner === this.#owner) return node;
-    // Views of a large twig would keep all of it, should the node not fold again.
+    // Views would retain all of a large twig if the node is not folded again.
     const isLargeTwig = node.owner === undefined && node.count >= TWIG_ENTRIES_MAX;
     const children = isLargeTwig ? node.children.map((leaf) => leaf && joined(leaf)) : node.children.slice();
     return new Inner(node.depth, children, node.hashes.slice(), node.count, node.stale, this.#owner);
@@ -444,8 +449,8 @@ export class TrieBuilder {
   }
 
   /**
-   * Adds entries, 64 bytes each, that stand in order and share the first byte of their key hash. Whether they
-   * do is checked: false when not, and then nothing was added.
+   * Adds packed entries, 64 bytes each, that are sorted and share the first byte of their key hash. Returns false, and adds
+   * nothing, if they are not.
    */
   *addPacked(entries: Bytes): Steps<boolean> {
     const bucket = entries[0];
@@ -473,9 +478,9 @@ export class TrieBuilder {
     this.#length = 0;
   }
 
-  /** `entries` as their node at `depth`, hashed and at rest. */
+  /** Builds the node at `depth` from `entries`, hashed and folded. */
   *#built(entries: Bytes, depth: number): Steps<TrieTop> {
-    if (entries.length <= STEP_ENTRIES_MAX * ENTRY_BYTES) return atRest(entries, depth, this.#sha256);
+    if (entries.length <= STEP_ENTRIES_MAX * ENTRY_BYTES) return foldedNodeOf(entries, depth, this.#sha256);
     const children: (TrieTop | undefined)[] = [];
     for (const part of byDigit(entries, depth)) {
       children.push(part && (yield* this.#built(part, depth + 1)));
@@ -491,13 +496,13 @@ function finished<B extends Backing>(backing: B, top: TrieTop, sha256: Sha256): 
   return { backing, top, root: hashOf(top, sha256), count: countOf(top) };
 }
 
-/** A copy of `entries` as their node at `depth`, hashed and folded. */
-function atRest(entries: Bytes, depth: number, sha256: Sha256): Inner | Bytes {
+/** Builds the node at `depth` from a copy of `entries`, hashed and folded. */
+function foldedNodeOf(entries: Bytes, depth: number, sha256: Sha256): Inner | Bytes {
   if (entries.length <= LEAF_BYTES_MAX) return entries.slice();
   const parts = byDigit(entries, depth);
   if (!fitsTwig(entries.length / ENTRY_BYTES, depth) || !parts.every(isLeafOrEmpty)) {
     const node = inner(
-      parts.map((part) => part && atRest(part, depth + 1, sha256)),
+      parts.map((part) => part && foldedNodeOf(part, depth + 1, sha256)),
       depth,
       NOBODY,
     );
@@ -536,7 +541,7 @@ function isTwig(node: Bytes): boolean {
   return node.length > LEAF_BYTES_MAX;
 }
 
-/** A node whose hashes are computed, as it rests in memory. */
+/** Returns the compact in-memory form of a node whose hashes are computed. */
 function folded<Node extends TrieTop>(node: Node): Node | Bytes {
   if (!(node instanceof Inner) || !fitsTwig(node.count, node.depth) || !node.children.every(isLeafOrEmpty))
     return node;
@@ -546,20 +551,20 @@ function folded<Node extends TrieTop>(node: Node): Node | Bytes {
   return twig;
 }
 
-/** A stored node in the form of any other. Its children stay stored where they are pages, or above. */
+/** Loads a stored node into the in-memory form. Its children stay stored if they are at or above the level of the pages. */
 function loaded(node: TrieTop, sha256: Sha256): Inner | Bytes {
   if (!(node instanceof Stored)) return node;
   const { pages, depth, prefix } = node;
   const count = pages.count(depth, prefix);
   if (count <= LEAF_ENTRIES_MAX) return pages.entries(depth, prefix);
-  if (depth === pages.depth) return atRest(pages.entries(depth, prefix), depth, sha256);
+  if (depth === pages.depth) return foldedNodeOf(pages.entries(depth, prefix), depth, sha256);
   const children: (Stored | undefined)[] = [];
   for (let below = BRANCHES * prefix; children.length < BRANCHES; below++)
     children.push(pages.count(depth + 1, below) === 0 ? undefined : new Stored(pages, depth + 1, below));
   return new Inner(depth, children, pages.hashes(depth + 1, BRANCHES * prefix, BRANCHES), count, 0, NOBODY);
 }
 
-/** A twig as the inner node that it stands for, which no edit owns. Other nodes stay as they are. */
+/** Expands a twig to the inner node that it represents, which no edit owns. Other nodes are returned unchanged. */
 function unfolded(node: Inner | Bytes, depth: number): Inner | Bytes {
   if (node instanceof Inner || !isTwig(node)) return node;
   return new Inner(
@@ -576,7 +581,7 @@ function entriesIn(node: Bytes): Bytes {
   return isTwig(node) ? node.subarray(HASHES_BYTES) : node;
 }
 
-/** The node over 16 children, which are a leaf together when they are few. */
+/** Returns the parent of 16 children, or one leaf if they have few entries in all. */
 function above(children: (TrieTop | undefined)[], depth: number, owner: object): TrieTop | undefined {
   const node = inner(children, depth, owner);
   if (node.count > LEAF_ENTRIES_MAX) return node;
@@ -595,13 +600,13 @@ function joined(node: TrieTop): Bytes {
   return entries;
 }
 
-/** The same without a copy, where that is possible. They must not be changed. */
+/** Like `joined`, but without a copy where possible. The result must not be changed. */
 function entriesBelow(node: TrieTop): Bytes {
   if (node instanceof Inner) return joined(node);
   return node instanceof Stored ? node.pages.entries(node.depth, node.prefix) : entriesIn(node);
 }
 
-/** Gives the place in `target` behind the last entry. */
+/** Copies the entries below `node`, and returns the offset in `target` after the last one. */
 function copyEntries(node: TrieTop, target: Bytes, from: number): number {
   if (node instanceof Inner) {
     let at = from;
@@ -648,7 +653,7 @@ function hashOf(node: TrieTop, sha256: Sha256): Bytes {
   return isTwig(node) ? tagged(1, node.subarray(0, HASHES_BYTES), sha256) : leafHash(node, sha256);
 }
 
-/** Computes the hashes of the children that changed, and lays these to rest. */
+/** Computes the hashes of the children that changed, and folds those children. */
 function refresh(node: Inner, sha256: Sha256): void {
   for (let digit = 0; digit < BRANCHES; digit++) {
     if ((node.stale & (1 << digit)) === 0) continue;
@@ -672,19 +677,19 @@ function leafHash(entries: Bytes, sha256: Sha256): Bytes {
   return entries.length === 0 ? ZERO_HASH : tagged(0, entries, sha256);
 }
 
-/** Filled anew for each hash: a node's bytes need not be allocated twice. */
+/** A scratch buffer that is refilled for each hash, so that a node's bytes are not allocated twice. */
 const scratch = new Uint8Array(1 + LEAF_ENTRIES_MAX * ENTRY_BYTES);
-/** Its views, by the number of entries behind the tag. */
+/** Views of `scratch`, by the number of entries after the tag. */
 const MESSAGES = Array.from({ length: LEAF_ENTRIES_MAX + 1 }, (_, count) =>
   scratch.subarray(0, 1 + count * ENTRY_BYTES),
 );
 
-/** Of the node at `depth` that has just these entries, in order. */
+/** Returns the hash of the node at `depth` that has exactly these sorted entries. */
 export function hashOfEntries(entries: Bytes, depth: number, sha256: Sha256): Bytes {
-  return hashOf(entries.length <= LEAF_BYTES_MAX ? entries : atRest(entries, depth, sha256), sha256);
+  return hashOf(entries.length <= LEAF_BYTES_MAX ? entries : foldedNodeOf(entries, depth, sha256), sha256);
 }
 
-/** Of an inner node, from the hashes of its 16 children. */
+/** Returns the hash of an inner node, from the hashes of its 16 children. */
 export function innerHash(hashes: Bytes, sha256: Sha256): Bytes {
   return tagged(1, hashes, sha256);
 }
@@ -708,7 +713,7 @@ function digitAt(bytes: Bytes, depth: number, offset = 0): number {
   return (depth & 1) === 0 ? byte >> 4 : byte & 15;
 }
 
-/** Place of `keyHash` among the entries of a leaf, or -(where it would go) - 1. */
+/** Returns the position of `keyHash` among the entries of a leaf, or -(its insertion point) - 1. */
 export function position(leaf: Bytes, keyHash: Bytes): number {
   let low = 0;
   let high = leaf.length / ENTRY_BYTES - 1;
@@ -722,7 +727,7 @@ export function position(leaf: Bytes, keyHash: Bytes): number {
   return -low - 1;
 }
 
-/** The order of the hash at `at` in `a` and the one at `offset` in `b`. */
+/** Compares the hash at `at` in `a` with the one at `offset` in `b`. */
 export function compareAt(a: Bytes, at: number, b: Bytes, offset = 0): number {
   for (let i = 0; i < HASH_BYTES; i++) {
     const difference = (a[at + i] as number) - (b[offset + i] as number);
@@ -741,7 +746,7 @@ function withEntry(leaf: Bytes, at: number, keyHash: Bytes, valueHash: Bytes): B
   return grown;
 }
 
-/** The entries of a leaf whose key hash begins with `path`. They stand together. */
+/** The entries of a leaf whose key hash begins with `path`. They are contiguous. */
 function below(leaf: Bytes, path: string): Bytes {
   const matches = (at: number) => toHex(leaf.subarray(at, at + HASH_BYTES)).startsWith(path);
   let from = 0;

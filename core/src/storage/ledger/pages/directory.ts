@@ -1,11 +1,11 @@
 /**
  * The directory of the pages of one key class, in flat shared memory. A slot is a prefix of `depth` hex digits of the key hash,
- * and has one page unless it is empty. Nobody changes a directory once it is in use.
+ * and has one page unless it is empty. A directory is immutable once it is in use.
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import { HASH_BYTES } from '../merkle/trie.ts';
 
-/** A page has about a sixteenth of this up to this many entries. */
+/** The mean number of entries per page is between a sixteenth of this and this. */
 const PAGE_ENTRIES_MEAN_MAX = 48;
 /** Enough for 800 million entries. */
 export const DEPTH_MAX = 6;
@@ -21,7 +21,7 @@ export class Directory {
   readonly checksums: Uint32Array;
   /** By slot: how many entries the slots before it have. One more element has the count of all. */
   readonly starts: Uint32Array;
-  /** Of the trie's nodes down to `depth`, level by level. Zeros where the trie has no node. */
+  /** The hashes of the trie's nodes down to `depth`, level by level. Zeros where the trie has no node. */
   readonly #hashes: Bytes;
 
   /** `memory` is that of a directory in another thread. */
@@ -56,13 +56,13 @@ export class Directory {
     return 1 << (4 * (this.depth - depth));
   }
 
-  /** Of the entries below the node with this prefix of `depth` digits. */
+  /** The number of entries below the node with this prefix of `depth` digits. */
   count(depth: number, prefix: number): number {
     const span = this.span(depth);
     return (this.starts[(prefix + 1) * span] as number) - (this.starts[prefix * span] as number);
   }
 
-  /** Of `count` neighbouring nodes, as a view. */
+  /** The hashes of `count` neighboring nodes, as a view. */
   hashes(depth: number, prefix: number, count = 1): Bytes {
     const at = (nodesAbove(depth) + prefix) * HASH_BYTES;
     return this.#hashes.subarray(at, at + count * HASH_BYTES);

@@ -56,11 +56,11 @@ export class IndexPages implements IndexStore<'pages'> {
     return this.pages.shared();
   }
 
-  beginFilling(): void {
+  beginBulkLoad(): void {
     this.pages.releaseWal();
   }
 
-  endFilling(
+  endBulkLoad(
     machine: StateMachine,
     { shared, local }: GatheredClasses,
     writeHead: (tries: Tries) => Promise<void>,

@@ -6,12 +6,12 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import { compareAt, HASH_BYTES } from '../merkle/trie.ts';
-import { withRoom } from './page.ts';
+import { withCapacity } from './page.ts';
 
 const SLOTS_MIN = 16;
 
 export class NewKeys {
-  /** Each key behind its hash. */
+  /** Each key, preceded by its hash. */
   #bytes: Bytes = EMPTY;
   /** Where each of those begins, and where the next will. */
   readonly #starts = [0];
@@ -24,7 +24,7 @@ export class NewKeys {
     const count = this.#starts.length;
     const start = this.#starts[count - 1] as number;
     const end = start + HASH_BYTES + key.length;
-    this.#bytes = withRoom(this.#bytes, end);
+    this.#bytes = withCapacity(this.#bytes, end);
     this.#bytes.set(keyHash, start);
     this.#bytes.set(key, start + HASH_BYTES);
     this.#starts.push(end);
@@ -32,14 +32,14 @@ export class NewKeys {
     if (2 * count > this.#slots.length) this.#grow();
   }
 
-  /** By the hash at `offset` of `hashes`, as a view. */
+  /** Returns the key for the hash at `offset` of `hashes`, as a view. */
   get(hashes: Bytes, offset: number): Bytes | undefined {
     const number = this.#slots[this.#slotOf(hashes, offset)] as number;
     if (number === 0) return undefined;
     return this.#bytes.subarray((this.#starts[number - 1] as number) + HASH_BYTES, this.#starts[number]);
   }
 
-  /** Where that hash is, or would go. */
+  /** The slot that holds that hash, or where it would be inserted. */
   #slotOf(hashes: Bytes, offset: number): number {
     const mask = this.#slots.length - 1;
     const bits =

@@ -1,4 +1,4 @@
-/** Where the pages that are written get their keys. A trie has only their hashes. */
+/** Supplies the keys for pages that are being written, because a trie has only their hashes. */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
@@ -13,7 +13,7 @@ export type KeyWriter = (entries: Bytes, encoder: PageEncoder) => void;
 /** Gets the entries of the next pages, in the order of their key hashes. The writer is then called for each of these in turn. */
 export type PageKeys = (pages: readonly Bytes[], pace: Pace) => Promise<KeyWriter>;
 
-/** Gives the keys of one page's entries. It is asked in the order of the key hashes. */
+/** Returns the keys of one page's entries. It is called in the order of the key hashes. */
 export type KeySource = (entries: Bytes) => Promise<readonly Bytes[]>;
 
 export function listedKeys(keysOf: KeySource): PageKeys {
@@ -26,7 +26,7 @@ export function listedKeys(keysOf: KeySource): PageKeys {
   };
 }
 
-/** Each key is in the old page of its entry, or new. The old pages may have another depth. */
+/** Takes each key from the old page of its entry, or from `newKey`. The old pages may have another depth. */
 export function keptKeys(
   old: Pages | undefined,
   newKey: (hashes: Bytes, offset: number) => Bytes | undefined,

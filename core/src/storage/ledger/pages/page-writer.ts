@@ -1,4 +1,4 @@
-/** Writes a trie as pages behind the end of a file, and makes their directory. What is stored there already is not written again. */
+/** Appends a trie to a file as pages, and builds their directory. Pages that are already in the file are not written again. */
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
 import type { VolumeFile } from '../../engine/volume.ts';
@@ -20,7 +20,7 @@ export type PageWork = {
   readonly trie: Trie;
   readonly depth: number;
   readonly target: PageFile;
-  /** The stored parts of the trie are of these pages. `isInTarget` says that they need not be copied. */
+  /** The pages that the trie's stored parts refer to. `isInTarget` means that they need not be copied. */
   readonly before: { readonly pages: Pages; readonly isInTarget: boolean } | undefined;
   readonly keys: PageKeys;
   readonly sha256: (message: Bytes) => Bytes;

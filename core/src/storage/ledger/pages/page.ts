@@ -1,5 +1,5 @@
 /**
- * A page of the Merkle index: the entries whose key hashes begin alike, and behind them their keys, in the same order.
+ * A page of the Merkle index: the entries whose key hashes share a prefix, followed by their keys in the same order.
  *
  *   entries, 64 bytes each | per key: 2 bytes shared with the one before, 2 bytes length, the rest | 4 bytes checksum of the keys
  *
@@ -13,10 +13,13 @@ type Checksum = (bytes: Bytes) => number;
 
 const KEY_HEADER_BYTES = 4;
 const CHECKSUM_BYTES = 4;
-/** Room for the usual key. It grows for a longer one. */
+/** Initial size of the key buffer. It grows for a longer key. */
 const KEY_BYTES = 256;
 
-/** Writes pages one behind the other. A checkpoint rewrites many keys for each that has changed, so none gets an array of its own. */
+/**
+ * Encodes consecutive pages into one buffer. A checkpoint rewrites many keys for each that has changed, so no key gets an array
+ * of its own.
+ */
 export class PageEncoder {
   readonly #checksum: Checksum;
   #bytes: Bytes = EMPTY;
@@ -44,7 +47,7 @@ export class PageEncoder {
 
   addKey(key: Bytes): void {
     const { length } = key;
-    this.#key = withRoom(this.#key, length);
+    this.#key = withCapacity(this.#key, length);
     const last = this.#key;
     const common = Math.min(length, this.#keyLength);
     let shared = 0;
@@ -62,11 +65,11 @@ export class PageEncoder {
     this.#keyLength = length;
   }
 
-  /** Keys that are encoded already, behind the same key as here. The last of them is `lastKey`. */
+  /** Adds keys that are already prefix-encoded after the same key as the current last one. The last of them is `lastKey`. */
   addEncodedKeys(keys: Bytes, lastKey: Bytes): void {
     this.#reserve(keys.length).set(keys, this.#length);
     this.#length += keys.length;
-    this.#key = withRoom(this.#key, lastKey.length);
+    this.#key = withCapacity(this.#key, lastKey.length);
     this.#key.set(lastKey);
     this.#keyLength = lastKey.length;
   }
@@ -85,37 +88,37 @@ export class PageEncoder {
   }
 
   #reserve(bytes: number): Bytes {
-    this.#bytes = withRoom(this.#bytes, this.#length + bytes);
+    this.#bytes = withCapacity(this.#bytes, this.#length + bytes);
     return this.#bytes;
   }
 }
 
-/** Walks through the entries of a page, with the key of each. One cursor serves many pages in turn. */
+/** Iterates over the entries of a page, with the key of each. One cursor is reused for many pages. */
 export class PageCursor {
   /** The key that was decoded last, and the number of its entry. */
   #key: Bytes = new Uint8Array(KEY_BYTES);
   #keyPlace = -1;
   /** Number of the current entry. */
-  #place = -1;
+  #position = -1;
   /** Where the keys up to the current one begin in the page. */
   readonly #starts: number[] = [];
   #page: Bytes = EMPTY;
   #count = 0;
   #at = 0;
 
-  /** Stands before the first entry of a page that `hasWholeKeys`. */
+  /** Positions the cursor before the first entry of a page that `hasWholeKeys`. */
   open(page: Bytes, count: number): void {
     this.#page = page;
     this.#count = count;
     this.#at = count * ENTRY_BYTES;
-    this.#place = -1;
+    this.#position = -1;
     this.#keyPlace = -1;
   }
 
   /** Moves forward to the entry with the key hash at `offset` of `hashes`. If there is none, it stops before the first greater one. */
   seek(hashes: Bytes, offset = 0): boolean {
     while (this.#hasNext()) {
-      const order = compareAt(this.#page, (this.#place + 1) * ENTRY_BYTES, hashes, offset);
+      const order = compareAt(this.#page, (this.#position + 1) * ENTRY_BYTES, hashes, offset);
       if (order > 0) return false;
       this.#next();
       if (order === 0) return true;
@@ -123,20 +126,20 @@ export class PageCursor {
     return false;
   }
 
-  /** Of the current entry. It is valid until the next call. */
+  /** The key of the current entry. It is valid until the next call. */
   key(): Bytes {
     const page = this.#page;
-    const start = this.#starts[this.#place] as number;
+    const start = this.#starts[this.#position] as number;
     const length = uint16At(page, start) + uint16At(page, start + 2);
-    this.#key = withRoom(this.#key, length);
+    this.#key = withCapacity(this.#key, length);
     const key = this.#key;
-    for (let place = this.#place, missing = length; place > this.#keyPlace; place--) {
+    for (let place = this.#position, missing = length; place > this.#keyPlace; place--) {
       const at = this.#starts[place] as number;
       const shared = uint16At(page, at);
       for (; missing > shared; missing--)
         key[missing - 1] = page[at + KEY_HEADER_BYTES + missing - 1 - shared] as number;
     }
-    this.#keyPlace = this.#place;
+    this.#keyPlace = this.#position;
     return key.subarray(0, length);
   }
 
@@ -146,31 +149,31 @@ export class PageCursor {
    */
   copyKeys(entries: Bytes, offset: number, encoder: PageEncoder): number {
     encoder.addKey(this.key());
-    const [first, from] = [this.#place, this.#at];
+    const [first, from] = [this.#position, this.#at];
     const [ours, theirs] = [dataViewOf(this.#page), dataViewOf(entries)];
     for (let at = offset + ENTRY_BYTES; at < entries.length && this.#hasNext(); at += ENTRY_BYTES) {
-      if (!isSameHash(ours, (this.#place + 1) * ENTRY_BYTES, theirs, at)) break;
+      if (!isSameHash(ours, (this.#position + 1) * ENTRY_BYTES, theirs, at)) break;
       this.#next();
     }
-    if (this.#place > first) encoder.addEncodedKeys(this.#page.subarray(from, this.#at), this.key());
-    return 1 + this.#place - first;
+    if (this.#position > first) encoder.addEncodedKeys(this.#page.subarray(from, this.#at), this.key());
+    return 1 + this.#position - first;
   }
 
   /** Whether each further key has the key hash of its entry. */
   keysMatch(sha256: (message: Bytes) => Bytes): boolean {
     while (this.#hasNext()) {
       this.#next();
-      if (compareAt(this.#page, this.#place * ENTRY_BYTES, sha256(this.key())) !== 0) return false;
+      if (compareAt(this.#page, this.#position * ENTRY_BYTES, sha256(this.key())) !== 0) return false;
     }
     return true;
   }
 
   #hasNext(): boolean {
-    return this.#place + 1 < this.#count;
+    return this.#position + 1 < this.#count;
   }
 
   #next(): void {
-    this.#starts[++this.#place] = this.#at;
+    this.#starts[++this.#position] = this.#at;
     this.#at += KEY_HEADER_BYTES + uint16At(this.#page, this.#at + 2);
   }
 }
@@ -193,8 +196,8 @@ export function hasWholeKeys(page: Bytes, count: number, checksum: Checksum): bo
   return at === end;
 }
 
-/** `bytes`, or a longer copy of them. */
-export function withRoom(bytes: Bytes, length: number): Bytes {
+/** Returns `bytes`, or a larger copy if it is shorter than `length`. */
+export function withCapacity(bytes: Bytes, length: number): Bytes {
   if (length <= bytes.length) return bytes;
   const grown = new Uint8Array(Math.max(length, 2 * bytes.length));
   grown.set(bytes);
@@ -211,7 +214,7 @@ function uint16At(bytes: Bytes, at: number): number {
   return ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
 }
 
-/** Two numbers of 16 bits. */
+/** Writes two 16-bit numbers. */
 function setPair(bytes: Bytes, at: number, first: number, second: number): void {
   bytes[at] = first >> 8;
   bytes[at + 1] = first;

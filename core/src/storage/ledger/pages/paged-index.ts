@@ -1,3 +1,7 @@
+/**
+ * The Merkle index of a generation in the embedded store: its page files, their checkpoints, and the keys that are new since the
+ * last one.
+ */
 import { type Bytes, text, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import type { Pace } from '../../../base/pace.ts';
@@ -25,16 +29,16 @@ type IndexDocument = { readonly position: WalPosition } & Readonly<
 >;
 
 const SEGMENTS_MAX = 4;
-/** A file is rewritten when more than this, and more than half of it, is of no page. */
+/** A file is rewritten when its garbage exceeds both this size and half of the file. */
 const GARBAGE_BYTES_MIN: number = 16 * 1024 * 1024;
-/** An entry with its key, about. */
+/** Approximate size of an entry with its key. */
 const PAGED_ENTRY_BYTES = 160;
 const PAGE_FILE = /^pages-[a-z]+-(\d+)$/;
 
 export class PagedIndex {
-  /** Told when a page turns out to be damaged. */
+  /** Called when a page is found damaged. */
   onDamage: (() => void) | undefined;
-  /** Of the work `inBackground`. */
+  /** Throttles the work of `inBackground`. */
   readonly spread: Spread = new Spread();
   readonly #turns = new Mutex();
   readonly #folder: GenerationFolder;
@@ -46,7 +50,7 @@ export class PagedIndex {
   #position = WAL_START;
   /** The keys that no page has. A checkpoint that begins adds a table, and one that ends drops those before. */
   #newKeys: NewKeys[] = [new NewKeys()];
-  /** Of the pages in use, where other threads may read them, and of those that are being written. */
+  /** The marks of changed keys: for the pages in use, if other threads may read them, and for the pages being written. */
   #marks: Marks | undefined = new Marks();
   #nextMarks: Marks | undefined;
   #changes = 0;
@@ -77,17 +81,17 @@ export class PagedIndex {
     return this.#changes >= CHANGES_MAX || this.isOverdue;
   }
 
-  /** A start after a crash would read a long WAL. */
+  /** Whether a start after a crash would have to read a long WAL. */
   get isOverdue(): boolean {
     return this.#folder.position().segment - this.#position.segment >= SEGMENTS_MAX;
   }
 
-  /** The checkpoint under way has not ended, and the next is due already. */
+  /** Whether the next checkpoint is due while the current one is still running. */
   get isOutrun(): boolean {
     return this.#nextMarks !== undefined && this.#changes - this.#changesBefore >= CHANGES_MAX;
   }
 
-  /** The checkpoint under way may take its time. */
+  /** Whether the running checkpoint may be throttled. */
   get hasSlack(): boolean {
     return this.#changes < CHANGES_MAX + SLACK_CHANGES && !this.isOverdue;
   }
@@ -96,12 +100,12 @@ export class PagedIndex {
     return this.#isClosed;
   }
 
-  /** One checkpoint, rebuild or export at a time. The files of one that fails are removed. */
+  /** Runs one checkpoint, rebuild or export at a time. The files of one that fails are removed. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
     return this.spread.hurry(this.inBackground(work));
   }
 
-  /** The same for work that nobody waits for. */
+  /** Like `exclusively`, for work that no caller waits for. */
   inBackground<T>(work: () => Promise<T>): Promise<T> {
     return this.#turns.run(() => work().finally(() => this.#removeUnused()));
   }
@@ -115,7 +119,7 @@ export class PagedIndex {
     return this.#folder.changesSince(this.#position);
   }
 
-  /** Before an entry is written or deleted. `newKey` is its key, unless the index has that. */
+  /** Called before an entry is written or deleted. `newKey` is its key, unless the index already has it. */
   note(keyHash: Bytes, newKey: Bytes | undefined): void {
     this.#marks?.mark(keyHash);
     this.#nextMarks?.mark(keyHash);
@@ -142,7 +146,7 @@ export class PagedIndex {
     return key && text(key);
   }
 
-  /** Between two commits. The function that it gives writes `tries`, the index of that moment, as pages. */
+  /** Begins a checkpoint; call it between two commits. The returned `write` stores `tries`, the index at that moment, as pages. */
   beginCheckpoint(tries: Tries): { position: WalPosition; write(pace: Pace): Promise<PagedClasses> } {
     const changes = this.#mustRewrite ? 'all' : this.#changes;
     this.#mustRewrite = false;
@@ -203,7 +207,7 @@ export class PagedIndex {
     this.#folder.retain(position);
   }
 
-  /** From now on the ledger's tries are of `classes`, which have every key that was noted before their checkpoint began. */
+  /** Makes `classes` the pages that the ledger's tries use. They have every key that was noted before their checkpoint began. */
   use(classes: PagedClasses, newKeys: 'written' | 'kept' = 'written'): void {
     this.#stored = classes;
     for (const keyClass of REPLICATED_CLASSES) this.#unused.delete(classes[keyClass].file);
@@ -213,7 +217,7 @@ export class PagedIndex {
     if (newKeys === 'written') this.#newKeys = this.#newKeys.slice(-1);
   }
 
-  /** `save` and `use` for pages that are the index of this moment. Nobody may commit meanwhile. */
+  /** `save` and `use` for pages that are the index of this moment. No commit may run meanwhile. */
   async install(classes: PagedClasses, pace: Pace): Promise<void> {
     this.#beginPeriod();
     this.use(classes);
@@ -221,7 +225,7 @@ export class PagedIndex {
     await this.removeOldFiles();
   }
 
-  /** At a start: the stored index is of no use, and its files make room for a new one. */
+  /** Deletes an unusable stored index at startup, which frees space for a new one. */
   async discard(): Promise<void> {
     await this.#closeFiles();
     this.#stored = undefined;
@@ -229,18 +233,21 @@ export class PagedIndex {
     await this.removeOldFiles();
   }
 
-  /** The index is about to be built anew, and needs nothing of the WAL so far. */
+  /** Releases the WAL so far, which an index that is about to be rebuilt does not need. */
   releaseWal(): void {
     this.#folder.retain({ segment: Number.POSITIVE_INFINITY, offset: 0 });
   }
 
-  /** After the next checkpoint, neither the pages nor the WAL that they need hold the key of an entry that is deleted by now. */
+  /**
+   * Forces a full rewrite. After the next checkpoint, neither the pages nor the WAL that they need hold the key of an entry that
+   * is already deleted.
+   */
   async rewriteNext(): Promise<void> {
     await this.#folder.rotate();
     this.#mustRewrite = true;
   }
 
-  /** Tries that still refer to them go on reading them. */
+  /** Removes the page files that are no longer in use. Tries that still refer to them can continue to read them. */
   async removeOldFiles(): Promise<void> {
     const { volume, path } = this.#folder;
     const used = REPLICATED_CLASSES.map((keyClass) => this.#stored?.[keyClass].file.name);

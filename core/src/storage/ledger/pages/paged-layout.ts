@@ -33,7 +33,7 @@ export class PagedLayout implements Layout<IndexPages> {
     return new PagedUpkeep(machine, generations);
   }
 
-  /** The oldest WAL entries are gone when somebody has deleted their segments. */
+  /** The oldest WAL entries are missing if their segments were deleted by hand. */
   async oldestOf(rows: RowKeys, { head, oldest }: HeadDocument): Promise<number> {
     if (oldest > head.index) return oldest;
     const range = { from: rows.logRow(oldest), to: rows.logRow(head.index + 1), limit: 1, keysOnly: true };
@@ -80,7 +80,7 @@ class PagedUpkeep implements Upkeep<IndexPages> {
     return this.#rebuild('accept-data', progress);
   }
 
-  /** The store deletes log rows only from either end, so what a repair has left behind goes first. */
+  /** The store deletes log rows only from either end, so what a repair has left behind is deleted first. */
   truncate(index: number): Promise<boolean> {
     const machine = this.#machine;
     return machine.exclusive(async () => !(await sweepLog(machine)) && truncate(machine, index));

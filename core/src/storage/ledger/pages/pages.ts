@@ -1,6 +1,6 @@
 /**
  * The Merkle index of one key class as a checkpoint left it: a directory, and pages in a file that only grows. It never changes,
- * so every trie that was made of it stays whole, and other threads read it without a lock.
+ * so every trie that was built on it stays valid, and other threads read it without a lock.
  *
  * Entries that were read stay in flat shared memory, as far as they are within its budget.
  */
@@ -10,26 +10,26 @@ import { DamagedData } from '../../engine/engine.ts';
 import type { VolumeFile } from '../../engine/volume.ts';
 import { ENTRY_BYTES, type StoredLeaves, valueHashIn } from '../merkle/trie.ts';
 import type { Directory } from './directory.ts';
-import { hasWholeKeys, PageCursor, withRoom } from './page.ts';
+import { hasWholeKeys, PageCursor, withCapacity } from './page.ts';
 
-/** For each key class. It holds the index of 250,000 secrets whole. */
+/** The budget for each key class. It holds the whole index of 250,000 secrets. */
 const RESIDENT_BYTES_MAX: number = 32 * 1024 * 1024;
 
 /** Pages that are read together, and that are encoded or checked in one step. */
 export const BATCH_PAGES = 256;
 export const STEP_PAGES = 16;
-/** Reading so much between two pages is cheaper than another read. */
+/** Reading a gap of this size between two pages is cheaper than another read. */
 const GAP_BYTES_MAX: number = 32 * 1024;
 /** The sync of a commit may have to queue behind these. */
 const PARALLEL_READS_MAX = 16;
 
-/** A part of the file, and the slots whose pages are wanted of it. */
+/** A range of the file, and the slots whose pages are read from it. */
 type Extent = { readonly offset: number; end: number; readonly slots: number[] };
 
-/** Memory that one `readPages` after another fills, so that a checkpoint leaves no garbage for each page. */
+/** A buffer that successive `readPages` calls reuse, so that a checkpoint leaves no garbage for each page. */
 export type ReadBuffer = { bytes: Bytes };
 
-/** The data may be intact, and the ledger rebuilds the index from it. */
+/** A page of the Merkle index is damaged. The data may be intact, and the ledger rebuilds the index from it. */
 export class DamagedPage extends DamagedData {
   constructor(cause?: unknown) {
     super('a page of the Merkle tree is damaged', cause);
@@ -47,7 +47,10 @@ export class Pages implements StoredLeaves {
   readonly directory: Directory;
   /** One flag for each slot, then the first entries in the order of their slots. Only a set flag makes its entries valid. */
   readonly resident: Bytes;
-  /** V8 does not count shared memory, and would keep that of many old checkpoints. It counts this, whose pages are never touched. */
+  /**
+   * V8 does not count shared memory, and would keep that of many old checkpoints. It does count this buffer, whose memory is
+   * never touched.
+   */
   readonly weight: ArrayBuffer;
   readonly #parts: PagesParts;
 
@@ -74,8 +77,8 @@ export class Pages implements StoredLeaves {
   }
 
   /** An edit or a scan reads a page once, so this keeps none in memory. */
-  entries(depth: number, prefix: number, room?: Bytes): Bytes {
-    if (depth === this.depth) return this.#entriesNow(prefix, room);
+  entries(depth: number, prefix: number, buffer?: Bytes): Bytes {
+    if (depth === this.depth) return this.#entriesNow(prefix, buffer);
     const entries = new Uint8Array(this.count(depth, prefix) * ENTRY_BYTES);
     const span = this.directory.span(depth);
     for (let [slot, at] = [prefix * span, 0]; at < entries.length; slot++) {
@@ -106,7 +109,7 @@ export class Pages implements StoredLeaves {
     return cursor.seek(keyHash) ? cursor.key() : undefined;
   }
 
-  /** The pages of those slots that have one, from the file and unchecked. Neighbors in the file share a read. */
+  /** Reads the pages of those slots that have one, without checking them. Neighbors in the file share a read. */
   async readPages(
     slots: readonly number[],
     buffer: ReadBuffer = { bytes: EMPTY },
@@ -115,7 +118,7 @@ export class Pages implements StoredLeaves {
     const pages = new Map<number, Bytes>();
     const extents = this.#extentsOf(slots);
     let free = extents.reduce((sum, { offset, end }) => sum + end - offset, 0);
-    buffer.bytes = withRoom(buffer.bytes, free);
+    buffer.bytes = withCapacity(buffer.bytes, free);
     const read = async (extent: Extent) => {
       const length = extent.end - extent.offset;
       free -= length;
@@ -179,20 +182,20 @@ export class Pages implements StoredLeaves {
     return extents;
   }
 
-  #entriesNow(slot: number, room?: Bytes): Bytes {
-    return this.#kept(slot) ?? this.#checked(slot, this.#readNow(slot, room));
+  #entriesNow(slot: number, buffer?: Bytes): Bytes {
+    return this.#kept(slot) ?? this.#checked(slot, this.#readNow(slot, buffer));
   }
 
-  #readNow(slot: number, room?: Bytes): Bytes {
+  #readNow(slot: number, buffer?: Bytes): Bytes {
     try {
-      return this.#parts.file.readNow(this.directory.offsets[slot] as number, this.#entryBytes(slot), room);
+      return this.#parts.file.readNow(this.directory.offsets[slot] as number, this.#entryBytes(slot), buffer);
     } catch (error) {
       return this.#damaged(error);
     }
   }
 
-  #read(offset: number, length: number, room?: Bytes): Promise<Bytes> {
-    return this.#parts.file.read(offset, length, room).catch((error: unknown) => this.#damaged(error));
+  #read(offset: number, length: number, buffer?: Bytes): Promise<Bytes> {
+    return this.#parts.file.read(offset, length, buffer).catch((error: unknown) => this.#damaged(error));
   }
 
   #kept(slot: number): Bytes | undefined {

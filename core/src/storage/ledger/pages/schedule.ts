@@ -3,9 +3,12 @@
 import { ENTRY_BYTES } from '../merkle/trie.ts';
 import { Directory } from './directory.ts';
 
-/** Each takes up to 3 kB of memory until the checkpoint, and some 20 µs of a start after a crash. */
+/**
+ * Changes between two checkpoints. Each takes up to 3 kB of memory until the checkpoint, and about 20 µs of a start after a
+ * crash.
+ */
 export const CHANGES_MAX = 16_384;
-/** A checkpoint is spread over so many further changes. All nodes of a replication set may write theirs at the same time. */
+/** A checkpoint is spread over this many further changes. All nodes of a replication set may write theirs at the same time. */
 export const SLACK_CHANGES: number = CHANGES_MAX / 8;
 
 /** A backlog changes the same pages again and again, so its checkpoint waits for either of these bounds. */
@@ -16,7 +19,7 @@ const KEY_BYTES = 200;
 const ARRAY_BYTES = 200;
 const PARENT_BYTES = 1500;
 
-/** Whether a backlog may go on without a checkpoint, after so many changes to an index that now has `entries`. */
+/** Whether a backlog may continue without a checkpoint, after `changes` changes to an index that now has `entries`. */
 export function mayDefer(changes: number, entries: number): boolean {
   const slots = 16 ** Directory.depthFor(entries);
   const pages = Math.min(changes, slots) * (ARRAY_BYTES + (entries / slots) * ENTRY_BYTES);

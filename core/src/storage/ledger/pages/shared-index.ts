@@ -40,16 +40,16 @@ export class Marks {
   }
 
   mark(keyHash: Bytes): void {
-    Atomics.store(this.bytes, placeOf(keyHash), 1);
+    Atomics.store(this.bytes, markIndexOf(keyHash), 1);
   }
 
-  /** They are no longer kept up to date, so every key counts as marked. */
+  /** Makes every key count as marked, because these marks are no longer updated. */
   supersede(): void {
     Atomics.store(this.bytes, SUPERSEDED, 1);
   }
 
   has(keyHash: Bytes): boolean {
-    return Atomics.load(this.bytes, placeOf(keyHash)) === 1 || this.isSuperseded;
+    return Atomics.load(this.bytes, markIndexOf(keyHash)) === 1 || this.isSuperseded;
   }
 }
 
@@ -58,7 +58,7 @@ export function sharedClass({ pages, file }: PagedClass): SharedClass {
   return { depth, directory: directory.bytes.buffer, resident, descriptor: file.file.descriptor };
 }
 
-/** The writer finds any damage again, and repairs it. */
+/** Opens shared pages in another thread. Damage is left to the writer, which finds it again and repairs it. */
 export function openShared(
   shared: SharedClass,
   fileOf: FileReader,
@@ -71,7 +71,7 @@ export function openShared(
   );
 }
 
-function placeOf(keyHash: Bytes): number {
+function markIndexOf(keyHash: Bytes): number {
   return (
     (((keyHash[0] as number) << 16) | ((keyHash[1] as number) << 8) | (keyHash[2] as number)) >>
     (24 - MARK_BITS)

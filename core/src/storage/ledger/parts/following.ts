@@ -13,7 +13,7 @@ export type FollowingDeps = {
   readonly machine: StateMachine;
   readonly log: StoredLog;
   readonly inbox: Inbox | undefined;
-  /** Only a staged ledger can be filled. */
+  /** Whether a bulk load is allowed, which is only in a staged ledger. */
   readonly isFillable: boolean;
   sweep(): void;
 };
@@ -40,7 +40,7 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
       return machine.exclusive(() => beginRepair(machine));
     },
     patch: (writes) => machine.exclusive(() => patch(machine, writes)),
-    filling() {
+    bulkLoad() {
       const { shared, local } = machine.content;
       if (shared.count + local.count > 0 || filling?.isFinished) filling = undefined;
       return filling;

@@ -29,11 +29,11 @@ export function reading({ machine, log, indexRepair, follow }: ReadingDeps): Rea
 
     begin: () => new Transaction(machine),
     async validate(transaction, isCaughtUp = false) {
-      // What another node has written since is noted only when it is followed.
+      // Another node's writes are recorded here only once its WAL has been applied.
       if (isCaughtUp ? machine.trailsStorage && Transaction.of(transaction).hasRanges : machine.reads)
         await follow();
       if (!Transaction.of(transaction).conflicts()) return;
-      // The change may be under way still: run again before it is durable and the same is read again.
+      // The conflicting commit may still be in progress. A retry before it is durable would read the same again.
       await machine.settled();
       throw new Conflict('something that was read has changed');
     },

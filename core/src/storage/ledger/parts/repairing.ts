@@ -30,7 +30,7 @@ export function repairing({ machine, upkeep, closed, indexRepair }: RepairingDep
       await indexRepair();
       return isIntact(machine, step);
     },
-    heal: (candidates) => repairEntries(machine, candidates),
+    repairEntries: (candidates) => repairEntries(machine, candidates),
     salvage: (keep) => salvage(machine, keep),
     repairIndex: (progress) => upkeep.repairIndex(untilClosed(progress)),
     async reindex(progress, isUseless) {

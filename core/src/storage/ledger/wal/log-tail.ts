@@ -1,14 +1,14 @@
-/** The newest log records in memory, so that followers close behind cost no reads of the engine. */
+/** The newest WAL entries in memory, so that secondaries with little lag cost no reads of the engine. */
 import { EMPTY } from '../../../base/bytes.ts';
 import type { EncodedRecord } from '../ledger.ts';
 
-/** Holds the place of a dropped record, which may be megabytes. */
+/** A placeholder for a dropped WAL entry, which may be megabytes. */
 const DROPPED: EncodedRecord = { index: 0, hash: '', bytes: EMPTY };
 
 export class LogTail {
   readonly #bytesMax: number;
   #records: EncodedRecord[] = [];
-  /** Records before this place are dropped; the array is cut from time to time. */
+  /** Elements before this offset are dropped. The array is compacted periodically. */
   #start = 0;
   #bytes = 0;
 
@@ -16,7 +16,7 @@ export class LogTail {
     this.#bytesMax = bytesMax;
   }
 
-  /** Adds the record that follows the last one. */
+  /** Adds the WAL entry that follows the last one. */
   push(record: EncodedRecord): void {
     this.#records.push(record);
     this.#bytes += record.bytes.length;
@@ -41,7 +41,7 @@ export class LogTail {
     return this.#records.slice(this.#start);
   }
 
-  /** Records from `index` on, up to `bytesMax` and at least one; undefined when `index` is not in the tail. */
+  /** WAL entries from `index` on, up to `bytesMax` and at least one; undefined when `index` is not in the tail. */
   from(index: number, bytesMax: number): readonly EncodedRecord[] | undefined {
     const first = this.#records[this.#start];
     if (first === undefined || index < first.index) return undefined;

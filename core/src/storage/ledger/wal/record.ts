@@ -1,6 +1,6 @@
 /**
- * The binary form of a log record, as docs/formats/log-record.md describes it. One record has one form, so
- * that its hash is the same on every cluster; it is encoded once and shipped as the bytes that were synced.
+ * The binary encoding of a WAL entry (docs/formats/log-record.md). The encoding is canonical, so that its hash is the same on
+ * every cluster. An entry is encoded once, and replicated as the bytes that were synced.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -11,7 +11,7 @@ import { slabUtf8 } from '../../../base/slab.ts';
 import type { Entry } from '../../engine/engine.ts';
 import type { EncodedRecord, LogRecord, Op } from '../ledger.ts';
 
-/** A WAL entry whose bytes have its hash, and what they say. `row` is its log row, where that is at hand. */
+/** A WAL entry whose hash has been verified, in encoded and decoded form. `row` is its log row, if available. */
 export type WalEntry = { readonly encoded: EncodedRecord; readonly record: LogRecord; readonly row?: Bytes };
 
 const VERSION = 1;
@@ -22,7 +22,7 @@ const HEADER_BYTES = 1 + 4 + EPOCH_ID_BYTES + 8 + 8 + HASH_BYTES + 4;
 const HAS_VALUE = 1;
 const HAS_WAS = 2;
 
-/** Bytes of `record`: versioned, self-contained. */
+/** Encodes `record` in a versioned, self-contained form. */
 export function encodeRecord(record: LogRecord): Bytes {
   const keys = record.ops.map(({ key }) => slabUtf8(key));
   let size = HEADER_BYTES;
@@ -52,9 +52,8 @@ export function encodeRecord(record: LogRecord): Bytes {
 }
 
 /**
- * The record in `bytes`; its values are views of them.
- * Throws Fault when they are none: a version this program does not know (R27: halt,
- * never skip), a field cut short, or anything behind the last op.
+ * Decodes a WAL entry, whose values are views of `bytes`. Throws Fault for an unknown version (R27: halt, never skip), a
+ * truncated field, or trailing bytes after the last op.
  */
 export function decodeRecord(bytes: Bytes): LogRecord {
   const input = new BinaryReader(bytes);
@@ -90,14 +89,14 @@ export function writesKey(bytes: Bytes, key: Bytes): boolean {
   return false;
 }
 
-/** Of a log row that is known to be intact. */
+/** Decodes a log row that is known to be intact. */
 export function walEntryIn(row: Bytes): WalEntry {
   const bytes = row.subarray(0, -HASH_BYTES);
   const record = decodeRecord(bytes);
   return { encoded: { index: record.index, hash: toHex(row.subarray(-HASH_BYTES)), bytes }, record, row };
 }
 
-/** Most bytes that `op` takes in a record: its key counted at three bytes per UTF-16 unit. */
+/** The maximum size of `op` in a WAL entry, counting its key at three bytes per UTF-16 unit. */
 export function opBytesMax(op: { readonly key: string; readonly value: Bytes | undefined }): number {
   return 1 + 2 + 3 * op.key.length + HASH_BYTES + 4 + (op.value?.length ?? 0);
 }

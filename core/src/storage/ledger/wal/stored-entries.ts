@@ -18,7 +18,7 @@ export type Span = readonly [number, number];
 const BATCH_ROWS_MAX = 512;
 const BATCH_BYTES_MAX: number = 4 * 1024 * 1024;
 
-/** Undefined if the WAL entry is missing or damaged. */
+/** Returns the hash of the WAL entry `index`. Undefined if it is missing or damaged. */
 export async function storedHashAt(from: Source, rows: RowKeys, index: number): Promise<string | undefined> {
   const row = await from.engine.get(rows.logRow(index));
   return row && decodeLogRow(index, row, from.sha256)?.hash;
@@ -56,7 +56,7 @@ export async function unbroken(
   return batch;
 }
 
-/** For a `catch` that has another way when the stored WAL does not lead on. */
+/** For `catch`: ignores Divergence, where the caller has a fallback for a gap in the stored WAL. Rethrows any other error. */
 export function unlessDivergence(error: unknown): undefined {
   if (!(error instanceof Divergence)) throw error;
 }

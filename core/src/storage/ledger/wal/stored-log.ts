@@ -7,7 +7,7 @@ import { decodeLogRow } from '../layout/rows.ts';
 import type { EncodedRecord } from '../ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 
-/** Most log rows read from the engine in one go. */
+/** Maximum log rows per read from the engine. */
 const READ_ROWS_MAX = 1024;
 
 export class StoredLog {

@@ -1,7 +1,7 @@
 /**
- * Slows down whoever disturbs a ceremony: by wrong shares, or by attempts that are started and cancelled over and
- * over. Right shares never meet a limit, nor does whoever cancels the attempt that he names, so that an attacker
- * cannot use it up for the key holders, not even from behind the same address.
+ * Rate limits, by client address, on requests that disrupt a ceremony: wrong shares, and attempts that are repeatedly started and
+ * cancelled. Correct shares are never limited, nor is a cancellation with the attempt's nonce. So an attacker cannot exhaust the
+ * limit for the key holders, even from the same address.
  */
 import type { Clock } from '../../../base/env.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 
-/** Counts one act of `address`. Refusal 429 when there were too many in this window. */
+/** Counts one request from `address`. Throws Refusal 429 if there were too many in this window. */
 export type AddressLimit = (address: string) => void;
 
 export function wrongShareLimit(clock: Clock): AddressLimit {

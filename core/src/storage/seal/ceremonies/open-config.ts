@@ -3,7 +3,7 @@ import type { Reading } from '../../ledger/ledger.ts';
 import type { SealControl } from '../control.ts';
 import { readSealConfig, type SealConfig } from '../seal-config.ts';
 
-/** The seal configuration of an open node; Refusal 400 before init, 503 while sealed. */
+/** Returns the seal configuration of an unsealed node. Throws Refusal 400 before init, and 503 while sealed. */
 export async function openConfig(deps: { readonly ledger: Reading; sealed(): boolean }): Promise<SealConfig> {
   const config = await readSealConfig(deps.ledger);
   if (config === undefined) throw badRequest('server is not yet initialized');

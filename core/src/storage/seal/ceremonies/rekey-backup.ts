@@ -25,7 +25,7 @@ export function copyRekeyBackup(tx: Tx, backup: RekeyBackup): void {
   putJson(tx, BACKUP_KEY, backup);
 }
 
-/** Replaces the last backup. `messages` and `fingerprints` go together by position. */
+/** Replaces the last backup. `messages` and `fingerprints` correspond by position. */
 export function putRekeyBackup(
   tx: Tx,
   nonce: string,

@@ -15,7 +15,7 @@ import { Mutex } from '../../../base/mutex.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Reading } from '../../ledger/ledger.ts';
 import {
-  type Caller,
+  type CeremonyCaller,
   ENDED_BY_NODE,
   type EndedAttempt,
   type RekeyCeremony,
@@ -49,13 +49,13 @@ export type RekeyTarget = 'barrier' | 'recovery';
 
 type Attempt = {
   readonly options: RekeyOptions;
-  /** sys/rekey under an auto seal. */
+  /** True for sys/rekey under an auto seal. */
   readonly keepsShares: boolean;
   readonly nonce: string;
   readonly pgpFingerprints: readonly string[] | null;
-  /** Of the last look at the secondaries. */
+  /** From the last check of the secondaries. */
   warnings: readonly string[];
-  /** The new shares, while they wait to be verified, with the nonce of that. */
+  /** The new shares while they await verification, with the nonce of the verification. */
   pending: { readonly made: NewShares; nonce: string } | undefined;
 };
 
@@ -97,8 +97,8 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     verified.clear();
   }
 
-  /** A stranger must not throw away what key holders hand in as fast as they do it. */
-  function checkCancel({ nonce, remoteAddress }: Caller): void {
+  /** Limits cancellations, so that an unauthenticated caller cannot keep discarding the shares that key holders submit. */
+  function checkCancel({ nonce, remoteAddress }: CeremonyCaller): void {
     if (attempt === undefined) return;
     if (nonce === '') limitCancel(remoteAddress);
     else if (nonce !== attempt.nonce) throw wrongNonce(attempt);
@@ -203,7 +203,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     }
   }
 
-  /** Before a share counts, so that a refusal leaves the progress as it is. */
+  /** Runs before a share is counted, so that a refusal leaves the progress unchanged. */
   async function admit(current: Attempt): Promise<void> {
     if (current.keepsShares) return;
     current.warnings = (await deps.rekeyGuard?.admit(current.warnings.length > 0)) ?? [];
@@ -248,7 +248,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  /** Where the root key has to stay, the key services wrap it again. */
+  /** If the root key cannot be replaced, the key services wrap it again. */
   async function rotate(): Promise<readonly string[]> {
     const keep = async ({ message }: Refusal) => {
       await deps.seal.rewrap();
@@ -306,9 +306,9 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     }, options.verification);
     made.shares.forEach(wipe);
     cancel();
-    // With a warning, the root key has stayed.
+    // A warning means that the root key was not replaced.
     const ofRootKey = warnings.length > 0 ? warnings : await keepActivations();
-    // The shares count now, and their holders must get them whatever fails here.
+    // The shares are in effect now, and their holders must get them whatever fails here.
     return [...((await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? []), ...ofRootKey];
   }
 

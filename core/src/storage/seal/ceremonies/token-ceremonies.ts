@@ -15,8 +15,8 @@ import { Mutex } from '../../../base/mutex.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Reading } from '../../ledger/ledger.ts';
 import {
-  type Caller,
   type Ceremonies,
+  type CeremonyCaller,
   type CeremonyStatus,
   ENDED_BY_NODE,
   type EndedAttempt,
@@ -143,7 +143,7 @@ function end(slot: Slot, how: Omit<EndedAttempt, 'nonce'>): void {
 }
 
 /** A stranger must not throw away what key holders hand in as fast as they do it. */
-function checkCancel(deps: CeremonyDeps, slot: Slot, { nonce, remoteAddress }: Caller): void {
+function checkCancel(deps: CeremonyDeps, slot: Slot, { nonce, remoteAddress }: CeremonyCaller): void {
   const { attempt } = slot;
   if (attempt === undefined) return;
   if (nonce === '') slot.cancelLimit(remoteAddress);

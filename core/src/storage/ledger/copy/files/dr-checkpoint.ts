@@ -53,7 +53,7 @@ export function exportCheckpoint(
   checkpointer: Checkpointer,
 ): Promise<Checkpoint & ResumableExport> {
   return exportFiles(machine, async (folder, path, index) => {
-    const { atCut, classes } = await checkpointer.writeInTurn(index, async () => {
+    const { atCut, classes } = await checkpointer.writeLocked(index, async () => {
       const { head, damaged, repairing } = machine.content;
       if (damaged || repairing) throw new Fault('the stored data does not match the latest WAL entry');
       return { head, table: await folder.linkData(`${path}/data`) };
