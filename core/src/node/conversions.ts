@@ -7,7 +7,7 @@ import type { Job } from '../convert/restore/job.ts';
 import type { ConversionControl, ConversionRequest } from '../requests/kernel/conversions.ts';
 import { ForActiveNode } from '../requests/kernel/response/leadership-loss.ts';
 import type { RestoreMarker } from '../storage/seal/restore-marker.ts';
-import { fingerprint, knows, readSealConfig } from '../storage/seal/seal-config.ts';
+import { fingerprint, hasFingerprint, readSealConfig } from '../storage/seal/seal-config.ts';
 import { checkShareLength } from '../storage/seal/share-text.ts';
 import type { PendingRestore } from './pending-restore.ts';
 
@@ -122,7 +122,7 @@ export class Conversions implements ConversionControl {
     const config = await readSealConfig(barrier.ledger);
     if (config === undefined) return true;
     return config.keyFingerprint === undefined
-      ? knows(config, fingerprint(env.crypto, share))
+      ? hasFingerprint(config, fingerprint(env.crypto, share))
       : barrier.sealed();
   }
 

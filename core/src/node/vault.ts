@@ -246,7 +246,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     seal,
     sealed: () => barrier.sealed() || conversions?.isPending() === true,
     rekeyGuard: guardBackups(replication.rekeyGuard, backups),
-    makeRootToken: (text) => barrier.transact((tx) => createRootToken(tx, tokenDeps(core), text)),
+    createRootToken: (text) => barrier.transact((tx) => createRootToken(tx, tokenDeps(core), text)),
     storeOperationToken: (token) => replication.storeOperationToken(token),
   });
 

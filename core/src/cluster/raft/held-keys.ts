@@ -10,7 +10,7 @@ import { stopwatch } from '../../base/stopwatch.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../../storage/seal/control.ts';
 import { RootKeyOpener } from '../../storage/seal/root-key-opener.ts';
 import type { SealDeps } from '../../storage/seal/seal.ts';
-import { fingerprint, knows } from '../../storage/seal/seal-config.ts';
+import { fingerprint, hasFingerprint } from '../../storage/seal/seal-config.ts';
 import type { SealEntries } from '../../storage/seal/seal-entries.ts';
 import { type Quorum, quorumOf, wipeQuorum } from '../../storage/seal/sealed-root-key.ts';
 import type { WrappedCopy } from '../../storage/seal/wrapped-root-key.ts';
@@ -66,7 +66,7 @@ export class HeldKeys {
 
   /** Whether a share belongs to the seal entries that this node has. */
   knows(share: Bytes): boolean {
-    return knows(this.#entries.config, fingerprint(this.#env.crypto, share));
+    return hasFingerprint(this.#entries.config, fingerprint(this.#env.crypto, share));
   }
 
   /** After a rekey, the shares submitted so far no longer count. Fault for entries that this version cannot read. */

@@ -61,7 +61,7 @@ export type InitOptions = ShareOptions & {
   readonly rootTokenPgpKey: string | undefined;
   /** Under an auto seal: the recovery keys cannot decrypt the root key. */
   readonly strict?: boolean;
-  /** Present in a self-initialization. Nobody gets the shares then. */
+  /** Present in a self-initialization, which returns no shares. */
   readonly selfInitBy?: SelfInitRun;
   /** The cluster belongs to a generated deployment. */
   readonly isGenerated?: boolean;
@@ -93,7 +93,7 @@ export type RotationOptions = {
   readonly alsoWrite?: ((tx: Tx) => Promise<void>) | undefined;
 };
 
-/** Of data that replaces the current data. `proved` is the nonce of its shares, if a quorum has submitted them. */
+/** The keys of data that replaces the current data. `proved` is the nonce of its shares, if a quorum has submitted them. */
 export type NewKeys = { readonly rootKey: Bytes; readonly proved: string | undefined };
 
 export interface SealControl {
@@ -106,7 +106,7 @@ export interface SealControl {
   unseal(share: Bytes, options?: UnsealOptions): Promise<SealStatus>;
   resetUnseal(): Promise<SealStatus>;
   /**
-   * Closes the barrier after the requests in flight have ended. `whileSealed` runs before anybody can unseal again, and not
+   * Closes the barrier after the requests in flight have ended. `whileSealed` runs before the node can be unsealed again, and not
    * at all if the node was already sealed. An auto seal unseals the node again at its next retry.
    */
   seal(whileSealed?: () => Promise<void>): Promise<void>;
@@ -118,13 +118,13 @@ export interface SealControl {
   /** Seals until key holders unseal, or the process restarts. */
   sealByOperator(): Promise<void>;
   /**
-   * Closes the barrier without reporting the node as sealed, and returns the root key for the next vault over the same
+   * Closes the barrier without reporting the node as sealed, and returns the root key for the next `Vault` instance over the same
    * storage. Undefined if the node was already sealed. Wipe after use.
    */
   retire(): Promise<Bytes | undefined>;
   /** Opens the barrier with a root key that is already known, unless it is open. */
   reopen(rootKey: Bytes): Promise<void>;
-  /** Runs `work` while nobody can seal this node. False, without running it, if the node is sealed. */
+  /** Runs `work` while the node cannot be sealed. Returns false, without running it, if the node is sealed. */
   whileOpen(work: () => Promise<void>): Promise<boolean>;
   /** Whether these are a threshold of the current unseal keys or recovery keys. It needs no key service. */
   isQuorum(shares: readonly Bytes[]): Promise<boolean>;
@@ -140,8 +140,8 @@ export interface SealControl {
   /** Replaces the root key and the data keys. The shares stay valid. Throws NotRotated when that is impossible now. */
   rotateRootKey(options?: RotationOptions): Promise<void>;
   /**
-   * For a secondary whose primary has another root key. `commit` stores the own `rows` in one commit with ROOT_KEY_ENTRIES, and
-   * moves the barrier to the key. Refusal 503 says why this cluster's seal cannot take it now.
+   * Switches a secondary to its primary's new root key. `commit` stores the `own/` `rows` in one commit with ROOT_KEY_ENTRIES,
+   * and moves the barrier to the key. Refusal 503 says why this cluster's seal cannot take the key now.
    */
   followRootKey<T>(
     rootKey: Bytes,
@@ -151,15 +151,15 @@ export interface SealControl {
 
   /** Starts the automatic unseal and the regular checks of the seals. */
   start(): void;
-  /** Ends them for good, and aborts the calls to key services. */
+  /** Stops the automatic unseal and the checks permanently, and aborts the calls to key services. */
   stop(): void;
   /** Makes the next round of the automatic unseal, checks and rewrap begin at once. */
   wake(): void;
   /** Runs such a round, with every seal checked, and waits for it. Never rejects. */
   checkNow(): Promise<void>;
-  /** From memory. It is available while the node is sealed. */
+  /** The health of the seals, from memory. It is available while the node is sealed. */
   health(): SealHealth;
-  /** The same, but it waits briefly for a seal that has not been checked yet. */
+  /** Like `health`, but waits briefly for a seal that has not been checked yet. */
   checkedHealth(): Promise<SealHealth>;
   /** Wraps the root key again with every enabled seal. Only on the active node. Refusal 503 names the seals that failed. */
   rewrap(): Promise<void>;
@@ -172,7 +172,7 @@ export interface SealControl {
   unwrapFrom(ledger: Ledger, signal: Signal): Promise<Bytes>;
 }
 
-/** Speaks for the seal of a vault without data, on a node whose data is in a cluster that it cannot read. */
+/** Replaces the seal's status on a node that has no data of its own, because its data is in a cluster that it cannot read. */
 export type SealStandIn = {
   status(): SealStatus;
   /** Why the node is sealed. */
@@ -181,7 +181,7 @@ export type SealStandIn = {
   reset(): void;
 };
 
-/** How the seal drives the node. The optional hooks are absent where a seal runs without one. */
+/** How the seal drives the node. The optional hooks are absent where a seal runs without a node. */
 export type SealHooks = {
   /** Writes the initial mounts and policies in the commit of the init. May be retried. */
   prepare(tx: Tx): Promise<void>;
@@ -201,7 +201,7 @@ export type SealHooks = {
   isReopening?(): boolean;
   /** Absent where an unsealed node may write everything. */
   writeAccess?(): WriteAccess;
-  /** A quorum has submitted the shares that have this nonce. */
+  /** Called when a quorum has submitted the shares that have this nonce. */
   proved?(nonce: string): void;
   /** Both refuse while a node or secondary lacks the feature. */
   versionGate?(): {

@@ -16,24 +16,24 @@ import { markAwaitingData } from './awaiting-data.ts';
 import type { InitOptions, InitResult, SealHooks } from './control.ts';
 import { markUnfinished } from './self-init-marker.ts';
 import { putSetup } from './setup.ts';
-import { makeShareSet } from './share-set.ts';
+import { generateShareSet } from './share-set.ts';
 
 /** `wrappedRootKey` is undefined under a Shamir seal. */
 export type FirstKeys = { readonly rootKey: Bytes; readonly wrappedRootKey: Bytes | undefined };
 
-/** Vault's command line does not say so, and its users expect otherwise. */
+/** A warning, because Vault's command line does not say this and its users expect otherwise. */
 const CAN_DECRYPT =
   'a quorum of the recovery keys can decrypt the data without the key service: protect them like unseal keys';
 
 const PREPARED_TOKEN = /^[A-Za-z0-9]{24,128}$/;
 
-/** For a root token that the caller has generated. `field` names it in the Refusal. */
+/** Validates a root token that the caller has generated. `field` names it in the Refusal. */
 export function checkPreparedToken(field: string, token: string | undefined): void {
   if (token !== undefined && !PREPARED_TOKEN.test(token))
     throw badRequest(`${field} must be 24 to 128 letters and digits`);
 }
 
-/** Leaves the barrier sealed. */
+/** Initializes the storage, and leaves the barrier sealed. */
 export async function initialize(
   barrier: BarrierControl,
   env: Env,
@@ -46,7 +46,7 @@ export async function initialize(
   if (pgpKey !== undefined) await checkPgpKey(env, pgpKey);
   const strict = wrappedRootKey !== undefined && options.strict === true;
   const invalid = `invalid ${wrappedRootKey ? 'recovery' : 'seal'} configuration: `;
-  const set = await makeShareSet(env, strict ? undefined : rootKey, options, invalid);
+  const set = await generateShareSet(env, strict ? undefined : rootKey, options, invalid);
   if (await barrier.initialized()) throw badRequest('Vault is already initialized');
   let rootToken = '';
   await barrier.initialize(rootKey, async (tx) => {

@@ -1,6 +1,6 @@
 /**
- * When a quorum of key holders last handed in each set of shares. Under a Shamir seal memory is enough, because every start
- * needs a quorum again. Under an auto seal `replication/dr/keys/last-quorum.ts` keeps it across restarts.
+ * Records when a quorum of key holders last submitted each set of shares. Under a Shamir seal memory is enough, because every
+ * start needs a quorum again. Under an auto seal `replication/dr/keys/last-quorum.ts` keeps it across restarts.
  */
 
 /** `nonce` names the set of shares, as in the seal's configuration. `time` is ms since 1970. */

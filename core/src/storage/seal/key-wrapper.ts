@@ -32,7 +32,7 @@ export interface KeyWrapper {
   wrap(plaintext: Bytes, signal: Signal): Promise<WrappedKey>;
   /** Rejects with SealError. Wipe the result after use. */
   unwrap(wrapped: WrappedKey, signal: Signal, scope?: KeyScope): Promise<Bytes>;
-  /** The same for what the seal of this type in Vault or OpenBao has encrypted. */
+  /** Like `unwrap`, for what the seal of this type in Vault or OpenBao has encrypted. */
   unwrapForeign(foreign: ForeignCiphertext, signal: Signal): Promise<Bytes>;
   /** Reads the seal's files as a restart would, and uses changed credentials from now on. Returns why it cannot. */
   reread?(): SealError | undefined;
@@ -50,12 +50,12 @@ export type SealSettings = {
 };
 
 /**
- * `unreachable`: no answer, or a server error. `denied`: the credentials are missing, expired or lack a permission.
+ * `unreachable`: no response, or a server error. `denied`: the credentials are missing, expired or lack a permission.
  * `key-unusable`: the key is missing or disabled. `wrong-key`: it does not decrypt this ciphertext.
  */
 export type SealErrorKind = 'unreachable' | 'denied' | 'key-unusable' | 'wrong-key';
 
-/** Its message is for the operator, and holds no credential. */
+/** A failure of a key service. Its message is for the operator, and holds no credential. */
 export class SealError extends Error {
   override readonly name = 'SealError';
   readonly kind: SealErrorKind;

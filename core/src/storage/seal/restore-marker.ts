@@ -12,7 +12,7 @@ export type RestoreMarker = RestoreProgress & {
   readonly id: string;
   /** ms since 1970. */
   readonly time: number;
-  /** Of the source. */
+  /** The key shares of the source cluster. */
   readonly keys: Pick<SealStatus, 'shares' | 'threshold' | 'progress'>;
 };
 
@@ -24,7 +24,7 @@ export async function readMarker(ledger: Ledger): Promise<RestoreMarker | undefi
   return decodeMarker(await ledger.begin().get(RESTORE_MARKER_KEY));
 }
 
-/** Undefined deletes it. */
+/** Writes the marker, or deletes it if `marker` is undefined. */
 export async function writeMarker(ledger: Ledger, marker: RestoreMarker | undefined): Promise<void> {
   const transaction = ledger.begin();
   if (marker === undefined) transaction.delete(RESTORE_MARKER_KEY);

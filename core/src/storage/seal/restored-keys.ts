@@ -9,8 +9,8 @@ import { bridged } from './sealed-root-key.ts';
 import { putShareEntries, resealed, type ShareEntries, sealedShares } from './sealed-shares.ts';
 
 /**
- * Puts `restored`, which is unsealed with a root key that `present` holds, under the present root key. `shares` says whose key shares
- * open it afterwards. Call it before any other write to `restored`, while `present` takes none.
+ * Puts `restored`, which is unsealed with a root key that `present` holds, under the present root key. `shares` says whose key
+ * shares open it afterwards. Call it before any other write to `restored`, while `present` accepts no writes.
  */
 export async function bringUnderPresentKey(
   env: Env,

@@ -17,7 +17,7 @@ import type { Tx } from '../barrier/store.ts';
 import { asSealError, problemOf, wrapVerified } from './seal-calls.ts';
 import type { SealConfig } from './seal-config.ts';
 import type { SealEntries } from './seal-entries.ts';
-import type { Approval, SealMemory } from './seal-memory.ts';
+import type { MigrationApproval, SealMemory } from './seal-memory.ts';
 import type { SealPlan, SealSlot } from './seal-plan.ts';
 import { putShareEntries, resealed } from './sealed-shares.ts';
 import { SEAL_TEXT } from './texts.ts';
@@ -30,19 +30,19 @@ export type RewrapDeps = {
   readonly signal: Signal;
 };
 
-export type Wrapped = {
+export type WrapResult = {
   readonly copies: readonly WrappedCopy[];
   /** One for each seal that failed. */
   readonly problems: readonly string[];
 };
 
-/** New copies of `rootKey` from those of `slots` that work. */
+/** Wraps `rootKey` with each of `slots` that works. */
 export async function wrapWith(
   env: Env,
   slots: readonly SealSlot[],
   rootKey: Bytes,
   signal: Signal,
-): Promise<Wrapped> {
+): Promise<WrapResult> {
   const results = await Promise.all(
     slots.map(({ wrapper }) =>
       wrapVerified(env, wrapper, rootKey, signal).catch((error: unknown) =>
@@ -62,7 +62,7 @@ export async function rewrap(
   entries: SealEntries,
   plan: SealPlan,
   stale: readonly SealSlot[],
-): Promise<Wrapped & { readonly stored: boolean }> {
+): Promise<WrapResult & { readonly stored: boolean }> {
   const rootKey = barrier.rootKey();
   try {
     const wrapped = await wrapWith(env, stale, rootKey, signal);
@@ -94,7 +94,7 @@ export async function rewrap(
 export function migrateToShamir(
   { env, barrier }: RewrapDeps,
   entries: SealEntries,
-  { unsealing }: Approval,
+  { unsealing }: MigrationApproval,
 ): Promise<void> {
   return barrier.transact(async (tx) => {
     await mustBeUnchanged(tx, entries);

@@ -12,7 +12,7 @@ import { migrateToShamir, rewrap, wrapWith } from './rewrap.ts';
 import type { RootKeyOpener } from './root-key-opener.ts';
 import type { SealEntries } from './seal-entries.ts';
 import { needsWrap } from './seal-health.ts';
-import type { Approval, SealMemory } from './seal-memory.ts';
+import type { MigrationApproval, SealMemory } from './seal-memory.ts';
 import { type SealPlan, type SealSlot, targetOf, typeOf } from './seal-plan.ts';
 import { SEAL_TEXT } from './texts.ts';
 import { encodeCopies } from './wrapped-root-key.ts';
@@ -31,7 +31,7 @@ export class Rewrapper {
   readonly #deps: RewrapperDeps;
   readonly #log: Log;
   readonly #mutex = new Mutex();
-  /** Of the latest calls to the key services. */
+  /** The scope of the latest calls to the key services. */
   #calls: { readonly scope: Scope; refusal?: Refusal } | undefined;
 
   constructor(deps: RewrapperDeps) {
@@ -136,7 +136,7 @@ export class Rewrapper {
     if (problems.length > 0) throw new Refusal(503, SEAL_TEXT.cannotWrap(problems));
   }
 
-  async #migrate(entries: SealEntries, plan: SealPlan, approval: Approval): Promise<void> {
+  async #migrate(entries: SealEntries, plan: SealPlan, approval: MigrationApproval): Promise<void> {
     const { env, memory } = this.#deps;
     if (plan.slots.length > 0) {
       const { stored, problems } = await this.#rewrap(entries, plan, plan.slots);

@@ -15,7 +15,7 @@ import { type KeyWrapper, SealError, type SealSettings } from './key-wrapper.ts'
 import { asSealError, checkSeal, problemOf, unwrapRootKey, type VerifyRootKey } from './seal-calls.ts';
 import type { SealEntries } from './seal-entries.ts';
 import { healthOf, type SealHealth } from './seal-health.ts';
-import { type Approval, SealMemory } from './seal-memory.ts';
+import { type MigrationApproval, SealMemory } from './seal-memory.ts';
 import { otherOwnersOf, planOf, type SealPlan, type SealSlot, targetOf } from './seal-plan.ts';
 import { publicKeyOf, type Quorum, quorumOf, wipeQuorum } from './sealed-root-key.ts';
 import { sealedShares, sealingKeyOf, shareEntries } from './sealed-shares.ts';
@@ -98,7 +98,10 @@ export class RootKeyOpener {
     return rootKey;
   }
 
-  /** The same from copies whose names say nothing: each is tried with every seal of its type, also disabled ones. */
+  /**
+   * Like `unwrap`, for copies whose seal names are meaningless here: each is tried with every seal of its type, including
+   * disabled ones.
+   */
   async unwrapAny(copies: readonly WrappedCopy[], verify: VerifyRootKey, signal: Signal): Promise<Bytes> {
     const problems: string[] = [];
     const attempt = (wrapper: KeyWrapper, copy: WrappedCopy) => (until: Signal) =>
@@ -113,7 +116,7 @@ export class RootKeyOpener {
     return rootKey;
   }
 
-  /** Takes one share. At the threshold it returns the root key; wipe it after use. `opened` may copy the quorum's keys. */
+  /** Submits one share. At the threshold it returns the root key; wipe it after use. `opened` may copy the quorum's keys. */
   async submit(
     entries: SealEntries,
     share: Bytes,
@@ -204,7 +207,12 @@ export class RootKeyOpener {
     }
   }
 
-  #approval({ unsealKey }: Quorum, { config }: SealEntries, plan: SealPlan, rootKey: Bytes): Approval {
+  #approval(
+    { unsealKey }: Quorum,
+    { config }: SealEntries,
+    plan: SealPlan,
+    rootKey: Bytes,
+  ): MigrationApproval {
     const target = targetOf(plan);
     if (plan.slots.length > 0 || !config.strict) return { target };
     const { strict: _, ...unsealKeys } = config;

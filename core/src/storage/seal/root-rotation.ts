@@ -71,7 +71,7 @@ export class RootRotation {
     );
   }
 
-  /** Gives the warnings. */
+  /** As `SealControl.installShares`. Returns the warnings. */
   installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]> {
     const { env, barrier, hooks, rewrapper, signal } = this.#deps;
     const write = async (tx: Tx, rootKey: Bytes) => {

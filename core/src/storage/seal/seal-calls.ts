@@ -22,7 +22,7 @@ export type VerifyRootKey = (rootKey: Bytes) => Promise<boolean>;
 /** Long enough for a cloud library to load and to fetch credentials, ms. */
 export const SEAL_CALL_MS_MAX = 20_000;
 
-/** Rejects with SealError also when the seal returns another key than the root key. Wipe the result after use. */
+/** Unwraps the root key. Also rejects with SealError if the seal returns any other key. Wipe the result after use. */
 export async function unwrapRootKey(
   env: Env,
   { wrapper, isContested }: Omit<SealSlot, 'copy'>,
@@ -36,7 +36,10 @@ export async function unwrapRootKey(
   throw new SealError('wrong-key', SEAL_TEXT.otherRootKey);
 }
 
-/** Does what the next start and the next rewrap will do. A seal without a copy unwraps what it has just wrapped. */
+/**
+ * Checks a seal with the calls that the next start and the next rewrap will make. A seal without a copy unwraps what it has just
+ * wrapped.
+ */
 export async function checkSeal(
   env: Env,
   slot: SealSlot,
@@ -63,7 +66,10 @@ export async function checkSeal(
   return { error: failure || undefined, opens, keyId: wrapped.keyId };
 }
 
-/** Unwraps what it has wrapped: a seal that may encrypt but not decrypt would lock the cluster out at the next start. */
+/**
+ * Wraps `key`, and verifies that it unwraps. A seal that may encrypt but not decrypt would lock the cluster out at the next
+ * start.
+ */
 export async function wrapVerified(
   env: Env,
   wrapper: KeyWrapper,

@@ -55,7 +55,7 @@ export class SealChecks {
     return check?.error !== undefined || check?.keyId !== undefined;
   }
 
-  /** A seal that is down or refuses the credentials may still have the key. */
+  /** Whether the seal may have the key of its copy. One that is down or refuses the credentials still may. */
   mayOpen(slot: SealSlot): boolean {
     const check = this.of(slot);
     return check?.opens === true || check?.error?.kind === 'unreachable' || check?.error?.kind === 'denied';

@@ -15,7 +15,7 @@ export type SealConfig = {
   readonly nonce: string;
   /** Fingerprint of every share, base64. */
   readonly fingerprints: readonly string[];
-  /** In their place, for adopted shares that this cluster has never seen: the fingerprint of the key that they combine to. */
+  /** Replaces `fingerprints` for adopted shares that this cluster has never seen: the fingerprint of the key that they combine to. */
   readonly keyFingerprint?: string;
   /** The shares are strict recovery keys: a verifier is stored in place of the sealed root key. */
   readonly strict?: true;
@@ -44,7 +44,7 @@ export async function readSealConfig(ledger: EntryReader): Promise<SealConfig | 
 /** A ledger, or the rows of one that is not open. */
 export type EntryReader = { begin(): Pick<LedgerTransaction, 'get'> };
 
-/** The configuration of a new set of shares (raw, as their holders will hand them in). */
+/** The configuration of a new set of shares (raw, as their holders will submit them). */
 export function sealConfig(
   crypto: Crypto,
   options: { shares: readonly Bytes[]; threshold: number; nonce: string; strict?: boolean },
@@ -59,25 +59,26 @@ export function sealConfig(
   };
 }
 
-/** `config` as the successor of `before`: clusters that meet again tell by this whose shares are the newer ones. */
+/** Returns `config` as the successor of `before`. Clusters that reconnect use this to tell whose shares are newer. */
 export function replacing(config: SealConfig, before: SealConfig | undefined, time: number): SealConfig {
   const replaces = before === undefined ? [] : [before.nonce, ...(before.replaces ?? [])];
   return { ...config, replaces: replaces.slice(0, REPLACED_MAX), time };
 }
 
 /**
- * Recognises one share without the others, so that a wrong one can be told from the right ones (ceremonies).
+ * Returns the fingerprint of a share. It identifies one share without the others, so that a ceremony can tell a wrong one from
+ * the correct ones.
  *
- * It tells nothing useful about the share: 32 bytes of a share are uniform, even to someone who holds
- * threshold - 1 others, so finding it from an HMAC under it means trying 2^256 keys. Whoever can read the
- * store could test a guess anyway, against the sealed root key.
+ * It tells nothing useful about the share: 32 bytes of a share are uniform, even to someone who holds threshold - 1 others, so
+ * finding it from an HMAC under it means trying 2^256 keys. Whoever can read the store could test a guess anyway, against the
+ * sealed root key.
  */
 export function fingerprint(crypto: Crypto, share: Bytes): Bytes {
   return crypto.macKey(share).mac(FINGERPRINT_LABEL).slice(0, FINGERPRINT_BYTES);
 }
 
-/** Whether a share with this fingerprint belongs to the configuration. Looks at all, whichever fits. */
-export function knows(config: SealConfig, shareFingerprint: Bytes): boolean {
+/** Whether a share with this fingerprint belongs to the configuration. It always compares all fingerprints, whichever matches. */
+export function hasFingerprint(config: SealConfig, shareFingerprint: Bytes): boolean {
   let known = false;
   for (const encoded of config.fingerprints) {
     known = equalConstantTime(fromBase64(encoded) ?? new Uint8Array(), shareFingerprint) || known;
@@ -85,7 +86,7 @@ export function knows(config: SealConfig, shareFingerprint: Bytes): boolean {
   return known;
 }
 
-/** Vault's checks of the numbers asked for. Refusal 400 with `prefix` before Vault's text. */
+/** Validates the requested numbers of shares as Vault does. Throws Refusal 400 with `prefix` before Vault's message. */
 export function checkShareNumbers(
   options: { shares: number; threshold: number; pgpKeys: readonly string[] },
   prefix: string,

@@ -18,7 +18,7 @@ export type SealEntriesJson = {
   readonly wrappedRootKey?: string;
 };
 
-/** Reads them without the barrier. Undefined before init. */
+/** Reads the seal entries without the barrier. Undefined before init. */
 export async function readSealEntries(ledger: EntryReader): Promise<SealEntries | undefined> {
   const config = await readSealConfig(ledger);
   if (config === undefined) return undefined;
@@ -27,7 +27,7 @@ export async function readSealEntries(ledger: EntryReader): Promise<SealEntries 
   return { config, sealedRootKey, wrappedRootKey: await ledger.begin().get(WRAPPED_ROOT_KEY) };
 }
 
-/** For a node that joins the cluster. */
+/** Encodes the seal entries for a node that joins the cluster. */
 export function sealEntriesJson({ config, sealedRootKey, wrappedRootKey }: SealEntries): SealEntriesJson {
   return {
     config,

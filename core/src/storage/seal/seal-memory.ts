@@ -1,11 +1,11 @@
-/** What a process knows about its seal. It outlives the vaults of a cluster node, which are replaced at each step-down. */
+/** What a process knows about its seal. It outlives the `Vault` instances of a cluster node, which are replaced at each step-down. */
 import type { Bytes } from '../../base/bytes.ts';
 import { SealChecks } from './seal-checks.ts';
 import { SealGauges } from './seal-gauges.ts';
 import type { SealedShares } from './sealed-shares.ts';
 
 /** A quorum's consent to store the root key under other seals. A restart forgets it, and the storage is then unchanged. */
-export type Approval = {
+export type MigrationApproval = {
   /** The seals that were enabled when it was given, as `targetOf` names them. */
   readonly target: string;
   /** From strict recovery keys to Shamir: the same shares as unseal keys. */
@@ -15,7 +15,7 @@ export type Approval = {
 export class SealMemory {
   readonly checks: SealChecks = new SealChecks();
   readonly gauges: SealGauges = new SealGauges();
-  /** The node then does not unseal by itself. */
+  /** Whether an operator has sealed the node, which then does not unseal by itself. */
   sealedByOperator = false;
   /** Recovery keys decrypted the root key, and no seal has done so since. */
   recovered = false;
@@ -23,7 +23,7 @@ export class SealMemory {
   readonly restoreShares: Bytes[] = [];
   /** Learned from the last quorum, for a seal configuration that lacks it. */
   sealingKey: string | undefined;
-  approval: Approval | undefined;
+  approval: MigrationApproval | undefined;
   /** When this process committed a migration, ms since 1970. */
   migratedAt: number | undefined;
 }

@@ -26,7 +26,10 @@ export type SealPlan = {
   | { readonly kind: 'refused'; readonly reason: string }
 );
 
-/** `mayOpen`: whether the seal is believed to have the key that wrapped its copy. `entries` is undefined before init. */
+/**
+ * Decides how the node unseals. `mayOpen`: whether the seal is believed to have the key that wrapped its copy. `entries` is
+ * undefined before init.
+ */
 export function planOf(
   entries: SealEntries | undefined,
   settings: SealSettings,
@@ -60,7 +63,7 @@ export function planOf(
   return changes > 1 && settings.rewrapSafety ? refused(SEAL_TEXT.severalChanges) : plan('auto');
 }
 
-/** As sys/seal-status names the configured seal. */
+/** The type of the configured seal, as sys/seal-status names it. */
 export function typeOf({ slots }: SealPlan): string {
   return slots.length > 1 ? 'multiseal' : (slots[0]?.wrapper.type ?? 'shamir');
 }
@@ -70,7 +73,10 @@ export function targetOf({ slots }: SealPlan): string {
   return slots.map(({ wrapper: { type, name } }) => (name === type ? type : `${name} (${type})`)).join(', ');
 }
 
-/** When a seal is renamed and another of its type is added, either may have wrapped the copy. Gives the one that did not get it. */
+/**
+ * When a seal is renamed and another of its type is added, either may have wrapped the copy. Returns the seal that was not
+ * assigned the copy.
+ */
 export function otherOwnersOf({ slots }: SealPlan): readonly (readonly [SealSlot, WrappedCopy])[] {
   const renamed = slots.flatMap(({ wrapper, copy }) => (copy && !isOf(copy, wrapper) ? [copy] : []));
   return slots

@@ -39,18 +39,18 @@ import type { SealHealth } from './seal-health.ts';
 import { SealMemory } from './seal-memory.ts';
 import { quorumOf, wipeQuorum } from './sealed-root-key.ts';
 import { type SealedShares, sealedShares } from './sealed-shares.ts';
-import { makeShareSet, type ShareOptions } from './share-set.ts';
+import { generateShareSet, type ShareOptions } from './share-set.ts';
 import { SEAL_TEXT } from './texts.ts';
 import { decodeCopies, encodeCopies } from './wrapped-root-key.ts';
 
 export type SealDeps = {
   /** Absent where the seal is always Shamir. */
   readonly seals?: (() => SealSettings) | undefined;
-  /** Shared by the successive vaults of one process. */
+  /** Shared by the successive `Vault` instances of one process. */
   readonly sealMemory?: SealMemory | undefined;
-  /** Returns one while a Raft node is joining, has no quorum at its start, or was removed. */
+  /** Returns a stand-in while a Raft node is joining, has no quorum at its start, or was removed. */
   readonly standIn?: (() => SealStandIn | undefined) | undefined;
-  /** The own rows from which the unsealed nodes of this cluster get its next root key. Absent on a single node. */
+  /** Returns the `own/` rows from which the unsealed nodes of this cluster get its next root key. Absent on a single node. */
   readonly handOver?: ((rootKey: Bytes) => Promise<readonly Entry[]>) | undefined;
 };
 
@@ -68,7 +68,7 @@ export class Seal implements SealControl {
   readonly #hasSeals: boolean;
   readonly #standIn: () => SealStandIn | undefined;
   readonly #mutex = new Mutex();
-  /** Serialises the shares. The last one may wait for a key service. */
+  /** Serializes the submissions of shares. The last one may wait for a key service. */
   readonly #submissions = new Mutex();
   readonly #scope = createScope();
   /** The entries at their last read. Undefined before the first. */
@@ -200,7 +200,7 @@ export class Seal implements SealControl {
   async seal(whileSealed?: () => Promise<void>): Promise<void> {
     try {
       await this.#mutex.run(async () => {
-        if (this.#isAtRest()) return;
+        if (this.#isFullySealed()) return;
         await this.#stopNode();
         await whileSealed?.();
       });
@@ -230,8 +230,8 @@ export class Seal implements SealControl {
         await this.#open(key);
       });
     } finally {
-      // A cluster node that could not unseal steps down, and `retire` hands the key to its next vault.
-      if (this.#isAtRest() && !this.#scope.signal.aborted) await this.#hooks.sealed?.();
+      // A cluster node that could not unseal steps down, and `retire` hands the key to its next `Vault` instance.
+      if (this.#isFullySealed() && !this.#scope.signal.aborted) await this.#hooks.sealed?.();
       await this.#mutex.run(async () => wipe(this.#takeInitialKey() ?? EMPTY));
     }
   }
@@ -244,7 +244,7 @@ export class Seal implements SealControl {
   retire(): Promise<Bytes | undefined> {
     this.stop();
     return this.#mutex.run(async () => {
-      if (this.#isAtRest()) return this.#takeInitialKey();
+      if (this.#isFullySealed()) return this.#takeInitialKey();
       await this.#hooks.sealing('retired').catch((error: unknown) => {
         this.#log.write('error', 'failed to stop cleanly', { error: String(error) });
       });
@@ -275,7 +275,7 @@ export class Seal implements SealControl {
   async newShares(options: ShareOptions): Promise<NewShares> {
     const strict = (await readSealConfig(this.#barrier.ledger))?.strict;
     const rootKey = this.#barrier.rootKey();
-    const { config, shares, sealed } = await makeShareSet(
+    const { config, shares, sealed } = await generateShareSet(
       this.#env,
       strict ? undefined : rootKey,
       options,
@@ -365,7 +365,7 @@ export class Seal implements SealControl {
     return entries;
   }
 
-  /** Undefined under a Shamir seal. It runs before a cluster node takes the leader lease for the init. */
+  /** Wraps the first root key. Undefined under a Shamir seal. It runs before a cluster node takes the leader lease for the init. */
   async #wrapAtInit(rootKey: Bytes): Promise<Bytes | undefined> {
     const { slots } = this.#opener.plan(undefined);
     if (slots.length === 0) return undefined;
@@ -375,7 +375,7 @@ export class Seal implements SealControl {
     return entry?.value;
   }
 
-  /** A cluster node has handed the key to its next vault by now. The shares must reach the caller even if this fails. */
+  /** A cluster node has handed the key to its next `Vault` instance by now. The shares must reach the caller even if this fails. */
   async #openAfterInit(): Promise<void> {
     const rootKey = this.#takeInitialKey();
     if (rootKey === undefined) return;
@@ -398,7 +398,7 @@ export class Seal implements SealControl {
   }
 
   /** Whether there are no keys to drop and no work to stop. */
-  #isAtRest(): boolean {
+  #isFullySealed(): boolean {
     return this.#barrier.sealed() && this.#hooks.isRunning?.() !== true;
   }
 
@@ -408,7 +408,7 @@ export class Seal implements SealControl {
     this.#hooks.proved?.(entries.config.nonce);
     await this.#mutex.run(() => this.#open(rootKey)).finally(() => wipe(rootKey));
     if (options.recover) this.#log.write('warn', 'unsealed with recovery keys, without the key service');
-    // The answer of a single node then shows the migration as done.
+    // The response of a single node then shows the migration as done.
     if (options.migrate) await this.#auto.round(false);
   }
 

@@ -1,5 +1,5 @@
 /**
- * The root key as it is stored: under the key that the shares make. Strict recovery keys have a verifier in its place,
+ * The root key as it is stored: under the key that the shares combine to. Strict recovery keys have a verifier in its place,
  * which encrypts nothing. It has a version of its own, so that a release without auto-unseal refuses it. A rotation has no shares
  * at hand, and encrypts to their public key (docs/formats/wrapped-root-key.md).
  */
@@ -33,12 +33,12 @@ const PAIR_INFO = utf8('holdfast key shares x25519 v1');
 /** RFC 7748, 6.1: a public key is the product of the private key and this point. */
 const BASE_POINT: Bytes = concat(Uint8Array.of(9), new Uint8Array(KEY_BYTES - 1));
 
-/** The stored form of `rootKey` under `unsealKey`. Each unseal key seals once or twice, so random nonces do not meet. */
+/** The stored form of `rootKey` under `unsealKey`. Each unseal key seals once or twice, so random nonces do not collide. */
 export function sealRootKey(env: Env, unsealKey: Bytes, rootKey: Bytes): Bytes {
   return encrypt(env, VERSION, unsealKey, rootKey);
 }
 
-/** The entry that recognises `unsealKey` and yields no root key. */
+/** Returns the verifier: an entry that recognizes `unsealKey` and yields no root key. */
 export function verifierOf(env: Env, unsealKey: Bytes): Bytes {
   return encrypt(env, VERSION_VERIFIER, unsealKey, EMPTY);
 }
@@ -54,8 +54,8 @@ export function sealToPublicKey(crypto: Crypto, publicKey: Bytes, rootKey: Bytes
 }
 
 /**
- * Makes `stored`, which yields `retired`, yield `rootKey`. That puts a key under a retired one, so it is only for a forced restore that
- * brings back shares whose public key is unknown.
+ * Extends `stored`, which decrypts to `retired`, so that it yields `rootKey`. That puts a key under a retired one, so it is only
+ * for a forced restore that brings back shares whose public key is unknown.
  */
 export function bridged(env: Env, stored: Bytes, retired: Bytes, rootKey: Bytes): Bytes {
   if (stored[0] !== VERSION && stored[0] !== VERSION_BRIDGE)
@@ -67,7 +67,7 @@ export function bridged(env: Env, stored: Bytes, retired: Bytes, rootKey: Bytes)
   );
 }
 
-/** Undefined when `shares` are not a threshold of those that `stored` was made for. */
+/** Opens `stored` with `shares`. Returns undefined unless they are a threshold of the shares that it was sealed for. */
 export function quorumOf(env: Env, stored: Bytes, shares: readonly Bytes[]): Quorum | undefined {
   const [version = 0] = stored;
   if (version < VERSION || version > VERSION_BRIDGE)
@@ -81,7 +81,10 @@ export function quorumOf(env: Env, stored: Bytes, shares: readonly Bytes[]): Quo
   return undefined;
 }
 
-/** Unverified. A single share is the unseal key itself (Vault with threshold 1). Wipe it after use. */
+/**
+ * Combines `shares` to the unseal key, without verifying it. A single share is the unseal key itself (Vault with threshold 1).
+ * Wipe it after use.
+ */
 export function unsealKeyOf(shares: readonly Bytes[]): Bytes | undefined {
   return shares.length === 1 ? shares[0]?.slice() : combine(shares);
 }

@@ -20,7 +20,7 @@ import { publicKeyOf, sealRootKey, sealToPublicKey, verifierOf } from './sealed-
 export type ShareEntries = { readonly config: SealConfig; readonly sealedRootKey: Bytes };
 
 export type SealedShares = ShareEntries & {
-  /** Of the root key that the entries were made for. */
+  /** ID of the root key that the entries were created for. */
   readonly rootKeyId: string;
   /** Undefined for strict recovery keys, and for shares of an earlier release until a quorum has submitted them. */
   readonly publicKey: Bytes | undefined;
@@ -42,13 +42,19 @@ export function shareEntries(
   return { config: { ...config, sealingKey }, sealedRootKey: sealRootKey(env, unsealKey, rootKey) };
 }
 
-/** The nonce is derived from the plaintext, so it repeats only together with it. */
+/**
+ * Encrypts the shares' public key under the root key. The nonce is derived from the plaintext, so it repeats only together with
+ * it.
+ */
 export function sealingKeyOf(crypto: Crypto, config: SealConfig, publicKey: Bytes, rootKey: Bytes): string {
   const nonce = crypto.hkdf(rootKey, publicKey, NONCE_INFO, NONCE_BYTES);
   return toBase64(concat(nonce, handleOf(crypto, config, rootKey).seal(nonce, publicKey, EMPTY)));
 }
 
-/** Of entries that were made for `rootKey`. `learned` counts only if it is the sealing key of these shares and this root key. */
+/**
+ * Adds the public key to entries that were created for `rootKey`. `learned` is used only if it is the sealing key of these shares
+ * and this root key.
+ */
 export function sealedShares(
   crypto: Crypto,
   { config, sealedRootKey }: ShareEntries,

@@ -30,12 +30,12 @@ export function markFinished(tx: Tx): void {
   tx.delete(featureKey(UNFINISHED_FEATURE));
 }
 
-/** It needs no key. */
+/** Whether the marker is stored. It needs no key. */
 export async function isUnfinished(ledger: EntryReader): Promise<boolean> {
   return (await ledger.begin().get(KEY)) !== undefined;
 }
 
-/** For the active node, which knows it without a read. */
+/** Like `isUnfinished`, for the active node, which knows it without a read. */
 export function isInitializing(ledger: Pick<Reading, 'features'>): boolean {
   return ledger.features().includes(UNFINISHED_FEATURE);
 }

@@ -1,65 +1,67 @@
 /**
- * Collects shares that several people hand in one by one, among them wrong ones, some on purpose.
+ * Collects key shares that several holders submit one by one. Some may be wrong, even deliberately.
  *
- * What people see is Vault's rule: every new share counts, and when as many as the threshold came and something
- * is wrong, that is said. In Vault the count then starts again at 0 and the right shares are thrown away, so that anyone
- * who can reach the node can stop the key holders for ever by handing in garbage. Here each share is recognised by its
- * fingerprint when it comes:
+ * Clients see Vault's behavior: every new share counts, and an error is reported when the threshold is reached with a wrong
+ * share. Vault then restarts at 0 and discards the correct shares, so anyone who can reach the node can block the key holders
+ * forever by submitting garbage. Here each share is recognized by its fingerprint when it arrives:
  *
- *   - a right share is kept until the collection is complete, and garbage cannot push it out;
- *   - a wrong share only counts in the round, and is not kept: the next round begins with the right ones;
- *   - a right share may be given again in the next round, because its holder may not know that it was kept;
- *   - as soon as `threshold` right shares are there the collection is complete, whatever else came.
+ *   - a correct share is kept until the collection is complete, and garbage cannot displace it;
+ *   - a wrong share only counts in the round, and is not kept: the next round begins with the correct ones;
+ *   - a correct share may be submitted again in the next round, because its holder may not know that it was kept;
+ *   - the collection is complete as soon as it has `threshold` correct shares, whatever else was submitted.
  *
- * A configuration without fingerprints (`adopted-shares.ts`) has Vault's rule alone, until its first rekey.
+ * A configuration without fingerprints (`adopted-shares.ts`) has only Vault's behavior, until its first rekey.
  *
- * Memory is bounded: at most all right shares, and the fingerprints of one round.
+ * Memory is bounded: at most all correct shares, and the fingerprints of one round.
  */
 import { type Bytes, toBase64, toHex, wipe } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import type { Clock } from '../../base/env.ts';
 import { COLLECTED_SHARES_MS_MAX } from '../../base/limits.ts';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
-import { fingerprint, knows, type SealConfig } from './seal-config.ts';
+import { fingerprint, hasFingerprint, type SealConfig } from './seal-config.ts';
 import { unsealKeyOf } from './sealed-root-key.ts';
 import { UncheckedShares } from './unchecked-shares.ts';
 
-/** For a holder who asks to be told at once. A share has 256 bits, so the answer helps nobody guess one. */
+/**
+ * The refusal of a wrong share, for a holder who asked for an immediate check. A share has 256 bits, so the response does not
+ * help to guess one.
+ */
 export function wrongShare(areRecoveryKeys: boolean): Refusal {
   const kind = areRecoveryKeys ? 'recovery' : 'unseal';
   return badRequest(`this key is not one of the current ${kind} keys of this cluster; it was not counted`);
 }
 
-/** What the holders are told after a failed round. */
+/** The message for the holders after a failed round. */
 export function failedRoundText({ keyFingerprint }: SealConfig): string {
   const next = keyFingerprint === undefined ? 'the valid ones are kept' : 'submit all of them again';
   return `at least one of the keys is wrong; ${next}`;
 }
 
-export type Offer =
-  /** Handed in before in this round; nothing changed. */
+export type OfferResult =
+  /** Already submitted in this round; nothing changed. */
   | { readonly kind: 'duplicate' }
   | { readonly kind: 'collected' }
-  /** Enough shares came, but not enough right ones: the round is over, right shares are kept. */
+  /** The threshold was reached, but with too few correct shares. The round is over, and the correct shares are kept. */
   | { readonly kind: 'failed' }
-  /** Copies of `threshold` right shares. The collection forgot them; wipe them after use. */
+  /** Copies of `threshold` correct shares. The collection no longer holds them; wipe them after use. */
   | { readonly kind: 'complete'; readonly shares: readonly Bytes[] };
 
 export interface ShareCollection {
-  /** Shares that count now: those of this round, and the right ones of earlier rounds. */
+  /** Shares that count now: those of this round, and the correct ones of earlier rounds. */
   progress(): number;
   /** Rounds that have failed since the collection began. */
   failedRounds(): number;
   /** Whether this share is one of the configuration's. Without fingerprints, any share may be. */
   recognises(share: Bytes, config: SealConfig): boolean;
-  /** Takes one share. `config` is the stored one now; a new set of shares makes earlier ones worthless. */
-  offer(share: Bytes, config: SealConfig): Offer;
+  /** Submits one share. `config` is the currently stored one; a new set of shares invalidates earlier submissions. */
+  offer(share: Bytes, config: SealConfig): OfferResult;
   /** Forgets everything and wipes it. */
   clear(): void;
 }
 
 export function createShareCollection(crypto: Crypto, clock: Clock): ShareCollection {
-  /** Given in this round. */
+  /** The shares submitted in this round. */
   const round = new Set<string>();
   const counted = new Set<string>();
   const kept = new Map<string, Bytes>();
@@ -77,7 +79,7 @@ export function createShareCollection(crypto: Crypto, clock: Clock): ShareCollec
     failedRounds = 0;
   }
 
-  function offerUnchecked(share: Bytes, { threshold, keyFingerprint }: SealConfig): Offer {
+  function offerUnchecked(share: Bytes, { threshold, keyFingerprint }: SealConfig): OfferResult {
     const offer = unchecked.offer(share, threshold);
     if (offer.kind !== 'complete') return offer;
     const key = unsealKeyOf(offer.shares);
@@ -93,7 +95,7 @@ export function createShareCollection(crypto: Crypto, clock: Clock): ShareCollec
     progress: () => counted.size + unchecked.progress(),
     failedRounds: () => failedRounds,
     recognises: (share, config) =>
-      config.keyFingerprint !== undefined || knows(config, fingerprint(crypto, share)),
+      config.keyFingerprint !== undefined || hasFingerprint(config, fingerprint(crypto, share)),
     clear,
     offer(share, config) {
       const stale = clock.monotonic() - lastKept > COLLECTED_SHARES_MS_MAX;
@@ -106,7 +108,7 @@ export function createShareCollection(crypto: Crypto, clock: Clock): ShareCollec
       if (round.has(name)) return { kind: 'duplicate' };
       round.add(name);
       counted.add(name);
-      if (knows(config, mark)) {
+      if (hasFingerprint(config, mark)) {
         lastKept = clock.monotonic();
         if (!kept.has(name)) kept.set(name, share.slice());
       }

@@ -1,4 +1,4 @@
-/** Makes a new unseal key with its shares, as init and rekey do. */
+/** Generates a new unseal key with its shares, for init and rekey. */
 
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, equalConstantTime, toHex, utf8, wipe } from '../../base/bytes.ts';
@@ -33,8 +33,11 @@ type SplitKey = { readonly unsealKey: Bytes; readonly shares: readonly Bytes[] }
 
 const UNSEAL_KEY_BYTES = 32;
 
-/** A set of shares for `rootKey`, or without one a set of strict recovery keys. Refusal 400 with Vault's texts behind `prefix` for options that cannot be. */
-export async function makeShareSet(
+/**
+ * Generates a set of shares for `rootKey`, or without one a set of strict recovery keys. For invalid options it throws Refusal
+ * 400, with `prefix` before Vault's message.
+ */
+export async function generateShareSet(
   env: Env,
   rootKey: Bytes | undefined,
   options: ShareOptions,

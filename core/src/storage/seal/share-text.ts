@@ -1,4 +1,4 @@
-/** Shares as people hand them in: hexadecimal or base64, 16 to 33 bytes as Vault allows. */
+/** Shares as users submit them: hexadecimal or base64, 16 to 33 bytes as Vault allows. */
 import { pastedText } from '@holdfast/api/text';
 import { type Bytes, fromBase64, fromHex } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -7,7 +7,7 @@ import { badRequest } from '../../base/refusal.ts';
 export const SHARE_BYTES_MIN = 16;
 export const SHARE_BYTES_MAX = 33;
 
-/** The `key` of a call of key holders. Refusal 400 when it is missing. */
+/** Returns the `key` parameter of a key holder's request. Throws Refusal 400 if it is missing. */
 export function shareText(key: string): string {
   if (key === '') throw badRequest("'key' must be specified in request body as JSON");
   return key;
@@ -29,7 +29,7 @@ export function decodeShare(text: string): Bytes {
   return decoded;
 }
 
-/** Refusal 400 with Vault's text behind `prefix` unless `share` has a possible length. */
+/** Throws Refusal 400, with `prefix` before Vault's message, unless `share` has a valid length. */
 export function checkShareLength(share: Bytes, prefix: string): void {
   if (share.length < SHARE_BYTES_MIN) {
     throw badRequest(`${prefix}key is shorter than minimum ${SHARE_BYTES_MIN} bytes`);

@@ -1,4 +1,4 @@
-/** What the seal tells operators about auto-unseal. Each refusal names the way out. */
+/** The seal's messages to operators about auto-unseal. Each refusal says how to resolve it. */
 
 const RECOVER = '"holdfast operator unseal -recover" (sys/unseal with recover=true)';
 

@@ -4,12 +4,17 @@ import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import type { SealStatus, UnsealOptions } from './control.ts';
 import type { SealEntries } from './seal-entries.ts';
-import { createShareCollection, type Offer, type ShareCollection, wrongShare } from './share-collection.ts';
+import {
+  createShareCollection,
+  type OfferResult,
+  type ShareCollection,
+  wrongShare,
+} from './share-collection.ts';
 
 export class UnsealAttempt {
   readonly #env: Env;
   readonly #collection: ShareCollection;
-  /** '' exactly while no share counts. */
+  /** '' exactly while no share has been counted. */
   #nonce = '';
   /** The options of the shares that count. Each key holder consents to one purpose. */
   #purpose = '';
@@ -23,7 +28,7 @@ export class UnsealAttempt {
     share: Bytes,
     { config, wrappedRootKey }: SealEntries,
     { rejectsWrong, migrate, recover }: UnsealOptions,
-  ): Offer {
+  ): OfferResult {
     if (rejectsWrong && !this.#collection.recognises(share, config))
       throw wrongShare(wrappedRootKey !== undefined);
     const purpose = `${migrate ? 'migrate' : ''}${recover ? 'recover' : ''}`;

@@ -23,7 +23,10 @@ export function encodeCopies(copies: readonly WrappedCopy[]): Bytes {
   return utf8(JSON.stringify({ version: VERSION, seals }));
 }
 
-/** At least one copy. Undefined if the entry is damaged, which recovery keys can repair. Fault for a newer version. */
+/**
+ * Decodes the entry, which has at least one copy. Returns undefined if it is damaged, which recovery keys can repair. Throws
+ * Fault for a newer version.
+ */
 export function decodeCopies(stored: Bytes): readonly WrappedCopy[] | undefined {
   const { version, seals } = parse(stored);
   if (typeof version === 'number' && version > VERSION)

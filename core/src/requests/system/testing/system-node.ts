@@ -178,7 +178,7 @@ export async function systemNode(
       ledger: barrier.ledger,
       seal,
       sealed: () => barrier.sealed(),
-      makeRootToken: (text) =>
+      createRootToken: (text) =>
         barrier.transact(async (tx) => {
           const root = { ...SPEC, policies: ['root'], ttlMs: 0, renewable: false };
           const spec = { ...root, ...(text !== undefined && { text }) };

@@ -45,7 +45,7 @@ async function node(numbers = { shares: 5, threshold: 3 }, hooks: Partial<Ceremo
     ledger: barrier.ledger,
     seal,
     sealed: () => barrier.sealed(),
-    async makeRootToken(text) {
+    async createRootToken(text) {
       const token = text ?? `hvs.${'r'.repeat(23)}${rootTokens.length}`;
       rootTokens.push(token);
       return token;
@@ -340,7 +340,7 @@ for (const [name, of] of BOTH) {
       const all = await node(
         { shares: 3, threshold: 2 },
         {
-          makeRootToken: async () => {
+          createRootToken: async () => {
             await make();
             return `hvs.${'x'.repeat(24)}`;
           },

@@ -1,10 +1,9 @@
 /**
- * Generation of a root token or a DR operation token by a quorum of key holders. Both kinds share one slot: one
- * attempt at a time on this node, kept in memory only.
+ * Generation of a root token or a DR operation token by a quorum of key holders. Both kinds share one slot: one attempt at a time
+ * on this node, kept in memory only.
  *
- * Without a token anyone may start, cancel and watch an attempt, as in Vault (the configuration can demand a token),
- * but not over and over: see address-limit.ts. What nobody can do is spoil one with wrong shares: see
- * share-collection.ts.
+ * Without a token anyone may start, cancel and watch an attempt, as in Vault (the configuration can demand a token), within rate
+ * limits: see address-limit.ts. Wrong shares cannot spoil an attempt: see share-collection.ts.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -51,19 +50,19 @@ export type CeremonyDeps = {
   sealed(): boolean;
   /** Absent where there is no replication. */
   readonly rekeyGuard?: RekeyGuard;
-  /** Creates a root token and returns its text: `text` when given (a UUID), else one of the usual form. */
-  makeRootToken(text: string | undefined): Promise<string>;
+  /** Creates a root token and returns its text: `text` if given (a UUID), or else one of the usual form. */
+  createRootToken(text: string | undefined): Promise<string>;
   /** Makes `token` the DR operation token of this node. */
   storeOperationToken(token: string): Promise<void>;
 };
 
 type Strategy = {
-  /** As Vault's log calls it. */
+  /** The name in Vault's log messages. */
   readonly name: 'root' | 'dr operation token';
-  /** Whether the answer repeats the token in `encoded_root_token`. */
+  /** Whether the response repeats the token in `encoded_root_token`. */
   readonly root: boolean;
-  /** Makes a token that `recipient` can be given, and returns its text. */
-  make(recipient: Recipient): Promise<string>;
+  /** Creates a token in the form that `recipient` needs, and returns its text. */
+  create(recipient: Recipient): Promise<string>;
 };
 
 type Attempt = {
@@ -83,7 +82,7 @@ type Slot = {
   readonly alone: Mutex;
 };
 
-/** The ceremonies of this node. The two that make tokens share one slot. */
+/** Creates the ceremonies of this node. The two that generate tokens share one slot. */
 export function createCeremonies(deps: CeremonyDeps): Ceremonies {
   const { crypto, clock } = deps.env;
   const slot: Slot = {
@@ -99,15 +98,15 @@ export function createCeremonies(deps: CeremonyDeps): Ceremonies {
     generateRoot: ceremony(deps, slot, {
       name: 'root',
       root: true,
-      make: (recipient) =>
-        deps.makeRootToken(recipient.kind === 'legacy-otp' ? newToken(deps.env, recipient) : undefined),
+      create: (recipient) =>
+        deps.createRootToken(recipient.kind === 'legacy-otp' ? newToken(deps.env, recipient) : undefined),
     }),
     rekey: createRekey(deps, 'barrier'),
     recoveryRekey: createRekey(deps, 'recovery'),
     drOperationToken: ceremony(deps, slot, {
       name: 'dr operation token',
       root: false,
-      async make(recipient) {
+      async create(recipient) {
         const token = newToken(deps.env, recipient);
         await deps.storeOperationToken(token);
         return token;
@@ -142,7 +141,7 @@ function end(slot: Slot, how: Omit<EndedAttempt, 'nonce'>): void {
   slot.attempt = undefined;
 }
 
-/** A stranger must not throw away what key holders hand in as fast as they do it. */
+/** Limits cancellations, so that an unauthenticated caller cannot keep discarding the shares that key holders submit. */
 function checkCancel(deps: CeremonyDeps, slot: Slot, { nonce, remoteAddress }: CeremonyCaller): void {
   const { attempt } = slot;
   if (attempt === undefined) return;
@@ -207,7 +206,7 @@ async function start(
   return status(deps, slot, generated);
 }
 
-/** The key's fingerprint. Encrypts on trial, so that a token that was made can surely be given out. */
+/** Returns the key's fingerprint. It makes a trial encryption, so that a generated token can certainly be delivered. */
 async function usablePgpKey(env: Env, key: string): Promise<string> {
   try {
     await env.crypto.pgpEncrypt(key, new Uint8Array());
@@ -273,7 +272,7 @@ function wrongNonce({ nonce }: Attempt): Refusal {
   return badRequest(`incorrect nonce supplied; nonce for this root generation operation is "${nonce}"`);
 }
 
-/** The attempt and the right shares stay (share-collection.ts). */
+/** Returns the refusal for a failed round. The attempt and the correct shares are kept (share-collection.ts). */
 async function aborted(deps: CeremonyDeps, attempt: Attempt, remoteAddress: string): Promise<Refusal> {
   deps.env.log.named('core').write('warn', `${attempt.strategy.name} generation aborted: wrong key shares`, {
     nonce: attempt.nonce,
@@ -284,7 +283,7 @@ async function aborted(deps: CeremonyDeps, attempt: Attempt, remoteAddress: stri
   );
 }
 
-/** Authenticates the shares and makes the token. The attempt ends only when the token is made. */
+/** Authenticates the shares and creates the token. The attempt ends only when the token exists. */
 async function complete(
   deps: CeremonyDeps,
   slot: Slot,
@@ -297,7 +296,7 @@ async function complete(
   const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
   if (!isQuorum) throw await aborted(deps, attempt, remoteAddress);
   try {
-    const token = await attempt.strategy.make(attempt.recipient);
+    const token = await attempt.strategy.create(attempt.recipient);
     const encoded = await encodeToken(env, token, attempt.recipient);
     end(slot, { outcome: 'completed' });
     log.write('info', `${attempt.strategy.name} generation finished`, {
@@ -307,7 +306,7 @@ async function complete(
     return encoded;
   } catch (error) {
     log.write('error', `${attempt.strategy.name} generation failed`, { nonce: attempt.nonce });
-    // Vault answers 400 to everything that goes wrong here, and keeps the attempt.
+    // Vault responds with 400 to every failure here, and keeps the attempt.
     if (error instanceof Refusal) throw new Refusal(400, error.errors);
     throw error;
   }

@@ -1,11 +1,11 @@
 /**
- * How a generated token travels back through untrusted hands: combined with a one-time password (OTP) by XOR, in the
- * old form or the modern one, or as an OpenPGP message.
+ * How a generated token is protected in the response, which anyone may see: combined with a one-time password (OTP) by XOR, in
+ * the old form or the modern one, or as an OpenPGP message.
  *
  *   legacy (Vault to 0.11.1)  OTP: base64 with padding of 16 bytes. Token: a UUID, whose 16 raw bytes are
- *                             combined. Answer: base64 with padding.
+ *                             combined. Response: base64 with padding.
  *   modern                    OTP: base62 text as long as the token, whose bytes are combined as they are.
- *                             Answer: base64 without padding.
+ *                             Response: base64 without padding.
  */
 import { assert } from '../../../base/assert.ts';
 import {
@@ -23,7 +23,7 @@ import type { Env } from '../../../base/env.ts';
 import { base62, uuid, uuidText } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 
-/** `hvs.` and 24 letters: the length of root and DR operation tokens, and so of modern OTPs. */
+/** `hvs.` and 24 characters: the length of root and DR operation tokens, and so of modern OTPs. */
 export const TOKEN_LENGTH = 28;
 const TOKEN_PREFIX = 'hvs.';
 const LEGACY_BYTES = 16;
@@ -33,9 +33,7 @@ export type Recipient =
   | { readonly kind: 'otp'; readonly otp: Bytes }
   | { readonly kind: 'pgp'; readonly key: string };
 
-/**
- * Reads an OTP of either era. Refusal 400 with Vault's texts. Padding tells them apart: base62 has none.
- */
+/** Parses a legacy or modern OTP. Padding tells them apart: base62 has none. Throws Refusal 400 with Vault's messages. */
 export function parseOtp(otp: string): Recipient {
   if (!otp.endsWith('=')) {
     if (utf8(otp).length !== TOKEN_LENGTH) throw badRequest('OTP string is wrong length');
@@ -52,13 +50,13 @@ export function generateOtp(env: Env): string {
   return base62(env.entropy, TOKEN_LENGTH);
 }
 
-/** A new token in the form that `recipient` can be given. */
+/** Generates a token in the form that `recipient` needs. */
 export function newToken(env: Env, recipient: Recipient): string {
   if (recipient.kind === 'legacy-otp') return uuid(env.entropy);
   return TOKEN_PREFIX + base62(env.entropy, TOKEN_LENGTH - TOKEN_PREFIX.length);
 }
 
-/** `token` as `encoded_token` carries it. The token must have the form of `newToken`. */
+/** Encodes `token` for the field `encoded_token`. The token must have the form of `newToken`. */
 export async function encodeToken(env: Env, token: string, recipient: Recipient): Promise<string> {
   switch (recipient.kind) {
     case 'legacy-otp': {
@@ -75,8 +73,8 @@ export async function encodeToken(env: Env, token: string, recipient: Recipient)
 }
 
 /**
- * The token behind `encoded` and its OTP, of either era, or undefined when they do not fit together. Only a
- * legacy pair consists of two base64 texts of 16 bytes.
+ * Decodes a token with its OTP, legacy or modern. Returns undefined if they do not match. Only a legacy pair consists of two
+ * base64 strings of 16 bytes.
  */
 export function decodeToken(encoded: string, otp: string): string | undefined {
   const bytes = fromBase64Lines(encoded);

@@ -12,7 +12,7 @@ export const SHARE_OVERHEAD_BYTES = 1;
 /** x coordinates are the non-zero bytes. */
 export const SHARES_MAX = 255;
 
-/** `shares` shares, of which any `threshold` (2 or more) give `secret` back. */
+/** Splits `secret` into `shares` shares, of which any `threshold` (2 or more) reconstruct it. */
 export function split(entropy: Entropy, secret: Bytes, shares: number, threshold: number): Bytes[] {
   assert(secret.length > 0, 'cannot split an empty secret');
   assert(threshold >= 2 && threshold <= shares && shares <= SHARES_MAX, 'shares or threshold out of range');
@@ -47,7 +47,7 @@ function shuffledCoordinates(entropy: Entropy): Bytes {
   return coordinates;
 }
 
-/** A number in 0..bound-1, all with equal chance; `bound` is at most 256. */
+/** Returns a uniformly random number in 0..bound-1. `bound` is at most 256. */
 function below(entropy: Entropy, bound: number): number {
   const even = 256 - (256 % bound);
   for (;;) {
@@ -57,8 +57,8 @@ function below(entropy: Entropy, bound: number): number {
 }
 
 /**
- * The secret behind `shares`, or undefined when they cannot belong together: fewer than two, unequal lengths,
- * an x coordinate twice or zero. Wrong shares of the right form give a wrong secret; the caller authenticates it.
+ * Reconstructs the secret from `shares`. Returns undefined when they cannot belong together: fewer than two, unequal lengths, an
+ * x coordinate twice or zero. Wrong shares of the right form give a wrong secret; the caller authenticates it.
  */
 export function combine(shares: readonly Bytes[]): Bytes | undefined {
   const length = shares[0]?.length ?? 0;
