@@ -12,10 +12,10 @@ import type { NodeLibrary } from './node-library.ts';
 
 type AeadTask = CipherTask & { readonly kind: 'seal' | 'open' };
 
-/** Tasks of one kind and one cipher of OpenSSL, with keys and nonces of its lengths. */
+/** Tasks of the same kind and the same OpenSSL cipher, whose keys and nonces have that cipher's lengths. */
 type Uniform = readonly [AeadTask, ...AeadTask[]];
 
-/** The results share one buffer. */
+/** Runs a batch of tasks. The results share one buffer. */
 export type AeadBatch = (tasks: Uniform) => (Bytes | undefined)[];
 
 const KEY_BYTES: { readonly [cipher in Cipher]?: number } = {

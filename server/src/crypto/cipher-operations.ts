@@ -1,6 +1,6 @@
 /**
- * Many symmetric operations in one go, over node:crypto. Everything stands in one function that needs nothing from this
- * file, because worker threads get its text (see key-threads.ts).
+ * Runs batches of symmetric operations with node:crypto. All code is in one self-contained function, because its source text is
+ * sent to worker threads (see key-threads.ts).
  */
 import type { CipherTask } from '@holdfast/core/base/ciphers';
 

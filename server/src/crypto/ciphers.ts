@@ -1,4 +1,4 @@
-/** core's symmetric ciphers over node:crypto: small work is done in place, the rest on threads. */
+/** Implements core's symmetric ciphers with node:crypto. Small work runs on the calling thread, and the rest on worker threads. */
 import type { Ciphers, CipherTask } from '@holdfast/core/base/ciphers';
 import { type AeadBatch, aeadBatches, isUniform } from './aead-batches.ts';
 import { cipherOperations } from './cipher-operations.ts';
@@ -9,7 +9,10 @@ import { plain } from './symmetric.ts';
 // After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
 const crypto = process.getBuiltinModule('node:crypto');
 
-/** What is done in place: some 5 µs a task, which is less than sending it to a thread, and 1 ms for the bytes with the slowest of the ciphers. */
+/**
+ * Limits for work on the calling thread. A task takes about 5 µs, which is less than sending it to a thread, and the bytes take 1
+ * ms with the slowest cipher.
+ */
 const TASKS_IN_PLACE_MAX = 128;
 const BYTES_IN_PLACE_MAX: number = 256 * 1024;
 
@@ -30,7 +33,7 @@ export function threadCiphers(run: typeof onThread = onThread): Ciphers {
   };
 }
 
-/** For tests and the simulation: every call is answered before anything else happens. */
+/** Ciphers for tests and the simulation: every call completes on the calling thread. */
 export function directCiphers(): Ciphers {
   return { run: async (tasks) => operations.ciphers(tasks), wrapKey, unwrapKey };
 }

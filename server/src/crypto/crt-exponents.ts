@@ -2,7 +2,7 @@
 import type { Jwk } from '@holdfast/core/base/keys';
 import { nodeLibrary } from './node-library.ts';
 
-/** Throws Error for numbers that belong to no key. */
+/** Adds the CRT exponents to an RSA key. Throws Error if its numbers do not form a key. */
 export function withCrtExponents(jwk: Jwk): Jwk {
   const { d, p, q, dp } = jwk;
   if (d === undefined || p === undefined || q === undefined || dp !== undefined) return jwk;

@@ -16,17 +16,17 @@ import { plain } from './symmetric.ts';
 const RAW_SIGNATURE_BYTES = 132;
 const DER_SEQUENCE = 0x30;
 
-/** A new key pair. */
+/** Generates a key pair. */
 export function p521Generate(): P521Jwk {
   return portable(generateKeyPairSync('ec', { namedCurve: 'P-521' }).privateKey);
 }
 
-/** Raw R||S over SHA-512 of `message`. Throws Error when `key` has no private half. */
+/** Signs the SHA-512 of `message`, and returns raw R||S. Throws Error if `key` has no private half. */
 export function p521Sign(key: P521Jwk, message: Bytes): Bytes {
   return plain(sign('sha512', message, { key: privateKey(key), dsaEncoding: 'ieee-p1363' }));
 }
 
-/** Whether `signature`, raw R||S or DER, is good. False for a malformed key or signature. */
+/** Whether `signature`, raw R||S or DER, is valid. False for a malformed key or signature. */
 export function p521Verify(key: P521Jwk, message: Bytes, signature: Bytes): boolean {
   try {
     const publicKey = createPublicKey({
@@ -52,7 +52,7 @@ export function p521ToPkcs8(key: P521Jwk): Bytes {
   return plain(privateKey(key).export({ type: 'pkcs8', format: 'der' }));
 }
 
-/** The key of a PKCS#8 DER. Throws Error when it is none of P-521. */
+/** Parses a PKCS#8 DER key. Throws Error if it is not a P-521 key. */
 export function p521FromPkcs8(der: Bytes): P521Jwk {
   return portable(createPrivateKey({ key: Buffer.from(der), type: 'pkcs8', format: 'der' }));
 }
@@ -75,7 +75,7 @@ const X25519_PKCS8 = Uint8Array.from(Buffer.from('302e020100300506032b656e042204
 const X25519_SPKI = Uint8Array.from(Buffer.from('302a300506032b656e032100', 'hex'));
 const X25519_BYTES = 32;
 
-/** A new key pair, raw. */
+/** Generates a raw key pair. */
 export function x25519Generate(): { publicKey: Bytes; privateKey: Bytes } {
   const { publicKey, privateKey: secret } = generateKeyPairSync('x25519');
   return {

@@ -1,7 +1,7 @@
 /**
- * Signatures over a hash that somebody else made. node:crypto always hashes by itself, so this calls `EVP_PKEY_sign` and
- * `EVP_PKEY_verify` of the OpenSSL in Node.js (docs/internals/node-internals.md). Everything stands in one function that needs
- * nothing from this file, because worker threads get its text (see key-threads.ts).
+ * Signatures over a precomputed hash. node:crypto always hashes by itself, so this calls `EVP_PKEY_sign` and `EVP_PKEY_verify` of
+ * the OpenSSL in Node.js (docs/internals/node-internals.md). All code is in one self-contained function, because its source text
+ * is sent to worker threads (see key-threads.ts).
  */
 import type { KeyObject } from 'node:crypto';
 import type { NodeLibrary } from './node-library.ts';
@@ -16,7 +16,7 @@ export type DigestSignatures = {
 };
 
 export function digestSignatures(node: NodeLibrary): DigestSignatures {
-  /** That of an RSA key of 16,384 bits. */
+  /** The signature size of a 16,384-bit RSA key. */
   const SIGNATURE_BYTES_MAX = 2048;
 
   const openssl = {

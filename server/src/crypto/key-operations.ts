@@ -1,7 +1,7 @@
 /**
- * What may take long with an asymmetric key, over node:crypto, synchronously: the threads of key-threads.ts run it, and
- * the simulation does so in place. Everything stands in one function that needs nothing from this file, because worker
- * threads get its text.
+ * The slow operations with asymmetric keys, implemented synchronously with node:crypto. The threads of key-threads.ts run them,
+ * and the simulation runs them inline. All code is in one self-contained function, because its source text is sent to worker
+ * threads.
  */
 import type { KeyObject } from 'node:crypto';
 import type { KeyPair, KeyType, RsaPadding, SignatureScheme } from '@holdfast/core/base/keys';
@@ -9,7 +9,7 @@ import type { DigestSignatures, KeyOptions } from './digest-signatures.ts';
 
 type NodeCrypto = typeof import('node:crypto');
 
-/** DER, or the parsed key. Threads share a parsed one, with the numbers that OpenSSL works out at its first use. */
+/** DER, or the parsed key. Threads share a parsed one, with the numbers that OpenSSL precomputes at its first use. */
 export type GivenKey = Uint8Array | KeyObject;
 
 export type KeyOperations = {
@@ -103,7 +103,7 @@ export function keyOperations(
     ]);
   }
 
-  /** R||S of a signature that OpenSSL made. */
+  /** Converts a DER signature from OpenSSL to R||S. */
   function fromDer(der: Uint8Array, width: number): Uint8Array {
     const raw = new Uint8Array(2 * width);
     let at = der[1] === 0x81 ? 3 : 2;
@@ -133,7 +133,7 @@ export function keyOperations(
   const isRaw = (scheme: SignatureScheme): boolean => scheme.kind === 'ecdsa' && scheme.form === 'jws';
 
   function signHashed(key: KeyObject, scheme: SignatureScheme, message: Uint8Array): Uint8Array | undefined {
-    // Anybody can make an ECDSA signature for a digest of zeros.
+    // Anyone can forge an ECDSA signature for a digest of zeros.
     if (scheme.kind === 'ecdsa' && message.subarray(0, widthOf(key)).every((byte) => byte === 0))
       return undefined;
     const signature = ofDigests().sign(key, keyOptionsOf(scheme, true), message);
@@ -155,12 +155,12 @@ export function keyOperations(
     );
   }
 
-  /** Whether the key is of the scheme's kind: OpenSSL would take another and go by the key. */
+  /** Whether the key matches the scheme. OpenSSL would accept another kind of key, and follow the key. */
   const suits = (key: KeyObject, scheme: SignatureScheme): boolean =>
     key.asymmetricKeyType ===
     { 'rsa-pkcs1v15': 'rsa', 'rsa-pss': 'rsa', ecdsa: 'ec', dsa: 'dsa', ed25519: 'ed25519' }[scheme.kind];
 
-  /** `work`, or undefined when OpenSSL says that the data does not fit the key. */
+  /** Runs `work`. Returns undefined if OpenSSL reports that the data does not fit the key. */
   function fitting<T>(work: () => T): T | undefined {
     try {
       return work();
@@ -211,7 +211,7 @@ export function keyOperations(
     },
 
     verify(given, scheme, message, signature) {
-      // A library that does not load is no wrong signature.
+      // Load the library first, so that a failure to load is not reported as an invalid signature.
       if (!isWhole(scheme)) ofDigests();
       try {
         const key = publicOf(given);

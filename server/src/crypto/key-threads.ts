@@ -1,13 +1,13 @@
 /**
- * Threads for work with keys that takes long: an RSA-4096 key takes seconds to make, its signature milliseconds. They are
- * threads of our own, because libuv's few serve the disk. They start when they are needed, end when they are idle, and
- * do not keep the process alive.
+ * Worker threads for slow key operations: generating an RSA-4096 key takes seconds, and signing with it milliseconds. They are
+ * dedicated threads, because libuv's few threads serve the disk. They start on demand, exit when idle, and do not keep the
+ * process alive.
  *
- * Signatures wait in the same queue, but borrow those of libuv's threads that bcrypt may use and does not. That costs no
- * memory, and less time than two messages.
+ * Signatures wait in the same queue, but borrow the libuv threads that are reserved for bcrypt and currently unused. That costs
+ * no memory, and less time than two messages.
  *
- * A thread gets its program as text and needs no file: it runs the same from sources and from the built program, also
- * after an upgrade replaced the files below a running server. Only signatures over a digest load a package, koffi.
+ * A thread gets its program as source text and needs no file. It runs the same from sources and from the built program, even
+ * after an upgrade has replaced the files of a running server. Only signatures over a digest load a package, koffi.
  */
 
 import { KeyObject } from 'node:crypto';
@@ -26,17 +26,17 @@ import { onPool } from './local-keys.ts';
 import { nodeLibrary } from './node-library.ts';
 import { spareThreads } from './password.ts';
 
-/** At least two, so that a short job never waits for a key that is being made. */
+/** At least two, so that a short job never waits for a key that is being generated. */
 const THREADS_MAX: number = Math.min(4, Math.max(2, availableParallelism()));
 
-/** How many jobs may wait: of all, of which a tenant gets half, and of one asker or with one key. */
+/** Queue limits: `all` for the whole queue, of which a tenant gets half, and `own` for one caller or one key. */
 type Limits = { readonly all: Shares; readonly own: number };
 
 /** At 5 ms for a signature of RSA-4096 the last one waits some seconds. */
 const SHORT: Limits = { all: new Shares(4096), own: 512 };
 /**
- * RSA keys to be made. At a second for RSA-4096 the last one waits less than the 90 s that a request has. Terraform asks for
- * ten at once.
+ * Limits for RSA key generation. At one second per RSA-4096 key, the last job waits less than a request's 90 s. Terraform
+ * requests ten at once.
  */
 const GENERATIONS: Limits = { all: new Shares(56), own: 10 };
 /** RSA-2048 takes a tenth of that, and a rollout asks for the certificates of all its pods at once. */
@@ -88,8 +88,8 @@ const generations = new RoundRobinQueue<Job>();
 const waitingBytes = new Shares(WAITING_BYTES_MAX, NESTED_FRACTION);
 
 /**
- * Runs one operation on a thread. Refusal 429 when too much of the asker, or with this key, waits, 503 when its tenant has
- * used its share; Fault when the thread broke.
+ * Runs one operation on a thread. Throws Refusal 429 if too many jobs of the caller or with this key are waiting, 503 if its
+ * tenant has used its share, and Fault if the thread failed.
  */
 export function onThread<Name extends keyof Operations>(
   name: Name,
@@ -134,13 +134,13 @@ export function onThread<Name extends keyof Operations>(
   });
 }
 
-/** Tells keys apart by their last bytes, which are theirs alone. Work with one key waits for its turn beside the others. */
+/** Identifies a key by its last bytes, which are unique to it. Jobs are queued fairly among keys. */
 export function keyOf([first]: readonly unknown[]): string {
   const key = Array.isArray(first) ? (first[0] as CipherTask | undefined)?.key : first;
   return key instanceof Uint8Array ? Buffer.from(key.subarray(-16)).toString('latin1') : '';
 }
 
-/** Parts of larger memory, such as a request's body, would be sent as the whole of it. */
+/** Copies a view of a larger buffer, such as a request's body. Otherwise the whole buffer would be sent to the thread. */
 export function copied(part: unknown): unknown {
   if (part instanceof Uint8Array) return part.length === part.buffer.byteLength ? part : new Uint8Array(part);
   if (Array.isArray(part)) return part.map(copied);
@@ -160,7 +160,7 @@ function isLong(name: keyof Operations, input: readonly unknown[]): boolean {
   return name === 'generate' && String(input[0]).startsWith('rsa-');
 }
 
-/** Gives waiting jobs to threads. One key is always being made, and one thread always stays free for short jobs. */
+/** Assigns waiting jobs to threads. One key generation can always run, and one thread always stays free for short jobs. */
 function assign(): void {
   for (;;) {
     const running = [...threads].flatMap(({ job }) => job ?? []);
@@ -193,7 +193,7 @@ function startsOnPool({ name, input, resolve, reject }: Job): boolean {
   return true;
 }
 
-/** Fails the job when no thread can be started. */
+/** Finds or starts a thread for a job. Fails the job if no thread can be started. */
 function threadFor({ reject }: Job): Thread | undefined {
   try {
     return [...threads].find(({ job }) => job === undefined) ?? start();
@@ -234,7 +234,7 @@ function rest(thread: Thread): void {
   }, IDLE_MS_MAX).unref();
 }
 
-/** A thread that ended takes its job along; the others go to the next one. */
+/** Handles a thread's exit. Its current job fails, and waiting jobs go to the next thread. */
 function end(thread: Thread, cause: Error | undefined): void {
   if (!threads.delete(thread)) return;
   clearTimeout(thread.idle);

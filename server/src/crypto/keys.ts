@@ -1,4 +1,7 @@
-/** core's asymmetric keys over node:crypto: forms are read and written in place, slow work is done on threads. */
+/**
+ * Implements core's asymmetric keys with node:crypto. Keys are parsed and encoded on the calling thread, and slow work runs on
+ * worker threads.
+ */
 
 import type { KeyObject } from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
@@ -22,17 +25,17 @@ type Run = <Name extends keyof KeyOperations>(
   asker?: Requester,
 ) => Promise<ReturnType<KeyOperations[Name]>>;
 
-/** Keys of a server: nothing long happens on the main thread. */
+/** Keys for a server: nothing slow runs on the main thread. */
 export function threadKeys(run: Run = onThread): Keys {
   return keysBy(run);
 }
 
-/** Keys of tests and of the simulation: every call is answered before anything else happens. */
+/** Keys for tests and the simulation: every call completes on the calling thread. */
 export function directKeys(): Keys {
   return keysBy(inPlace);
 }
 
-/** SHA-256 of the subject public key info of a DER certificate. Throws Error when it is none. */
+/** SHA-256 of the subject public key info of a DER certificate. Throws Error for an invalid certificate. */
 export function spkiFingerprint(certificate: Bytes): Bytes {
   const spki = new crypto.X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
   return plain(crypto.createHash('sha256').update(spki).digest());
@@ -45,7 +48,7 @@ const inPlace: Run = async (name, input) => {
 
 const TOO_LONG = 'the input is too long for this key, or is not the hash that it should be';
 
-/** Work with one key waits in one turn. */
+/** A parsed key, with the queue that all of its jobs share. */
 type Parsed = { readonly key: GivenKey; readonly asker: Requester };
 
 /** Parses each source once. The map is weak, so a key is reachable only through the object that already holds its DER. */
@@ -58,8 +61,8 @@ function parser<Field extends string>(
     const found = known.get(source);
     if (found !== undefined) return found;
     const der = source instanceof Uint8Array ? source : (fromBase64(source[field] ?? '') ?? EMPTY);
-    // Each operation has its own answer to a malformed key.
-    const key = tried(() => parse(Buffer.from(der.buffer, der.byteOffset, der.length))) ?? der;
+    // Each operation reports a malformed key in its own way.
+    const key = undefinedOnError(() => parse(Buffer.from(der.buffer, der.byteOffset, der.length))) ?? der;
     const parsed = { key, asker: { turn: keyOf([der]) } };
     known.set(source, parsed);
     return parsed;
@@ -108,7 +111,7 @@ function fitted(found: Uint8Array | undefined): Bytes {
   return plain(found);
 }
 
-/** Longest modulus that is taken, bits (OpenSSL's own limit for verifying); a longer one costs everybody time. */
+/** The longest accepted modulus, bits (OpenSSL's own limit for verifying). A longer one would delay other requests. */
 const MODULUS_BITS_MAX = 16_384;
 
 const CURVES: { readonly [name: string]: readonly [kind: KeyKind, bits: number] } = {
@@ -120,7 +123,7 @@ const CURVES: { readonly [name: string]: readonly [kind: KeyKind, bits: number] 
 
 function read(source: Bytes | string): Key | undefined {
   if (typeof source === 'string') {
-    const block = tidied(source);
+    const block = extractKeyPem(source);
     return block === undefined
       ? undefined
       : (opened(() => crypto.createPrivateKey(block)) ?? opened(() => crypto.createPublicKey(block)));
@@ -148,24 +151,24 @@ function readCertificate(der: Bytes): CertificateKeyInfo | undefined {
   }
 }
 
-/** The block with the key, however it was pasted. Parameters of its curve or certificates may stand before a private key. */
-function tidied(text: string): string | undefined {
+/** Extracts the key's PEM block, however it was pasted. Curve parameters or certificates may precede a private key. */
+function extractKeyPem(text: string): string | undefined {
   const blocks = pemBlocks(text).filter(({ label }) => !label.endsWith('PARAMETERS'));
   const found = blocks.find(({ label }) => label.endsWith('PRIVATE KEY')) ?? blocks[0];
   return found && /^[A-Za-z0-9+/]+=*$/.test(found.base64) ? pem(found.label, found.base64) : undefined;
 }
 
-function tried(open: () => KeyObject | undefined): KeyObject | undefined {
+function undefinedOnError(open: () => KeyObject | undefined): KeyObject | undefined {
   try {
     return open();
   } catch {
-    // node:crypto says only by throwing that something is no key.
+    // node:crypto reports an invalid key only by throwing.
     return undefined;
   }
 }
 
 function opened(open: () => KeyObject): Key | undefined {
-  const key = tried(open);
+  const key = undefinedOnError(open);
   const named = key && kindOf(key);
   if (key === undefined || named === undefined) return undefined;
   const isPrivate = key.type === 'private';

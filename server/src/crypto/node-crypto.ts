@@ -1,4 +1,4 @@
-/** core's cryptography over node:crypto. Server and simulation use the same one. */
+/** Implements core's cryptography with node:crypto. The server and the simulation both use it. */
 import type { Crypto } from '@holdfast/core/base/crypto';
 import type { Env } from '@holdfast/core/base/env';
 import type { Owner } from '@holdfast/core/base/shares';
@@ -19,7 +19,10 @@ import { spkiFingerprint, threadKeys } from './keys.ts';
 import { passwordHash, passwordMatches } from './password.ts';
 import { aeadKey, crc32, digest, hkdf, longTextMac, macKey, sha256, textMac } from './symmetric.ts';
 
-/** Stateless but for the queues of password computations and of work with keys, which all share. */
+/**
+ * Creates the implementation. It is stateless, except for the queues of password hashing and key operations, which all instances
+ * share.
+ */
 export function nodeCrypto(
   libraries: CryptoLibraries = threadLibraries,
   runFor: typeof onThread = onThread,
@@ -56,6 +59,7 @@ export function nodeCrypto(
   };
 }
 
+/** The cryptography and libraries for one owner, whose work counts against its share of the threads. */
 export function threadsOf(owner: Owner): Pick<Env, 'crypto' | 'libraries'> {
   const libraries = librariesOf(owner);
   return { crypto: nodeCrypto(libraries, onThread, owner), libraries };

@@ -1,7 +1,7 @@
 /**
- * bcrypt off the main thread. Its work runs on the same few threads as file access, so only a part of them
- * may be busy with passwords, and a flood is refused instead of queued without end. Checks and new hashes take turns:
- * the creation of many users holds up no login, nor the other way round.
+ * Runs bcrypt off the main thread. It shares libuv's few threads with file access, so only some of them may be busy with
+ * passwords, and a flood is refused instead of queued without limit. Checks and new hashes alternate, so that creating many users
+ * does not delay logins, nor the other way round.
  */
 
 import type { Requester } from '@holdfast/core/base/crypto';
@@ -10,7 +10,7 @@ import { RoundRobinQueue } from '@holdfast/core/base/fair-queue';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { OverShare, type Owner } from '@holdfast/core/base/shares';
 
-/** Computations at once; libuv has four threads and disk writes need some. */
+/** Concurrent computations. libuv has four threads, and disk writes need some. */
 const RUNNING_MAX = 2;
 
 type Queue = {
@@ -25,7 +25,7 @@ type Queue = {
 const CHECKS: Queue = {
   waiting: new RoundRobinQueue(),
   lengthMax: 512,
-  /** More people than this who log in at once from behind one proxy need X-Forwarded-For. */
+  /** If more users than this log in at once from behind one proxy, it has to send X-Forwarded-For. */
   ownMax: 32,
   isFull: 'too many password checks are waiting',
   isFullOfOwn: 'too many password checks of this address are waiting',
@@ -45,8 +45,8 @@ export function bcrypt(): Promise<typeof import('@node-rs/bcrypt')> {
 }
 
 let running = 0;
-/** Whose turn is next when both wait. */
-let turnOf = CHECKS;
+/** The queue that is served next when both have waiters. */
+let nextQueue = CHECKS;
 
 /** bcrypt hash of `password` with `cost` (4..31). Refusal 429 or 503 as in `Crypto`. */
 export function passwordHash(
@@ -80,7 +80,7 @@ async function limited<T>(queue: Queue, work: () => Promise<T>, who: Owner, sign
   try {
     return await work();
   } finally {
-    // Whoever ends hands its place over, so `running` does not change between the two.
+    // A finished computation hands its slot to the next one, so `running` does not change in between.
     const begin = next();
     if (begin === undefined) running -= 1;
     else begin();
@@ -88,9 +88,9 @@ async function limited<T>(queue: Queue, work: () => Promise<T>, who: Owner, sign
 }
 
 function next(): (() => void) | undefined {
-  const other = turnOf === CHECKS ? HASHES : CHECKS;
-  const from = turnOf.waiting.length > 0 ? turnOf : other;
-  turnOf = from === CHECKS ? HASHES : CHECKS;
+  const other = nextQueue === CHECKS ? HASHES : CHECKS;
+  const from = nextQueue.waiting.length > 0 ? nextQueue : other;
+  nextQueue = from === CHECKS ? HASHES : CHECKS;
   return from.waiting.next();
 }
 
@@ -104,7 +104,7 @@ function place({ waiting, ...limits }: Queue, who: Owner, signal: Signal | undef
   });
 }
 
-/** Those of its threads that bcrypt does not use now. It never waits for them, so lend them only for milliseconds. */
+/** How many of its threads bcrypt is not using now. It does not wait for lent threads, so borrow them only for milliseconds. */
 export function spareThreads(): number {
   return RUNNING_MAX - running;
 }

@@ -1,6 +1,6 @@
 /**
- * What is quick with which key. P-256, Ed25519 and the public half of RSA take about 0.1 ms for an operation: the way to a thread
- * and back costs more.
+ * Decides which key operations are fast enough for the calling thread. P-256, Ed25519 and RSA public-key operations take about
+ * 0.1 ms, which is less than a round trip to a worker thread.
  */
 import { createECDH, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { type Bytes, concat } from '@holdfast/core/base/bytes';
@@ -18,7 +18,7 @@ const SECRET_BYTES = 32;
 /** Longer messages are hashed on a thread. */
 const MESSAGE_BYTES_MAX: number = 64 * 1024;
 
-/** Undefined for a type that takes longer. */
+/** Generates a key pair of a fast type. Returns undefined for any other type. */
 export function quickPair(type: KeyType): KeyPair | undefined {
   if (type === 'ed25519') {
     const pair = generateKeyPairSync(type, {
@@ -46,6 +46,7 @@ export function isUsualPublicKey(der: Bytes): boolean {
   return USUAL_PUBLIC_BYTES.includes(der.length);
 }
 
+/** Whether signing or verifying is fast enough for the calling thread. */
 export function isQuick(key: GivenKey, message: Bytes): boolean {
   if (key instanceof Uint8Array || message.length > MESSAGE_BYTES_MAX) return false;
   const { asymmetricKeyType: kind } = key;

@@ -12,16 +12,16 @@ const ALGORITHM = 'aes-256-gcm';
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** Of SHA-256. */
+/** The length of a SHA-256 hash. */
 const HASH_BYTES = 32;
 const BLOCK_BYTES = 64;
 
 /** SHA-256, 32 bytes. */
 export function sha256(message: Bytes): Bytes {
   // A Buffer from node:crypto has memory outside of the heap, which costs twice as much as the hash itself.
-  const letters = hash('sha256', message, 'binary');
+  const binary = hash('sha256', message, 'binary');
   const bytes = new Uint8Array(HASH_BYTES);
-  for (let i = 0; i < HASH_BYTES; i++) bytes[i] = letters.charCodeAt(i);
+  for (let i = 0; i < HASH_BYTES; i++) bytes[i] = binary.charCodeAt(i);
   return bytes;
 }
 
@@ -30,7 +30,7 @@ let zlib: typeof import('node:zlib') | undefined;
 /** node:zlib is loaded at the first call, so that a start does not wait for it. */
 export function crc32(message: Bytes, previous = 0): number {
   zlib ??= process.getBuiltinModule('node:zlib');
-  // zlib would begin anew at an array without memory.
+  // zlib would restart the checksum for an array without backing memory.
   return message.length === 0 ? previous : zlib.crc32(message, previous);
 }
 
@@ -121,12 +121,12 @@ export function textMac(salt: Bytes): (text: string) => string {
   };
 }
 
-/** Less than a millisecond. */
-const STEP_LETTERS: number = 64 * 1024;
+/** Characters per step, which take less than a millisecond. */
+const STEP_CHARACTERS: number = 64 * 1024;
 
 export function* longTextMac(salt: Bytes, text: string): Steps<string> {
   const mac = createHmac('sha256', createSecretKey(salt));
-  for (const part of slicesOf(text, STEP_LETTERS)) {
+  for (const part of slicesOf(text, STEP_CHARACTERS)) {
     mac.update(part);
     yield;
   }
@@ -138,7 +138,7 @@ export function hkdf(secret: Bytes, salt: Bytes, info: Bytes, length: number): B
   return new Uint8Array(hkdfSync('sha256', secret, salt, info, length));
 }
 
-/** The same memory without Buffer's methods, which differ from Uint8Array's (`slice` shares memory). */
+/** A plain Uint8Array view of the same memory. Buffer's methods differ from Uint8Array's (`slice` shares memory). */
 export function plain(buffer: Uint8Array): Bytes {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
 }

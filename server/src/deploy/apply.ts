@@ -1,13 +1,13 @@
-/** Writes the changes of a plan. Each file appears whole or not at all, so the next run completes an interrupted one. */
+/** Writes the changes of a plan. Each file is written atomically, so the next run completes an interrupted one. */
 import { chmod, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { ConfigError } from '../config/place.ts';
 import type { Change } from './changes.ts';
 import { isSecret, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from './layout.ts';
-import { writeWhole } from './write-file.ts';
+import { writeAtomically } from './write-file.ts';
 
-/** Throws ConfigError. */
+/** Applies the changes to `folder`. Throws ConfigError. */
 export async function applyChanges(folder: string, changes: readonly Change[]): Promise<void> {
   for (const change of changes) {
     const target = join(folder, change.path);
@@ -27,7 +27,7 @@ async function apply(target: string, change: Change): Promise<void> {
   if ('content' in change) {
     const secret = isSecret(change.path);
     // A concurrent run must not replace a key.
-    writeWhole(target, change.content, { secret, exclusive: secret && change.action === 'create' });
+    writeAtomically(target, change.content, { secret, exclusive: secret && change.action === 'create' });
   } else if (change.action === 'protect') {
     await chmod(target, (await stat(target)).isDirectory() ? SECRET_FOLDER_MODE : SECRET_FILE_MODE);
   } else {

@@ -41,7 +41,10 @@ export function readBackup(reader: BlockReader, place: Place): Backup | undefine
   }
 }
 
-/** The request's body. References are read on this machine, and a relative path counts from the description. Throws ConfigError. */
+/**
+ * The body of the API request that configures the backup. References are read on this machine, and a relative path is resolved
+ * against the description. Throws ConfigError.
+ */
 export function backupFields({ file, backup }: Description, environment: Environment): Backup['fields'] {
   const resolved = Object.entries(backup.fields).map(([name, value]) => {
     const [, scheme, rest = ''] = /^(env|file):\/\/(.*)$/.exec(String(value)) ?? [];

@@ -9,7 +9,7 @@ import { messageOf } from '@holdfast/api/values';
 import { keyPem } from '../outside/key-pair.ts';
 import { LAYOUT } from './layout.ts';
 
-/** From PEM, DER or PKCS#7. None if any is damaged. */
+/** Parses the certificates in a PEM, DER or PKCS#7 file. Returns none if any is damaged. */
 export function certificatesIn(file: Buffer | undefined): readonly X509Certificate[] {
   if (file === undefined) return [];
   const blocks = pemBlocks(pemText(file)).filter(isCertificate);
@@ -17,7 +17,7 @@ export function certificatesIn(file: Buffer | undefined): readonly X509Certifica
   try {
     return encoded.map((der) => new X509Certificate(der));
   } catch {
-    // The constructor says only by throwing that the bytes are no certificate.
+    // The constructor reports an invalid certificate only by throwing.
     return [];
   }
 }

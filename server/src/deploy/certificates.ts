@@ -9,16 +9,16 @@ import type { Draft } from './draft.ts';
 import { HELM, LAYOUT, NODE_FILES } from './layout.ts';
 
 /** `bundle` is what nodes and clients trust. It is empty until the operator has supplied an external CA. */
-export type Authority = GeneratedAuthority | { readonly kind: 'external'; readonly bundle: string };
+export type DeploymentCa = GeneratedCa | { readonly kind: 'external'; readonly bundle: string };
 
-type GeneratedAuthority = {
+type GeneratedCa = {
   readonly kind: 'generated';
   readonly bundle: string;
   readonly certificate: X509Certificate;
   readonly key: KeyObject;
 };
 
-export type Issuing = {
+export type IssueContext = {
   readonly description: Description;
   readonly draft: Draft;
   readonly now: number;
@@ -33,14 +33,17 @@ type Holder = {
 };
 
 const CA_TTL_MS = 3650 * 86_400_000;
-/** For hosts whose clocks are behind. */
+/** Certificates are backdated by this much, for hosts whose clocks are behind. */
 const BACKDATE_MS = 3_600_000;
 /** RFC 5280, appendix A. */
 const COMMON_NAME_CHARACTERS_MAX = 64;
 const CURVE = 'P-256';
 
-/** `locked` is the fingerprint of the last run's generated CA, or ''. Throws ConfigError. */
-export async function authorityOf({ description, draft, now }: Issuing, locked: string): Promise<Authority> {
+/** Loads or generates the deployment's CA. `locked` is the fingerprint of the last run's generated CA, or ''. Throws ConfigError. */
+export async function deploymentCaOf(
+  { description, draft, now }: IssueContext,
+  locked: string,
+): Promise<DeploymentCa> {
   if (description.tls.ca === 'external') return { kind: 'external', bundle: externalBundle(draft) };
   const restore = `restore it from your copy of ${LAYOUT.secrets}/`;
   let content = draft.read(LAYOUT.caKey);
@@ -78,8 +81,8 @@ export async function authorityOf({ description, draft, now }: Issuing, locked: 
 
 /** Adds the key of a node to the draft, with its certificate or a request for one. */
 export async function certify(
-  issuing: Issuing,
-  authority: Authority,
+  issuing: IssueContext,
+  authority: DeploymentCa,
   site: Site,
   host: string,
 ): Promise<void> {
@@ -110,8 +113,8 @@ export async function certify(
 }
 
 async function issue(
-  { description, draft, now, renewsAll }: Issuing,
-  ca: GeneratedAuthority,
+  { description, draft, now, renewsAll }: IssueContext,
+  ca: GeneratedCa,
   holder: Holder,
 ): Promise<void> {
   const { key, names, path } = holder;
@@ -132,7 +135,11 @@ async function issue(
   draft.want(path, pemOf('CERTIFICATE', certificate), 'derived', reason);
 }
 
-async function takeSigned({ draft, now, renewsAll }: Issuing, bundle: string, holder: Holder): Promise<void> {
+async function takeSigned(
+  { draft, now, renewsAll }: IssueContext,
+  bundle: string,
+  holder: Holder,
+): Promise<void> {
   const { host, key, names, path } = holder;
   const installed = draft.read(path);
   const signed = draft.read(LAYOUT.signed(host));
@@ -146,7 +153,8 @@ async function takeSigned({ draft, now, renewsAll }: Issuing, bundle: string, ho
       `The certificate of ${host} is valid until ${lastDay(leaf)}. Save its successor as ${LAYOUT.signed(host)}.`,
     );
   } else {
-    // One that an earlier run took may have expired or lack a new name. Refusing it would withhold the next request.
+    // A certificate that an earlier run accepted may have expired or lack a new name. Refusing it would withhold the next
+    // request.
     const [taken] = certificatesIn(installed);
     const wasTaken = certificatesIn(signed).some(({ raw }) => taken?.raw.equals(raw));
     if (signed !== undefined && !wasTaken)
@@ -164,7 +172,7 @@ async function takeSigned({ draft, now, renewsAll }: Issuing, bundle: string, ho
     );
 }
 
-/** Each signature differs, so a request that is still right is kept. */
+/** Adds a certificate signing request to the draft. Each signature differs, so a request that is still correct is kept. */
 async function request(draft: Draft, holder: Holder): Promise<void> {
   const path = LAYOUT.request(holder.host);
   const subject = subjectOf(holder);
@@ -196,7 +204,7 @@ function subjectOf({ host, names, key }: Holder) {
   } as const;
 }
 
-/** In the last third of its validity, as ACME clients renew. */
+/** Whether a certificate is due for renewal: in the last third of its validity, as with ACME clients. */
 function isDue({ validFromDate, validToDate }: X509Certificate, now: number): boolean {
   return validToDate.getTime() - now < (validToDate.getTime() - validFromDate.getTime()) / 3;
 }

@@ -23,7 +23,7 @@ const LINE_END_RULES = [
   LAYOUT.lock,
 ].map((pattern) => `/${pattern} -text`);
 
-/** In the order in which they are safe to apply: keys come before what depends on them. */
+/** Lists the changes in an order that is safe to apply: keys come before what depends on them. */
 export function changesOf(draft: Draft, generated: Lock['files'], overwrites: boolean): readonly Change[] {
   const paths = [...new Set([...draft.files.keys(), ...Object.keys(generated)])];
   const rank = (path: string) => (draft.files.get(path)?.kind === 'key' ? 0 : isSecret(path) ? 1 : 2);
@@ -38,7 +38,7 @@ export function changesOf(draft: Draft, generated: Lock['files'], overwrites: bo
   ];
 }
 
-/** Without a diff. */
+/** The change that replaces a file, without a diff. */
 export function replacement(draft: Draft, path: string, content: Buffer, reason = ''): readonly Change[] {
   const found = draft.read(path);
   return found?.equals(content)
@@ -88,7 +88,7 @@ function changedLines(before: Buffer, after: Buffer): readonly string[] {
     .map(({ kind, line }) => `${kind === 'gone' ? '-' : '+'} ${line}`);
 }
 
-/** The directory may be a repository with rules of its own. */
+/** Adds missing rules to a git file. The directory may be a repository with rules of its own. */
 function withRules(draft: Draft, path: string, rules: readonly string[], reason: string): readonly Change[] {
   const before = String(draft.read(path) ?? '');
   const added = rules.filter((rule) => !before.split(/\r?\n/).includes(rule)).map((rule) => `${rule}\n`);
@@ -96,7 +96,7 @@ function withRules(draft: Draft, path: string, rules: readonly string[], reason:
   return replacement(draft, path, Buffer.from(before.replace(/(?<=.)$/, '\n') + added.join('')), reason);
 }
 
-/** A restored copy of the secrets often has wider modes. */
+/** Restricts the modes of the secrets, because a restored copy often has wider ones. */
 function protectSecrets({ files, folder }: Draft): readonly Change[] {
   const withParents = (path: string): string[] => (path === '.' ? [] : [...withParents(dirname(path)), path]);
   return [...new Set([...files.keys()].filter(isSecret).flatMap(withParents))]

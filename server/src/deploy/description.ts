@@ -14,7 +14,7 @@ export type Description = {
   readonly publicAddr: string;
   /** IP addresses and CIDR ranges. */
   readonly loadBalancers: readonly string[];
-  /** What its author should check. */
+  /** Warnings for the description's author. */
   readonly notes: readonly string[];
   /** The first one is the first primary. */
   readonly sites: readonly [Site, Site];
@@ -29,7 +29,7 @@ export type Description = {
   };
   /** The `file_path` of each audit device. */
   readonly auditFiles: readonly string[];
-  /** Origins. */
+  /** The origins of the Alertmanagers. */
   readonly alertmanagers: readonly string[];
   readonly keyShares: number;
   readonly keyThreshold: number;
@@ -71,7 +71,7 @@ export function publicHost({ publicAddr }: Description): string {
   return hostOf(publicAddr) ?? '';
 }
 
-/** Of a PostgreSQL witness. As in libpq, only its owner may have access to it. */
+/** The password file of a PostgreSQL witness. As in libpq, only its owner may have access to it. */
 export function passwordFileOf({ witness }: Description): string | undefined {
   return witness?.value.type === 'postgresql' ? witness.value.address.passwordFile : undefined;
 }

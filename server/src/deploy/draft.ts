@@ -1,4 +1,4 @@
-/** The files that a run of the generator wants, beside those that the directory has. Nothing is written here. */
+/** The files that a run of the generator intends to write, beside those that the directory has. Nothing is written here. */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { LAYOUT } from './layout.ts';
  * A `key` is written once, and never replaced or removed. An `adopted` file has the content that was found, if any. A `derived`
  * one follows from the description and the keys.
  */
-export type Wanted = {
+export type DraftFile = {
   readonly content: Buffer;
   readonly kind: 'key' | 'adopted' | 'derived';
   readonly reason: string;
@@ -18,7 +18,7 @@ export type Wanted = {
 
 export class Draft {
   readonly folder: string;
-  readonly files = new Map<string, Wanted>();
+  readonly files = new Map<string, DraftFile>();
   readonly findings = new Findings();
   /** What the operator has to know or do. */
   readonly notes: string[] = [];
@@ -38,7 +38,7 @@ export class Draft {
     return existsSync(join(this.folder, path));
   }
 
-  /** Undefined only if the file does not exist: an unreadable key must not count as a missing one. */
+  /** Reads an existing file. Returns undefined only if it does not exist: an unreadable key must not count as a missing one. */
   read(path: string): Buffer | undefined {
     try {
       return readFileSync(join(this.folder, path));
@@ -48,7 +48,7 @@ export class Draft {
     }
   }
 
-  want(path: string, content: string | Buffer, kind: Wanted['kind'] = 'derived', reason = ''): void {
+  want(path: string, content: string | Buffer, kind: DraftFile['kind'] = 'derived', reason = ''): void {
     this.files.set(path, { content: Buffer.from(content), kind, reason });
   }
 

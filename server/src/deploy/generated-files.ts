@@ -1,4 +1,4 @@
-/** What a description and its directory say that the hosts should have, for the doctor. Nothing is written. */
+/** Lists the files that each host should have according to a description and its directory, for the doctor. Nothing is written. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Generated } from '@holdfast/api/doctor/files';

@@ -29,7 +29,7 @@ export function nameOf(item: HclItem): string {
   return item.keys[0]?.text ?? '';
 }
 
-/** In any spelling that the server accepts. */
+/** Whether an item has one of `names`, in any spelling that the server accepts. */
 export function isNamed(item: HclItem, ...names: readonly string[]): boolean {
   return names.map(folded).includes(folded(nameOf(item)));
 }
@@ -93,7 +93,7 @@ function valueText(value: HclValue): string {
   }
 }
 
-/** HCL reads no escapes after a dollar sign and a brace, and Helm would run what follows two braces. */
+/** Quotes a string. HCL reads no escapes after a dollar sign and a brace, and Helm would evaluate what follows two braces. */
 function quoted(text: string): string {
   return JSON.stringify(text).replace(/(?<=[${])\{/g, '\\u007b');
 }

@@ -16,7 +16,7 @@ import { readLock } from './lock.ts';
 /** Helm and kubectl read YAML 1.1, in which more words need quotes. */
 const YAML = { version: '1.1' } as const;
 
-/** Of the audit log's own volume. */
+/** The audit log's size limit, as a percentage of its own volume. */
 const AUDIT_PERCENT = 80;
 
 const LOAD_BALANCER = {
@@ -80,7 +80,7 @@ export function draftHelmFiles(
   draft.want(valuesPath, GENERATED_NOTICE + values.toString({ lineWidth: 0, blockQuote: 'literal' }));
 }
 
-/** It has the name, ports and selector of the chart's service. */
+/** The load balancer service of a site. It has the name, ports and selector of the chart's service. */
 function activeService(namespace: string): object {
   const labels = {
     'app.kubernetes.io/name': 'vault',

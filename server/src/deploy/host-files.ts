@@ -6,7 +6,7 @@ import { type Description, directoryOf, passwordFileOf, type Site } from './desc
 import { isNamed } from './hcl-items.ts';
 import { GENERATED_NOTICE, INSTALLED, NODE_FILES } from './layout.ts';
 
-/** Of the file system, which may also have the data and the journal. */
+/** The audit log's size limit, as a percentage of its file system, which may also hold the data and the journal. */
 const AUDIT_PERCENT = 25;
 
 /** An audit entry has a request of up to 32 MiB, whose hashed values can be longer than they were. */
@@ -25,7 +25,7 @@ function installing(name: keyof typeof INSTALLED, command?: string): string {
   return `if ! cmp -s ${name} ${INSTALLED[name]}; then\n  install -D -m 0644 ${name} ${INSTALLED[name]}${then}\nfi`;
 }
 
-/** `installed` names the files that the server reads from its configuration directory. */
+/** Generates the files for a host. `installed` names the files that the server reads from its configuration directory. */
 export function hostFiles(
   description: Description,
   site: Site,

@@ -5,7 +5,7 @@ import { folded } from '../config/block-reader.ts';
 import { type Findings, placeOf, placeText } from '../config/place.ts';
 import { itemsOf, nameOf, positionOf } from './hcl-items.ts';
 
-/** Of folded names, which include those of a hook's headers and variables. */
+/** Matches the folded names of secret settings, including a hook's headers and variables. */
 const SECRET_NAME =
   /(?:token|secret|password|passphrase|authorization|cookie|(?:secret|secretaccess|current|previous|api)key|^pin)$/;
 /** Any header of a hook may be a credential, except these. */
@@ -80,7 +80,7 @@ function doubtful(items: readonly HclItem[], parent = ''): readonly { item: HclI
   });
 }
 
-/** `label` is the variable or flag that it is the value of. */
+/** Whether `text` looks like a credential. `label` is the variable or flag that it is the value of. */
 function mayBeCredential(text: string, label: string, isIdentifier: boolean): boolean {
   if (text === '' || REFERENCE.test(text) || /^\/\S*$/.test(text)) return false;
   const announces = (name: string) => CREDENTIAL_WORD.test(name) || CREDENTIAL_FLAG.test(name);
@@ -91,7 +91,7 @@ function mayBeCredential(text: string, label: string, isIdentifier: boolean): bo
   return names.some(announces) || GENERATED_TEXT.test(rest);
 }
 
-/** No message repeats the value. */
+/** Reports each secret that is written inline. No message repeats the value. */
 export function refuseInlineSecrets(
   file: string,
   items: readonly HclItem[],

@@ -9,7 +9,7 @@ import type { FileState, NodeFiles } from '@holdfast/api/doctor/report';
 import type { ServerConfig } from '../config/server-config.ts';
 import { GENERATED_NOTICE, INSTALLED, NODE_FILES } from './layout.ts';
 
-/** With the path to which `install.sh` copies each, if any. */
+/** The reported files, each with the path to which `install.sh` copies it, if any. */
 const REPORTED: Readonly<Record<string, string | undefined>> = {
   [NODE_FILES.config]: undefined,
   [NODE_FILES.certificate]: undefined,
@@ -25,8 +25,8 @@ const READ_AT_START: readonly string[] = [NODE_FILES.unit, NODE_FILES.ca];
 const FILE_BYTES_MAX = 1024 * 1024;
 
 /**
- * Call it at the start, whose files it remembers: a copy rewrites an unchanged file too, so a file's time says nothing.
- * `root` is the root directory of the host.
+ * Returns the function that reports the files. Call it at startup, because it records their content then: a copy rewrites an
+ * unchanged file too, so modification times prove nothing. `root` is the root directory of the host.
  */
 export function installedFiles(
   { sources: [source = ''], listeners }: Pick<ServerConfig, 'sources' | 'listeners'>,

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 export const SECRET_FILE_MODE = 0o600;
 export const SECRET_FOLDER_MODE = 0o700;
 
-/** In a node's configuration directory. */
+/** The file names in a node's configuration directory. */
 export const NODE_FILES = {
   config: 'holdfast.hcl',
   certificate: 'tls.pem',
@@ -29,7 +29,7 @@ export const INSTALLED = {
   [NODE_FILES.rsyslog]: '/etc/rsyslog.d/49-holdfast.conf',
 } as const;
 
-/** What the Helm chart and our values for it fix. */
+/** Names that are fixed by the Helm chart and by our values for it. */
 export const HELM = {
   release: 'vault',
   pods: 'app.kubernetes.io/instance=vault,component=server',

@@ -1,6 +1,7 @@
 /**
- * What earlier runs generated, by which a later one recognizes foreign keys, hand edits and changes that would lock the data away.
- * The lock file is public. A checksum would give away a short secret such as a PIN, so those of `secrets/` are kept there.
+ * The lock file records what earlier runs generated, so that a later run recognizes foreign keys, hand edits and changes that
+ * would make the data unreadable. The lock file is public. A checksum would give away a short secret such as a PIN, so those of
+ * `secrets/` are kept there.
  */
 import { isObject } from '@holdfast/api/values';
 import type { Description, Site } from './description.ts';
@@ -10,7 +11,7 @@ import { isSecret, LAYOUT } from './layout.ts';
 export type LockedSite = {
   readonly name: string;
   readonly hosts: readonly string[];
-  /** Those that were described before, the newest first. A rebuild checks that none still runs. */
+  /** The hosts of earlier descriptions, newest first. A rebuild checks that none still runs. */
   readonly formerHosts?: readonly string[];
   readonly seals: readonly string[];
   /** The ID of the generated seal key, or ''. */

@@ -6,12 +6,12 @@ import { isIP } from 'node:net';
 import { normalize } from 'node:path';
 import type { Findings, Placed } from '../config/place.ts';
 
-/** `parse` returns the one spelling of a valid text. */
-export type Kind = { readonly wanted: string; parse(text: string): string | undefined };
+/** A kind of name. `wanted` describes it for error messages, and `parse` returns the canonical spelling of a valid text. */
+export type NameKind = { readonly wanted: string; parse(text: string): string | undefined };
 
 const DNS_NAME = /^(?=.{1,240}$)(?:[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?(?:\.(?!$)|$))+$/;
 
-export const HOST: Kind = {
+export const HOST: NameKind = {
   wanted: 'a DNS name or an IP address, without scheme or port',
   parse(text) {
     const host = text.toLowerCase().replace(/\.$/, '');
@@ -24,12 +24,12 @@ export const HOST: Kind = {
   },
 };
 
-export const IP_ADDRESS: Kind = {
+export const IP_ADDRESS: NameKind = {
   wanted: 'an IP address',
   parse: (text) => (isIP(text) === 0 || text.includes('%') ? undefined : text),
 };
 
-export const PROXY_RANGE: Kind = {
+export const PROXY_RANGE: NameKind = {
   wanted: 'an IP address, or a CIDR range no wider than /16 (IPv6: /48), because it may speak for any client',
   parse(text) {
     const [, address = '', bits] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
@@ -39,7 +39,7 @@ export const PROXY_RANGE: Kind = {
   },
 };
 
-export const ORIGIN: Kind = {
+export const ORIGIN: NameKind = {
   wanted: 'an https URL without a path, such as "https://vault.example.com:8200"',
   parse(text) {
     const url = /^https:\/\/[^/\\@?#\s]+\/?$/i.test(text) ? URL.parse(text) : null;
@@ -48,7 +48,7 @@ export const ORIGIN: Kind = {
   },
 };
 
-export const ALERTMANAGER: Kind = {
+export const ALERTMANAGER: NameKind = {
   wanted: 'a URL without a path, such as "https://alerts.example.com:9093"',
   parse: (text) => ORIGIN.parse(text.replace(/^http:/i, 'https:')) && new URL(text).origin,
 };
@@ -67,27 +67,27 @@ export const IMAGE = matching(
   'an image with its tag, such as "registry.example.com/holdfast:1.0"',
 );
 
-export const PATH: Kind = {
+export const PATH: NameKind = {
   wanted: 'an absolute path of letters, digits, ".", "_", "+" and "-"',
   parse: (text) =>
     /^(?:\/[\w.+-]+)+\/?$/.test(text) && normalize(text) === text ? text.replace(/\/$/, '') : undefined,
 };
 
-export const HOST_PATH: Kind = {
+export const HOST_PATH: NameKind = {
   wanted: `${PATH.wanted}, which may contain {host}`,
   parse: (text) => PATH.parse(text.replaceAll('{host}', 'host')) && text.replace(/\/$/, ''),
 };
 
-export const AUDIT_PATH: Kind = {
+export const AUDIT_PATH: NameKind = {
   wanted: `"stdout" or ${PATH.wanted}`,
   parse: (text) => (text === 'stdout' ? text : PATH.parse(text)),
 };
 
-/** Undefined when nothing is given, and after a problem. */
+/** Validates a value. Returns undefined if none is given, or after reporting a problem. */
 export function checked(
   what: string,
   given: Placed<string> | undefined,
-  kind: Kind,
+  kind: NameKind,
   findings: Findings,
 ): string | undefined {
   if (given === undefined) return undefined;
@@ -97,7 +97,7 @@ export function checked(
   return value;
 }
 
-/** Without the brackets of an IPv6 address. */
+/** The host of a URL, without the brackets of an IPv6 address. */
 export function hostOf(url: string): string | undefined {
   return URL.parse(url)?.hostname.replace(/^\[|\]$/g, '');
 }
@@ -106,6 +106,6 @@ export function isWithin(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }
 
-function matching(pattern: RegExp, wanted: string): Kind {
+function matching(pattern: RegExp, wanted: string): NameKind {
   return { wanted, parse: (text) => (pattern.test(text) ? text : undefined) };
 }

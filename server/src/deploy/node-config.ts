@@ -19,11 +19,14 @@ import {
 import { HELM, NODE_FILES } from './layout.ts';
 import { usesGeneratedKey } from './seal-keys.ts';
 
-/** What the loader says of a file or variable that only the host has. */
+/** Matches the loader's errors about a file or variable that exists only on the host. */
 const ONLY_ON_THE_HOST =
   /\b(?:ENOENT|EACCES)\b|refers to the variable \w+, which is not set|"plugin_directory" .* does not exist/;
 
-/** `keyId` is that of the site's generated seal key. What the server's loader objects to goes to `findings`. */
+/**
+ * Generates a node's configuration. `keyId` is the ID of the site's generated seal key. Errors from the server's loader go to
+ * `findings`.
+ */
 export function nodeConfig(
   description: Description,
   site: Site,

@@ -13,7 +13,7 @@ import {
 import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { certificatesIn } from './certificate-check.ts';
-import { authorityOf, certify } from './certificates.ts';
+import { certify, deploymentCaOf } from './certificates.ts';
 import { type Change, changesOf, replacement } from './changes.ts';
 import { type Description, directoryOf, type Site } from './description.ts';
 import { checksum, Draft } from './draft.ts';
@@ -38,13 +38,13 @@ export type Options = {
 
 export type Plan = Pick<Draft, 'isNew' | 'notes' | 'unsigned'> & { readonly changes: readonly Change[] };
 
-/** As a Kubernetes secret. */
+/** The size limit of a Kubernetes secret. */
 const FILE_BYTES_MAX = 1024 * 1024;
 
-/** Of a site: twice its largest size. */
+/** Former hosts to remember per site: twice the size of the largest site. */
 const FORMER_HOSTS_MAX = 14;
 
-/** Throws ConfigError. */
+/** Plans the changes to `folder`. Throws ConfigError. */
 export async function planFiles(description: Description, folder: string, options: Options): Promise<Plan> {
   const draft = new Draft(folder);
   const lock = readLock(draft);
@@ -58,7 +58,7 @@ export async function planFiles(description: Description, folder: string, option
 
   draft.notes.push(...description.notes, ...regionNotes(description));
   const issuing = { ...options, description, draft };
-  const authority = await authorityOf(issuing, lock?.ca ?? '');
+  const authority = await deploymentCaOf(issuing, lock?.ca ?? '');
   const sites = description.sites.map((site, at) => draftSite(description, site, lock?.sites[at], draft));
   for (const [at, site] of description.sites.entries())
     guardSuppliedKeys(site, lock?.sites[at]?.hosts ?? site.hosts, options.changesSeal, draft);
@@ -142,7 +142,7 @@ function draftSite(
   };
 }
 
-/** Those of `files`, by name. All count as secrets. */
+/** Reads the site's `files`, by name. All count as secrets. */
 function suppliedFiles(site: Site, { findings, folder, notes }: Draft): Map<string, Buffer> {
   const files = new Map<string, Buffer>();
   for (const { value: path, place } of site.files) {

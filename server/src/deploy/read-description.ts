@@ -43,11 +43,11 @@ class StrictFindings extends Findings {
   }
 }
 
-/** Throws ConfigError with every mistake and its place. */
+/** Reads and validates a description. Throws ConfigError with every mistake and its position. */
 export function readDescription(file: string): Description {
   const findings = new StrictFindings();
   const root = treeOf(file, findings);
-  // First and alone, because other messages quote values.
+  // Check this first and stop on failure, because other messages quote values.
   refuseInlineSecrets(file, root?.items ?? [], findings);
   findings.stopOnProblems();
   const read = root && readTop(new BlockReader(file, root, '', findings));
@@ -237,14 +237,14 @@ function need(reader: BlockReader, place: Place, name: string, meaning: string):
   if (reader.plain(name) === undefined) reader.findings.problem(place, `"${name}" is required: ${meaning}`);
 }
 
-function one(reader: BlockReader, name: string, kind: names.Kind): string | undefined {
+function one(reader: BlockReader, name: string, kind: names.NameKind): string | undefined {
   return names.checked(`"${name}"`, reader.string(name), kind, reader.findings);
 }
 
 function several(
   reader: BlockReader,
   name: string,
-  kind: names.Kind,
+  kind: names.NameKind,
   countMin: 0 | 1,
 ): readonly string[] | undefined {
   const list = reader.list(name);

@@ -23,7 +23,7 @@ const SEAL_ADDRESSES = ['address', 'endpoint', 'authority_host'];
 const SYSTEM_DIRECTORY =
   /^\/(?:bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr(?:\/local)?(?:\/(?:bin|etc|lib))?|var(?:\/(?:backups|lib|log|tmp))?)?$/;
 
-/** By ProtectHome, PrivateTmp and PrivateDevices. */
+/** Directories that the unit hides with ProtectHome, PrivateTmp and PrivateDevices. */
 const HIDDEN_BY_UNIT = ['/dev', '/home', '/root', '/run/user', '/tmp', '/var/tmp'];
 
 const NOT_IN_CONFIG: readonly (readonly [names: readonly string[], why: string])[] = [
@@ -44,7 +44,7 @@ const NOT_IN_LISTENER: typeof NOT_IN_CONFIG = [
   ],
 ];
 
-/** `at` is the place of a setting of the top level. */
+/** Runs the checks. `at` returns the position of a top-level setting. */
 export function checkSafety(description: Description, at: (name: string) => Place, findings: Findings): void {
   const { sites, loadBalancers } = description;
   const [first, second] = sites;
@@ -94,7 +94,10 @@ export function checkSafety(description: Description, at: (name: string) => Plac
     );
 }
 
-/** What is probably a mistake. The description does not say where a site is, but the region of its key suggests it. */
+/**
+ * Warns about regions that are probably a mistake. The description does not say where a site is, but the region of its key
+ * suggests it.
+ */
 export function regionNotes({ sites, witness, backup }: Description): readonly string[] {
   const regions = sites.map(({ seals }) =>
     seals.length === 1 ? seals[0]?.values.get('region')?.value : undefined,

@@ -17,7 +17,7 @@ export function usesGeneratedKey({ type, values }: SealStanza): boolean {
   return type === 'static' && !values.has('current_key') && !values.has('current_key_id');
 }
 
-/** `lockedId` is that of the last run, or ''. Throws ConfigError. */
+/** Loads or generates a site's seal key. `lockedId` is the key ID of the last run, or ''. Throws ConfigError. */
 export function sealKeyOf(site: Site, lockedId: string, draft: Draft): SealKey | undefined {
   if (!site.seals.some(usesGeneratedKey)) return undefined;
   const path = LAYOUT.sealKey(site.name);

@@ -3,15 +3,15 @@ import { mkdtempDisposableSync, readdirSync, readFileSync, statSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { writeWhole } from './write-file.ts';
+import { writeAtomically } from './write-file.ts';
 
 test('a secret is private, and its next write removes what a killed run has left', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-write-'));
   const target = join(folder.path, 'secrets', 'state');
-  writeWhole(target, 'first', { secret: true, locked: true });
+  writeAtomically(target, 'first', { secret: true, locked: true });
   writeFileSync(`${target}~`, 'root token', { mode: 0o644 });
-  writeWhole(target, 'second', { secret: true, locked: true });
-  assert.throws(() => writeWhole(target, 'third', { secret: true, exclusive: true }), /EEXIST/);
+  writeAtomically(target, 'second', { secret: true, locked: true });
+  assert.throws(() => writeAtomically(target, 'third', { secret: true, exclusive: true }), /EEXIST/);
   assert.deepEqual(readdirSync(dirname(target)), ['state']);
   assert.equal(readFileSync(target, 'utf8'), 'second');
   assert.deepEqual(

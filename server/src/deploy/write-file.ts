@@ -1,6 +1,6 @@
 /**
- * Writes a file of a deployment, whole or not at all. A secret is private from its first byte, and on disk when the call returns.
- * It is synchronous, so that two writes of one process never overlap.
+ * Writes a file of a deployment atomically. A secret is private from its first byte, and on disk when the call returns. It is
+ * synchronous, so that two writes of one process never overlap.
  */
 import { randomUUID } from 'node:crypto';
 import { closeSync, fsyncSync, linkSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,8 +16,8 @@ export type WriteOptions = {
   readonly locked?: boolean;
 };
 
-/** Throws the error of the file system. */
-export function writeWhole(
+/** Writes `target` atomically. Throws the file system's error. */
+export function writeAtomically(
   target: string,
   content: string | Uint8Array,
   { secret, exclusive, locked }: WriteOptions,

@@ -14,7 +14,7 @@ export type DevCertificates = {
 
 const DAY_MS = 86_400_000;
 
-/** Makes an authority and a certificate for this machine in `folder` (a new temporary one when undefined), under Vault's file names. */
+/** Generates a CA and a certificate for this machine in `folder` (a new temporary one when undefined), under Vault's file names. */
 export async function makeDevCertificates(
   folder: string | undefined,
   names: readonly string[],

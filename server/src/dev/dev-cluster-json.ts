@@ -8,7 +8,7 @@ export type DevCluster = {
   readonly rootToken: string;
 };
 
-/** Only for its owner, for it holds the root token. Throws when it cannot be written. */
+/** Writes the file, readable only by its owner because it holds the root token. Throws if it cannot be written. */
 export function writeDevCluster(path: string, { apiAddress, caFile, rootToken }: DevCluster): void {
   const cluster = { nodes: [{ api_address: apiAddress }], ca_cert_path: caFile ?? '', root_token: rootToken };
   writeFileSync(path, `${JSON.stringify(cluster)}\n`, { mode: 0o600 });

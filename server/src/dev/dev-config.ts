@@ -1,4 +1,4 @@
-/** The settings of dev mode, which those of configuration files come after. */
+/** The settings of dev mode. Configuration files override them. */
 import type { DevArguments } from '../arguments.ts';
 import type { ConfigText } from '../config/load.ts';
 
@@ -6,7 +6,7 @@ export const DEV_ADDRESS = '127.0.0.1:8200';
 
 export type DevTlsPaths = { readonly certFile: string; readonly keyFile: string };
 
-/** In memory, one listener, the web interface on, raw storage readable. */
+/** In-memory storage, one listener, the web UI enabled, and raw storage readable. */
 export function devSettings(dev: DevArguments, tls: DevTlsPaths | undefined): ConfigText {
   const address = dev.listenAddress ?? DEV_ADDRESS;
   const source = {

@@ -18,7 +18,7 @@ export type DevVault = {
 
 export type DevSecrets = { readonly unsealKey: string; readonly rootToken: string };
 
-/** Throws Error with the server's own text when a step is refused. */
+/** Initializes and unseals the server. Throws Error with the server's own text when a step is refused. */
 export async function startDev(
   vault: DevVault,
   options: { readonly rootTokenId: string | undefined; readonly kv: 'none' | '1' | '2' },
@@ -56,7 +56,10 @@ export async function startDev(
   return { unsealKey, rootToken };
 }
 
-/** A file that is no plugin is skipped with a warning. The configuration has warned of a missing directory. */
+/**
+ * Registers the plugins in `directory`. A file that is not a plugin is skipped with a warning. The configuration has already
+ * warned about a missing directory.
+ */
 export async function registerDevPlugins(
   vault: DevVault,
   token: string,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 export function storeDevToken(home: string, token: string): void {
   const path = join(home, '.vault-token');
   const temporary = `${path}.tmp`;
-  // A new file renamed over the old one: right mode, never half a token.
+  // Rename a new file over the old one, so that it has the right mode and never holds a partial token.
   rmSync(temporary, { force: true });
   writeFileSync(temporary, token, { mode: 0o600, flag: 'wx' });
   renameSync(temporary, path);

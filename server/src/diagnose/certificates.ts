@@ -18,7 +18,7 @@ export function checkListenerTls(check: Check, { listeners, apiAddr }: ServerCon
       if (endpoint.type === 'tcp') check.warn(`listener ${address}: TLS is disabled`);
       continue;
     }
-    // As of 1970 it says nothing about the expiry, which follows for the whole chain.
+    // Load with the time 0, so that expiry is not reported here. It is checked below for the whole chain.
     for (const warning of loadTls(tls, 0).warnings) check.warn(warning);
     leaves.push(...checkChain(check, tls.certFile).slice(0, 1));
     if (tls.clientCaFile !== undefined) checkBundle(check, tls.clientCaFile);
@@ -64,7 +64,7 @@ function checkChain(check: Check, file: string): readonly X509Certificate[] {
   return chain;
 }
 
-/** One valid CA may be all that is needed. */
+/** Checks a CA bundle, in which one valid CA may be enough. */
 function checkBundle(check: Check, file: string): void {
   const authorities = certificatesIn(file);
   for (const authority of authorities) {

@@ -21,7 +21,7 @@ export type CheckOptions = {
   began(name: string): void;
 };
 
-/** Above the deadlines of the clients that a check uses, whose own messages say more. */
+/** The deadline of a check. It is longer than those of the clients that a check uses, whose errors are more informative. */
 const CHECK_MS_MAX = 120_000;
 
 export class Check {
@@ -34,7 +34,7 @@ export class Check {
   #status: Exclude<Status, 'warn'> = 'ok';
   #ended: number | undefined;
 
-  /** For the server's own code: what it would log as a warning is a warning of this check. */
+  /** A log for the server's own code. Its warnings become warnings of this check. */
   readonly log: Log = this.logAs((text) => text);
 
   constructor(name: string, options: CheckOptions) {
@@ -71,7 +71,7 @@ export class Check {
     this.note(reason);
   }
 
-  /** Undefined if the child was skipped, or has failed by throwing. */
+  /** Runs a child check. Returns undefined if it was skipped, or failed by throwing. */
   async child<T>(name: string, work: (check: Check) => T | Promise<T>): Promise<T | undefined> {
     const check = new Check(name, this.#options);
     this.#children.push(check);

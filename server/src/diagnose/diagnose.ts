@@ -114,7 +114,7 @@ function parse(check: Check, paths: readonly string[], environment: Environment)
   }
 }
 
-/** What only a start looks at. The files of listeners have their own check, which can be skipped. */
+/** Checks the files that only a start opens. The files of listeners have their own check, which can be skipped. */
 async function checkFiles(
   check: Check,
   config: ServerConfig,

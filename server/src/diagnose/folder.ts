@@ -21,11 +21,11 @@ export async function mustBeWritable(path: string, kind: 'file' | 'directory'): 
     const nearest = await nearestExisting(path);
     // Opening a file creates the target of a symbolic link, but not its directory.
     if (kind === 'file' && nearest === path && !(await exists(path)))
-      return await mustTakeEntries(dirname(resolve(dirname(path), await readlink(path))));
+      return await mustAcceptNewFiles(dirname(resolve(dirname(path), await readlink(path))));
     const needed = nearest === path ? kind : 'directory';
     if ((await stat(nearest)).isDirectory() !== (needed === 'directory'))
       throw new Fault(`${nearest} is not a ${needed}`);
-    await (nearest === path ? access(path, constants.W_OK) : mustTakeEntries(nearest));
+    await (nearest === path ? access(path, constants.W_OK) : mustAcceptNewFiles(nearest));
   } catch (error) {
     throw new Fault(`cannot write ${path}: ${messageOf(error)}`);
   }
@@ -52,8 +52,8 @@ export async function checkDisk(check: Check, path: string): Promise<void> {
   else check.note(usage);
 }
 
-/** Permissions do not show a file system that takes no new files. */
-async function mustTakeEntries(folder: string): Promise<void> {
+/** Rejects if the file system accepts no new files, which permissions do not show. */
+async function mustAcceptNewFiles(folder: string): Promise<void> {
   await rmdir(await mkdtemp(join(folder, '.holdfast-diagnose-')));
 }
 
@@ -62,7 +62,7 @@ async function nearestExisting(path: string): Promise<string> {
   return (await lstat(path).catch(() => exists(path))) ? path : nearestExisting(dirname(resolve(path)));
 }
 
-/** A start as root leaves files that the server's user cannot open. The running server deletes files meanwhile. */
+/** Rejects if the server's user cannot open a file, as after a start as root. The running server may delete files meanwhile. */
 async function mustBeUsable(path: string, isFolder = true): Promise<void> {
   try {
     await access(path, constants.R_OK | constants.W_OK);

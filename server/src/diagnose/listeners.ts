@@ -15,13 +15,13 @@ import { codeOf } from '../storage/level-files.ts';
 import { checkListenerTls } from './certificates.ts';
 import type { Check } from './check.ts';
 
-/** The names under which a server shows itself. */
+/** The process names of a running server. */
 const SERVER_NAMES: readonly string[] = ['holdfast', 'vault'];
 
 export async function checkListeners(parent: Check, config: ServerConfig): Promise<void> {
   await parent.child('Check Listener TLS', (check) => checkListenerTls(check, config));
   await parent.child('Create Listeners', async (check) => {
-    // As in a start, all are open together: two names may stand for one address.
+    // As in a start, all are open together: two names may resolve to one address.
     using open = new DisposableStack();
     const newServer = () =>
       open.adopt(

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import type { Report } from '../raft/member/status.ts';
 import { Check } from './check.ts';
-import { judgeRestart, type Seen } from './quorum.ts';
+import { judgeRestart, type ObservedNode } from './quorum.ts';
 
 const store: StoreStatus = {
   state: 'complete',
@@ -13,7 +13,7 @@ const store: StoreStatus = {
   compacted: 0,
 };
 const voter = { id: 'n', isVoter: true };
-const node = (change: Partial<Report>, isSealed = false): Seen => ({
+const node = (change: Partial<Report>, isSealed = false): ObservedNode => ({
   ...voter,
   kind: 'report',
   isSealed,
@@ -28,10 +28,10 @@ const node = (change: Partial<Report>, isSealed = false): Seen => ({
 });
 const [fit, sealed] = [node({}), node({}, true)];
 const nonVoter = { ...fit, isVoter: false };
-const down: Seen = { ...voter, kind: 'unreachable', problem: 'refused' };
+const down: ObservedNode = { ...voter, kind: 'unreachable', problem: 'refused' };
 
 test('a restart passes only if the quorum stays, and another voter is known to be able to serve', () => {
-  const cases: readonly (readonly [Seen, readonly Seen[], RegExp])[] = [
+  const cases: readonly (readonly [ObservedNode, readonly ObservedNode[], RegExp])[] = [
     [fit, [fit, fit], /^ok/],
     [fit, [fit, sealed], /^warn.*is sealed/s],
     [fit, [sealed, sealed, nonVoter], /^fail.*no node that can serve/s],

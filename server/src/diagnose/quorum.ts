@@ -1,4 +1,7 @@
-/** Whether a Raft cluster serves while this node restarts. Nodes are asked at their cluster ports, so no listener setting matters. */
+/**
+ * Whether a Raft cluster serves while this node restarts. Nodes are queried at their cluster ports, so no listener setting
+ * matters.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { DEFAULT_SETTINGS } from '@holdfast/core/model/ha/autopilot-settings';
@@ -7,7 +10,7 @@ import { type NodeRecord, quorumOf, type Registry, votes } from '../raft/member/
 import { answerTo, type Inspected, statusConnection } from '../raft/member/status.ts';
 import type { Check } from './check.ts';
 
-export type Seen = { readonly id: string; readonly isVoter: boolean } & (
+export type ObservedNode = { readonly id: string; readonly isVoter: boolean } & (
   | Inspected
   | { readonly kind: 'unreachable'; readonly problem: string }
   | { readonly kind: 'silent' }
@@ -29,7 +32,7 @@ export async function checkQuorum(
   self: NodeRecord,
   multiplier: number,
 ): Promise<void> {
-  const ask = async (node: NodeRecord, attempt = 1): Promise<Seen> => {
+  const ask = async (node: NodeRecord, attempt = 1): Promise<ObservedNode> => {
     const seen = await inspect(dialler, node, multiplier);
     if (seen.kind !== 'report' || !seen.isVoter || takesPart(seen) || attempt === ATTEMPTS_MAX) return seen;
     await pause(RETRY_MS * multiplier);
@@ -42,7 +45,7 @@ export async function checkQuorum(
   judgeRestart(check, own, peers);
 }
 
-export function judgeRestart(check: Check, self: Seen, peers: readonly Seen[]): undefined {
+export function judgeRestart(check: Check, self: ObservedNode, peers: readonly ObservedNode[]): undefined {
   if (peers.some(({ kind }) => kind === 'caller-removed')) return check.fail(REMOVED);
   const newest = Math.max(
     ...[self, ...peers].map((node) => (node.kind === 'report' && node.report.store?.applied) || 0),
@@ -68,12 +71,12 @@ export function judgeRestart(check: Check, self: Seen, peers: readonly Seen[]): 
   else check.fail('a restart now would leave no node that can serve: unseal or repair another voter first');
 }
 
-/** A sealed node votes too. */
-function takesPart(node: Seen): boolean {
+/** Whether a node takes part in the quorum. A sealed node votes too. */
+function takesPart(node: ObservedNode): boolean {
   return node.kind === 'silent' || (node.kind === 'report' && node.report.raft !== undefined);
 }
 
-function fitnessOf(node: Seen, newest: number): Fitness {
+function fitnessOf(node: ObservedNode, newest: number): Fitness {
   const unfit = (reason: string): Fitness => ({ kind: 'unfit', reason });
   const unknown = (reason: string): Fitness => ({ kind: 'unknown', reason });
   if (node.kind === 'unreachable') return unfit(node.problem);
@@ -95,8 +98,8 @@ function fitnessOf(node: Seen, newest: number): Fitness {
     : { kind: 'fit' };
 }
 
-/** An ordinary status request would make the peer take this process for the node. */
-async function inspect(dialler: Dialler, node: NodeRecord, multiplier: number): Promise<Seen> {
+/** Queries a node's state. An ordinary status request would make the peer mistake this process for the node. */
+async function inspect(dialler: Dialler, node: NodeRecord, multiplier: number): Promise<ObservedNode> {
   const named = { id: node.id, isVoter: votes(node) };
   try {
     const { socket, pin } = await dialler.dial(node.address, 'status');

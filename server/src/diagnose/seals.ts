@@ -8,7 +8,7 @@ import type { SealsConfig } from '../config/seal-stanza.ts';
 import { KeyNotCreated } from '../seal/key-service.ts';
 import { Seals } from '../seal/seals.ts';
 import type { Check } from './check.ts';
-import type { Stored } from './storage.ts';
+import type { StoredSeals } from './storage.ts';
 
 /** The calls have their own deadline. */
 const { signal } = new AbortController();
@@ -16,7 +16,7 @@ const { signal } = new AbortController();
 export async function checkSeals(
   check: Check,
   config: SealsConfig,
-  stored: Stored | undefined,
+  stored: StoredSeals | undefined,
   env: Env,
 ): Promise<void> {
   const seals = new Seals(config, check.log, 'read-only');

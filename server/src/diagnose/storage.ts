@@ -47,7 +47,7 @@ import { checkDisk, checkPermissions } from './folder.ts';
 import { copyOfStore } from './store-copy.ts';
 
 /** `entries` is undefined in a storage that is not initialized. */
-export type Stored = { readonly entries: SealEntries | undefined };
+export type StoredSeals = { readonly entries: SealEntries | undefined };
 
 type Rows = Pick<StorageEngine, 'get'>;
 
@@ -56,7 +56,7 @@ export async function checkStorage(
   { storage }: ServerConfig,
   env: Env,
   checkNewNode: (check: Check) => void,
-): Promise<Stored | undefined> {
+): Promise<StoredSeals | undefined> {
   if (storage.kind === 'embedded') {
     await parent.child('Check Folder Permissions', (check) => checkPermissions(check, storage.path));
     await parent.child('Check Disk Usage', (check) => checkDisk(check, storage.path));
@@ -124,7 +124,7 @@ async function checkFolder(
   );
 }
 
-/** It changes `copy`, and only looks into `memberFolder`. */
+/** Opens the store as a start would. It modifies `copy`, and only reads `memberFolder`. */
 async function openAsStart(
   copy: string,
   memberFolder: string,

@@ -21,7 +21,7 @@ const BYTES_MAX = 128 * 1024 * 1024;
 const FREE_BYTES_MIN = 4 * BYTES_MAX;
 const ATTEMPTS_MAX = 3;
 
-/** Gives the reason if there can be none. A copy during which no file has changed is what a crash would have left. */
+/** Copies the store, or returns the reason why it cannot. A copy during which no file has changed is what a crash would have left. */
 export async function copyOfStore(path: string): Promise<StoreCopy | string> {
   const { bavail, bsize } = await statfs(tmpdir());
   if (bavail * bsize < FREE_BYTES_MIN) return `${tmpdir()} has no room for a copy`;

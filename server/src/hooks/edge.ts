@@ -24,7 +24,7 @@ export type ReloadableHookEdge = HookEdge & {
   reload(next: HookSettings): void;
 };
 
-/** Throws ConfigError for a secret or a TLS file that cannot be used. */
+/** Builds the hooks. Throws ConfigError for a secret or a TLS file that cannot be used. */
 export function hookEdge(env: Env, settings: HookSettings): ReloadableHookEdge {
   const build = ({ hooks = [], publicAddr }: HookSettings, occasion: Occasion): HookEdge => {
     for (const config of hooks) checkUsable(env, config, occasion);
@@ -40,7 +40,10 @@ export function hookEdge(env: Env, settings: HookSettings): ReloadableHookEdge {
   return edge;
 }
 
-/** Whoever could write to one of these through the API could change what the hook does. A script may be an argument. */
+/**
+ * The files that a hook depends on. A caller who could write to one through the API could change what the hook does. A script may
+ * be an argument.
+ */
 export function filesOfHook(config: HookConfig): readonly (string | undefined)[] {
   if (config.type === 'exec') return [config.program, ...config.args.filter(isFile)];
   const { secret, tls } = config;
@@ -91,7 +94,7 @@ function hookOf({ clock, timers }: Env, config: HookConfig): Hook {
 /** TLS is not verified: the request carries no secret, and its result can at most delay a hook. */
 function publicAddressAt(address: string): PublicAddress {
   let lookup: Promise<readonly string[]> | undefined;
-  // The usual resolver falls back on its last answer. A lookup that hangs holds a thread, so only one runs.
+  // The usual resolver falls back to its last result. A lookup that hangs holds a thread, so only one runs.
   const resolve: Resolve = (host) => {
     lookup ??= lookUp(host, 0).finally(() => {
       lookup = undefined;

@@ -12,7 +12,7 @@ import { tryCloseAllOnExec } from '../process/close-on-exec.ts';
 import { killGroup } from '../process/guard.ts';
 import { OUTPUT_BYTES_MAX, outputText } from './output.ts';
 
-/** Any other variable may hold a credential of the seal or the storage. */
+/** The variables that the program inherits. Any other may hold a credential of the seal or the storage. */
 const PASSED = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR'];
 /** A process that the program leaves in the background may keep its output open. */
 const DRAIN_MS_MAX = 200;

@@ -20,7 +20,7 @@ import { OUTPUT_BYTES_MAX, outputText } from './output.ts';
 
 const KEY_PREFIX = 'whsec_';
 
-/** The connection stays open until `signal` is aborted. */
+/** Posts one event. The connection stays open until `signal` is aborted. */
 export async function postEvent(
   config: HttpHookConfig,
   event: HookEvent,
@@ -53,7 +53,7 @@ export async function postEvent(
   }
 }
 
-/** Each attempt reads the files again, so that they can be rotated. Throws Error. */
+/** Reads the signing key and the TLS files. Each attempt reads the files again, so that they can be rotated. Throws Error. */
 export function readCredentials({ secret, tls }: HttpHookConfig): {
   readonly key: Buffer;
   readonly tls: Trust;

@@ -1,4 +1,4 @@
-/** A request of the API, from its body to its answer by this node or the active one. */
+/** Handles one API request, from reading its body to the response of this node or the active node. */
 
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';
@@ -32,7 +32,7 @@ import { runAtSuccessor } from './run-at-successor.ts';
 import { type Relayed, runRequest } from './run-request.ts';
 import { startingRefusal } from './starting.ts';
 
-/** Who sent the request, behind the proxies that are believed. */
+/** The sender of the request, as seen through trusted proxies. */
 export type Client = Peer & ClientAddress;
 
 export type ApiCall = {
@@ -52,10 +52,10 @@ export type Declined = {
 
 export type ApiCalls = (call: ApiCall) => Promise<HttpResult | Relayed | Declined>;
 
-/** It takes as long as the backup is large. */
+/** The restore endpoint, whose duration grows with the size of the backup. */
 const RESTORE = '/v1/sys/replication/dr/backup/restore';
-/** A body up to this size is read before it is sent on, so that a slow client holds no connection to the active node. */
-const HELD_BYTES_MAX = 256 * 1024;
+/** A body up to this size is read before it is forwarded, so that a slow client holds no connection to the active node. */
+const BUFFERED_BYTES_MAX = 256 * 1024;
 /** A body up to this size is parsed within a millisecond or two. */
 const SMALL_BODY_BYTES_MAX = 64 * 1024;
 
@@ -65,7 +65,7 @@ export function createApiCalls(deps: {
   readonly pace: () => Pace;
   readonly budget: Budget;
   readonly forwarder: Forwarder;
-  /** To the cluster that this one has handed over to. */
+  /** Forwards to the cluster that this one has switched over to. */
   readonly toSuccessor: Forwarder;
   readonly forwards: boolean;
   readonly isOnWorker: boolean;
@@ -92,7 +92,7 @@ export function createApiCalls(deps: {
       await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
-      // The kernel begins a turn of its own, which would add to the last one of the parser.
+      // Yield first: core's handler starts its own time slice, which would add to the parser's last one.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       // A self-initialization may have begun while the body arrived.
       if (deps.isStarting()) throw startingRefusal();
@@ -103,13 +103,13 @@ export function createApiCalls(deps: {
       if (target.path === RESTORE) return await handler.handle(parsed);
       const { handedOver } = call.way;
       const resumed = handedOver === undefined ? parsed : { ...parsed, id: handedOver.id, handedOver };
-      return await handleInTime(handler, resumed, rules.requestMsMax ?? deps.requestMsMax);
+      return await handleWithDeadline(handler, resumed, rules.requestMsMax ?? deps.requestMsMax);
     };
     const outgoing = async (isCurrent: Outgoing['isCurrent']): Promise<Outgoing> => {
       const isHeld = !ofAnySize && hasSmallBody(request);
       const way = { ...call.way, client: call.client, believed: call.client.forwarded, ...certificates };
       const origin = writeOrigin({ method, way, rules });
-      // The other node may answer before it has all of the body, and this one releases a large body then.
+      // The other node may respond before it has all of the body, and this one releases a large body then.
       const sent = isHeld ? await body() : held && (await runPaced(concatInSteps([held]), pace));
       return {
         request,
@@ -149,15 +149,15 @@ export function createApiCalls(deps: {
       });
     } finally {
       budget.give(held?.length ?? 0);
-      if (held !== undefined && held.length > HELD_BYTES_MAX) void runPaced(release(held), pace);
+      if (held !== undefined && held.length > BUFFERED_BYTES_MAX) void runPaced(release(held), pace);
     }
   };
 }
 
-/** Whether the head declares a body that can be held whole, or none. */
+/** Whether the headers declare no body, or one that is small enough to buffer. */
 export function hasSmallBody({ headers }: HttpRequest): boolean {
   return (
-    headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= HELD_BYTES_MAX
+    headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= BUFFERED_BYTES_MAX
   );
 }
 
@@ -165,7 +165,7 @@ function orMisdirected(answer: HttpResult): HttpResult {
   return answer.misdirected ? { ...answer, status: MISDIRECTED } : answer;
 }
 
-/** Throws Refusal. */
+/** Builds core's request from the call and its body. Throws Refusal. */
 function parse(
   { request, target, way, client, rules }: ApiCall,
   body: Uint8Array,
@@ -203,7 +203,10 @@ function without(headers: Incoming['headers'], name: string): Incoming['headers'
   return headers[name] === undefined ? headers : { ...headers, [name]: undefined };
 }
 
-/** Behind a proxy that passes certificates on, its own says nothing of the client. Refusal 400 for what is none. */
+/**
+ * The client's certificates. Behind a proxy that forwards them, the proxy's own certificate is ignored. Throws Refusal 400 for an
+ * invalid one.
+ */
 function certificatesOf({ request, way, client, rules }: ApiCall): Certificates {
   const from = { sender: way.client.address, isForwarded: client.forwarded };
   const { certificates, appended } =
@@ -211,10 +214,14 @@ function certificatesOf({ request, way, client, rules }: ApiCall): Certificates 
   return { certificates, appended };
 }
 
-/** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */
-function handleInTime(handler: RequestHandler, request: Request, msMax: number): Promise<HttpResult> {
+/**
+ * Runs the handler under a deadline. The work itself is not cancelled, because a commit in progress must finish. Only the client
+ * stops waiting.
+ */
+function handleWithDeadline(handler: RequestHandler, request: Request, msMax: number): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
-    // Go's words for it. The connection keeps the process alive; Node keeps the list of such a timer for the next one.
+    // The message is Go's. The timer is unreferenced: the connection keeps the process alive, and Node then keeps the timer's
+    // list for the next one.
     const timer = setTimeout(() => reject(new Refusal(500, 'context deadline exceeded')), msMax).unref();
     void handler
       .handle(request)

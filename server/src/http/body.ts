@@ -22,19 +22,19 @@ import type { Budget } from './budget.ts';
 import type { HttpRequest } from './messages.ts';
 import { reserveFor } from './reserve.ts';
 
-/** Memory that a byte of a body costs while it is handled (text, values, records), and a share for all else. */
+/** The memory that one byte of a body costs while it is handled (text, values, WAL entries), with a share for everything else. */
 const MEMORY_PER_BODY_BYTE = 32;
 /** Less would refuse single requests of ordinary size. */
 const BODIES_BYTES_MIN = 4 * 1024 * 1024;
 
-/** Most bytes of bodies that a process with `memoryBytes` may hold; 0 is unknown. */
+/** The most bytes of request bodies that a process with `memoryBytes` may hold. 0 means that the memory is unknown. */
 export function bodiesBytesMaxFor(memoryBytes: number): number {
   if (memoryBytes <= 0) return HTTP_BODIES_BYTES_MAX;
   const share = Math.floor(memoryBytes / MEMORY_PER_BODY_BYTE);
   return Math.min(HTTP_BODIES_BYTES_MAX, Math.max(BODIES_BYTES_MIN, share));
 }
 
-/** Go's text, which clients know. */
+/** The refusal for an oversized body. It has Go's message, which clients recognize. */
 export function bodyTooLarge(): Refusal {
   return new Refusal(413, 'http: request body too large');
 }
@@ -43,7 +43,7 @@ function tooManyBodies(): Refusal {
   return new Refusal(503, 'too many request bodies at once, try again');
 }
 
-/** The client went away in the middle of its request: nobody waits for an answer. */
+/** The client disconnected in the middle of its request, so no response is needed. */
 export class BodyAborted extends Error {
   override readonly name = 'BodyAborted';
 }
@@ -52,10 +52,10 @@ export class BodyAborted extends Error {
 const OWN_MEMORY_BYTES: number = 1024 * 1024;
 
 /**
- * A large body goes into one resizable buffer as it comes, and `release` gives its pages back. Plain buffers wait for the
- * collector, and each one of 30 MB would start a full collection.
+ * Collects a body. A large one goes into one resizable buffer as it arrives, and `release` frees its pages. Plain buffers wait
+ * for the garbage collector, and each one of 30 MB would start a full collection.
  */
-class Received {
+class BodyBuffer {
   readonly #bytesMax: number;
   readonly #chunks: Uint8Array[] = [];
   #length = 0;
@@ -66,7 +66,7 @@ class Received {
     this.#bytesMax = bytesMax;
   }
 
-  /** False when the system gives no memory for it. */
+  /** Appends a chunk. Returns false if the memory cannot be allocated. */
   add(chunk: Uint8Array): boolean {
     const length = this.#length + chunk.length;
     if (length >= OWN_MEMORY_BYTES && !this.#makeRoom(length)) return false;
@@ -108,13 +108,13 @@ export function* release({ buffer }: Uint8Array): Steps<void> {
   }
 }
 
-/** The event loop would read 2 MB from one socket before it looks at the next. */
-const TURN_BYTES: number = 256 * 1024;
+/** Yield after this many bytes: the event loop would read 2 MB from one socket before it polls the next. */
+const YIELD_BYTES: number = 256 * 1024;
 
 /**
- * The whole body. `bytesMax` 0 is no limit. Throws Refusal 413 as soon as it is certain that the body is too
- * large, Refusal 503 when all bodies together are, BodyAborted when the client went away.
- * The caller gives the body's length back to `budget` when it is done with it, and releases it.
+ * Reads the whole body. `bytesMax` 0 is no limit. Throws Refusal 413 as soon as the body is known to be too large, Refusal 503 if
+ * all bodies together are, and BodyAborted if the client disconnected. When it is done with the body, the caller returns its
+ * length to `budget` and releases it.
  */
 export function readBody(
   request: HttpRequest,
@@ -129,11 +129,11 @@ export function readBody(
       reject(bodyTooLarge());
       return;
     }
-    const received = new Received(
+    const received = new BodyBuffer(
       Math.min(declared || bytesMax || HTTP_BODIES_BYTES_MAX, HTTP_BODIES_BYTES_MAX),
     );
     let length = 0;
-    let turnAt = TURN_BYTES;
+    let turnAt = YIELD_BYTES;
     const stop = (error: Error): void => {
       request.off('data', onData);
       request.off('end', onEnd);
@@ -156,7 +156,7 @@ export function readBody(
       const refusal = keep(chunk);
       if (refusal !== undefined) stop(refusal);
       else if (length >= turnAt) {
-        turnAt = length + TURN_BYTES;
+        turnAt = length + YIELD_BYTES;
         request.pause();
         setImmediate(() => request.resume());
       }
@@ -173,10 +173,10 @@ export function readBody(
   });
 }
 
-/** Bytes that are looked at in one step. */
+/** Bytes that are scanned in one step. */
 const STEP_BYTES: number = 64 * 1024;
 
-/** Paths whose bodies are declared member by member; all others may hold what is the client's own. */
+/** Paths whose bodies have declared fields. All others may hold arbitrary client data. */
 const DECLARED = /^(?:sys(?!\/(?:import|audit-hash)\/)|auth|identity)\//;
 const DOCUMENTS: ReadonlySet<string> = new Set(['sys/wrapping/wrap']);
 /** A namespace may come first. */
@@ -189,8 +189,8 @@ function limitsFor(path: string): JsonLimits {
 }
 
 /**
- * The members of a body, whatever its type says: Vault parses JSON unless the type is a form and the text does
- * not begin like JSON. An empty body has none. Throws Refusal 400. What its sender should know goes to `warnings`.
+ * Parses a body into fields, regardless of its content type: Vault parses JSON unless the type is a form and the text does not
+ * begin like JSON. An empty body has no fields. Throws Refusal 400. Hints for the client are added to `warnings`.
  */
 export function* parseBody(
   bytes: Uint8Array,
@@ -204,7 +204,7 @@ export function* parseBody(
     return { req: toBase64(bytes) };
   }
   if (mediaType(contentType) === 'application/x-www-form-urlencoded') {
-    // What curl calls a form unless it is told otherwise.
+    // curl sends the content type of a form by default.
     if (!isDocument(bodyPrefix(bytes))) {
       if (bytes.length > HTTP_FORM_BYTES_MAX) throw bodyTooLarge();
       return parseForm(bodyText(bytes));
@@ -225,7 +225,10 @@ function* isBlank(bytes: Uint8Array): Steps<boolean> {
   return true;
 }
 
-/** JSON, or JSON behind a comment or a fence: that gets its complaint instead of being stored as a strange name. */
+/**
+ * Whether the text is JSON, possibly after a comment or a code fence. It then gets a JSON error, instead of being stored as an
+ * odd form field.
+ */
 function isDocument(source: string): boolean {
   return /^\s*[{[]/.test(source) || (source.includes('{') && !source.includes('='));
 }

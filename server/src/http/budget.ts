@@ -20,8 +20,8 @@ export class Budget {
   }
 
   /**
-   * False when there is no room, even with `reserve` beyond the limit.
-   * It adds before it checks, so two threads cannot both take the last unit.
+   * Reserves `amount`. Returns false if it does not fit, even with `reserve` beyond the limit. It adds before it checks, so two
+   * threads cannot both take the last unit.
    */
   take(amount: number, reserve = 0): boolean {
     this.add(amount);
@@ -39,7 +39,7 @@ export class Budget {
     Atomics.sub(this.#shares, this.#thread, amount);
   }
 
-  /** By all threads. */
+  /** The total that all threads hold. */
   held(): number {
     let sum = 0;
     for (let thread = 0; thread < this.#shares.length; thread++) sum += Atomics.load(this.#shares, thread);

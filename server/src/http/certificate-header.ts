@@ -1,9 +1,10 @@
 /**
  * The certificate that a trusted proxy has received from its client, and passes on in a header.
  *
- * A certificate is public, so the header is all the proof that the client has its key. A client may send that header too. A
- * proxy then replaces it or adds its own value behind it, so nothing that stands before the proxy's value may become the identity.
- * Some proxies also part a chain by commas. A CA behind a comma is therefore marked, for those who know which CAs are trusted.
+ * A certificate is public, so the header is all the proof that the client has its key. A client may send that header too. A proxy
+ * then replaces it or adds its own value after it, so nothing that precedes the proxy's value may become the identity. Some
+ * proxies also separate a chain with commas. A CA after a comma is therefore marked, for the code that knows which CAs are
+ * trusted.
  */
 import { sameValue } from '@holdfast/core/base/bytes';
 import { elementsIn, SEQUENCE } from '@holdfast/core/base/der';
@@ -11,7 +12,7 @@ import { badRequest } from '@holdfast/core/base/refusal';
 import { readCertificate } from '@holdfast/core/base/x509/certificate';
 import { addressIn } from '../config/address.ts';
 import type { ForwardedForConfig } from '../config/listener-stanza.ts';
-import type { Shown } from './client-certificates.ts';
+import type { PresentedChain } from './client-certificates.ts';
 import type { Certificates } from './forward-protocol.ts';
 
 type Headers = Readonly<Record<string, readonly string[] | undefined>>;
@@ -20,17 +21,18 @@ type Headers = Readonly<Record<string, readonly string[] | undefined>>;
 const STANDARD_HEADER = 'client-cert';
 const STANDARD_CHAIN_HEADER = 'client-cert-chain';
 
-/** Each one of a list is parsed for every request. OpenSSL's clients send far fewer. */
+/** The longest accepted list, because each certificate is parsed for every request. OpenSSL's clients send far fewer. */
 const CERTIFICATES_MAX = 32;
 
 /** In base64, `=` is only padding at the end. */
 const BEGINS_WITH_PAIR = /^\s*(?:By|Hash|Cert|Chain|Subject|Issuer|URI|DNS)=/i;
-/** A key, its quoted or bare value, and the separator behind it. */
+/** A key, its quoted or bare value, and the separator after it. */
 const PAIR = /[ \t]*([A-Za-z]+)=(?:"((?:[^"\\]|\\.)*)"|([^",;]*))([,;]|$)/gy;
 
 /**
- * Undefined when no trusted proxy speaks for the client, so that the handshake counts. `isForwarded` says whether the
- * X-Forwarded-For of `sender` was believed. Refusal 400 for a header that cannot be attributed to the proxy.
+ * Reads the client's certificates from the header. Returns undefined if no trusted proxy supplied them, so that those of the
+ * handshake apply. `isForwarded` says whether the X-Forwarded-For of `sender` was trusted. Throws Refusal 400 for a header that
+ * cannot be attributed to the proxy.
  */
 export function proxiedCertificates(
   config: ForwardedForConfig | undefined,
@@ -79,8 +81,8 @@ function lastOfEnvoy(value: string): string | undefined {
   return undefined;
 }
 
-/** The certificates between each two commas, which is how HTTP appends to a header. Undefined when any are unreadable. */
-function valuesIn(text: string): readonly Shown[] | undefined {
+/** Parses each comma-separated value, which is how HTTP appends to a header. Undefined if any is unreadable. */
+function valuesIn(text: string): readonly PresentedChain[] | undefined {
   const values = (text.match(/[^,]+/g) ?? []).map(certificatesIn);
   if (!values.every((value) => value !== undefined) || values.flat().length > CERTIFICATES_MAX)
     return undefined;
@@ -91,7 +93,7 @@ function valuesIn(text: string): readonly Shown[] | undefined {
  * PEM or base64, also percent-encoded, in quotes, between colons (RFC 9440), or without the lines that begin and end PEM.
  * Several certificates are PEM blocks, separated by escaped commas, or concatenated DER. Undefined when it is none of this.
  */
-function certificatesIn(value: string): Shown | undefined {
+function certificatesIn(value: string): PresentedChain | undefined {
   const plain = value.includes('%') ? percentDecoded(value) : value;
   if (plain === undefined) return undefined;
   const parts = plain
@@ -102,17 +104,20 @@ function certificatesIn(value: string): Shown | undefined {
   return parts.flatMap((part) => concatenatedIn(new Uint8Array(Buffer.from(part, 'base64'))));
 }
 
-function concatenatedIn(der: Uint8Array): Shown {
+function concatenatedIn(der: Uint8Array): PresentedChain {
   const elements = elementsIn(der);
   return elements?.every(({ tag }) => tag === SEQUENCE) ? elements.map(({ whole }) => whole.slice()) : [der];
 }
 
-/** Only CAs follow a client's certificate, or that certificate again: Envoy's chain begins with it. */
-function mayBeOfOneClient([own, ...others]: Shown): boolean {
-  return others.every((der) => sameValue(der, own) || isAuthority(der));
+/**
+ * Whether the certificates can be one client's chain. Only CAs may follow a client's certificate, or that certificate again:
+ * Envoy's chain begins with it.
+ */
+function mayBeOfOneClient([own, ...others]: PresentedChain): boolean {
+  return others.every((der) => sameValue(der, own) || isCa(der));
 }
 
-function isAuthority(der: Uint8Array): boolean {
+function isCa(der: Uint8Array): boolean {
   const certificate = readCertificate(der);
   if (certificate === undefined) return false;
   // The oldest roots have no extensions that could say so.
@@ -124,7 +129,7 @@ function percentDecoded(text: string): string | undefined {
   try {
     return decodeURIComponent(text);
   } catch {
-    // decodeURIComponent says only by throwing that something is not encoded so.
+    // decodeURIComponent reports invalid encoding only by throwing.
     return undefined;
   }
 }

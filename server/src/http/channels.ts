@@ -1,6 +1,6 @@
 /**
- * Many byte streams over one connection between two nodes (docs/formats/forwarding.md). A relayed subscription then needs no TLS
- * handshake, and the events of one commit share a system call.
+ * Multiplexes byte streams over one connection between two nodes (docs/formats/forwarding.md). A relayed subscription then needs
+ * no TLS handshake, and the events of one commit share a system call.
  *
  * Invariants
  *   -    A channel that is not read holds up no other: its writer waits for credit.
@@ -107,7 +107,7 @@ export class Channels {
   }
 }
 
-/** Stands for a socket before Node's HTTP client and server. It cannot be half closed. */
+/** One stream, which acts as a socket for Node's HTTP client and server. It cannot be half closed. */
 export class Channel extends Duplex {
   /** The connection that carries it. */
   readonly carrier: Socket;
@@ -124,7 +124,7 @@ export class Channel extends Duplex {
     this.#send = send;
   }
 
-  /** The heartbeats of the connection take the place of a timeout. */
+  /** Does nothing: the connection's heartbeats replace a timeout. */
   setTimeout(): this {
     return this;
   }

@@ -1,37 +1,37 @@
 /**
- * The certificates that a client showed in the handshake of its connection.
+ * The certificates that a client presented in the TLS handshake of its connection.
  *
- * The handshake proves that the client has the key of the first one, and nothing else. Who is trusted say the auth methods.
+ * The handshake proves only that the client has the key of the first one. The auth methods decide who is trusted.
  */
 import { hash } from 'node:crypto';
 import { type DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
-/** The first is the client's own; those above it follow. */
-export type Shown = readonly Uint8Array[];
+/** A certificate chain in DER: the client's own certificate, then its issuers. */
+export type PresentedChain = readonly Uint8Array[];
 
 export type ClientCertificates = {
-  /** Undefined without TLS, empty when the client showed none. */
-  shownBy(socket: object): Shown | undefined;
-  /** Of the client's own certificate, decimal. */
+  /** Undefined without TLS, empty when the client presented none. */
+  presentedBy(socket: object): PresentedChain | undefined;
+  /** The serial number of the client's own certificate, in decimal. */
   serialOf(socket: object): string | undefined;
 };
 
-/** A resumed session brings only the client's own certificate back, so those above it are remembered. */
-export interface Chains {
-  remember(chain: Shown): void;
-  find(own: Uint8Array): Shown | undefined;
+/** A cache of chains. A resumed TLS session restores only the client's own certificate, so its issuers are remembered here. */
+export interface ChainCache {
+  remember(chain: PresentedChain): void;
+  find(own: Uint8Array): PresentedChain | undefined;
 }
 
-/** Chains of clients that may come back, per listener. */
+/** Cached chains per listener. */
 const CHAINS_MAX = 4096;
-/** Anybody may show a chain of 100 KiB. Three usual certificates take less than 4 KiB. */
+/** Any client may present a chain of 100 KiB. Three typical certificates take less than 4 KiB. */
 const CHAINS_BYTES_MAX = CHAINS_MAX * 4096;
 
-export class RecentChains implements Chains {
-  readonly #chains = new Map<string, Shown>();
+export class RecentChains implements ChainCache {
+  readonly #chains = new Map<string, PresentedChain>();
   #bytes = 0;
 
-  remember(chain: Shown): void {
+  remember(chain: PresentedChain): void {
     const key = keyOf(chain[0]);
     this.#forget(key);
     this.#chains.set(key, chain);
@@ -42,11 +42,11 @@ export class RecentChains implements Chains {
     }
   }
 
-  find(own: Uint8Array): Shown | undefined {
+  find(own: Uint8Array): PresentedChain | undefined {
     return this.#chains.get(keyOf(own));
   }
 
-  all(): readonly Shown[] {
+  all(): readonly PresentedChain[] {
     return [...this.#chains.values()];
   }
 
@@ -56,7 +56,7 @@ export class RecentChains implements Chains {
   }
 }
 
-function bytesOf(chain: Shown): number {
+function bytesOf(chain: PresentedChain): number {
   return chain.reduce((sum, { length }) => sum + length, 0);
 }
 
@@ -64,13 +64,13 @@ function keyOf(certificate: Uint8Array | undefined): string {
   return hash('sha256', certificate ?? '', 'base64');
 }
 
-export function clientCertificates(chains: Chains): ClientCertificates {
+export function clientCertificates(chains: ChainCache): ClientCertificates {
   const connections = new WeakMap<
     object,
-    { readonly shown: Shown; readonly serialHex: string | undefined }
+    { readonly shown: PresentedChain; readonly serialHex: string | undefined }
   >();
 
-  function complete(shown: Shown, isResumed: boolean): Shown {
+  function complete(shown: PresentedChain, isResumed: boolean): PresentedChain {
     const [own] = shown;
     if (own === undefined) return shown;
     const chain = (isResumed && shown.length === 1 ? chains.find(own) : undefined) ?? shown;
@@ -90,7 +90,7 @@ export function clientCertificates(chains: Chains): ClientCertificates {
   }
 
   return {
-    shownBy: (socket) => of(socket)?.shown,
+    presentedBy: (socket) => of(socket)?.shown,
     serialOf(socket) {
       const [, sign, digits] = /^(-?)(\w+)$/.exec(of(socket)?.serialHex ?? '') ?? [];
       return digits && `${sign}${BigInt(`0x${digits}`)}`;
@@ -98,11 +98,14 @@ export function clientCertificates(chains: Chains): ClientCertificates {
   };
 }
 
-/** Node.js orders them, and follows the first issuer of each. getPeerX509Certificate gives them all, but leaks their memory. */
-function chainOf(own: DetailedPeerCertificate): Shown {
+/**
+ * Collects the chain. Node.js orders the certificates, and follows the first issuer of each. getPeerX509Certificate returns them
+ * all, but leaks their memory.
+ */
+function chainOf(own: DetailedPeerCertificate): PresentedChain {
   const chain: Uint8Array[] = [];
   const seen = new Set<object>();
-  // Without a certificate there is an empty object, and an authority that signed itself is above itself.
+  // Without a certificate the object is empty, and a self-signed CA is its own issuer.
   for (let one = own; one?.raw !== undefined; one = one.issuerCertificate) {
     if (seen.has(one)) break;
     seen.add(one);

@@ -8,7 +8,10 @@
 /** The data of more requests would push the code out of the caches again. */
 export const COHORT_REQUESTS_MAX = 64;
 
-/** Writes on a request worker. It prepares one such cohort while the writer commits another, instead of waiting with all. */
+/**
+ * The cohort size for writes on a request worker. It prepares one such cohort while the writer commits another, instead of
+ * waiting with all of them.
+ */
 export const COHORT_WORKER_WRITES_MAX = 16;
 
 /** The function that a request calls to join the next cohort, unless that has `max` members; its promise resolves at the start. */

@@ -1,26 +1,26 @@
 /**
- * The connections of all listeners together, so that they never take the descriptors that storage, audit and replication
- * need. When the pool is full a new connection takes the place of one that never carried a request, or of one that has not
- * for a while: whoever opens connections and says nothing would otherwise keep everybody else out.
+ * Limits the connections of all listeners together, so that they never use the descriptors that storage, audit and replication
+ * need. When the pool is full, a new connection evicts one that has never carried a request or has been idle for a while.
+ * Otherwise a client with idle connections could keep everyone else out.
  */
 import type { Socket } from 'node:net';
 import type { Clock, Log } from '@holdfast/core/base/env';
 
-/** How long a connection that was used before keeps its place, ms: clients ask again over it. */
+/** How long a used connection is safe from eviction, because clients reuse it, ms. */
 const IDLE_MS = 10_000;
-/** Between two lines in the log about a full pool, ms. */
-const TELL_MS = 60_000;
+/** The interval between log lines about a full pool, ms. */
+const LOG_INTERVAL_MS = 60_000;
 
 export class ConnectionPool {
   readonly #max: number;
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #open = new Set<Socket>();
-  /** Without a request so far, the longest first, with the monotonic time of their arrival. */
+  /** Connections without a request so far, oldest first, with the monotonic time of their arrival. */
   readonly #silent = new Map<Socket, number>();
-  /** Between two requests, the longest first, with the monotonic time of the last one. */
+  /** Connections between two requests, longest idle first, with the monotonic time of their last request. */
   readonly #idle = new Map<Socket, number>();
-  /** Of event subscribers: they keep their place, and are no load to balance. */
+  /** Connections of event subscribers. They are never evicted, and do not count as load to balance. */
   readonly #upgraded = new Set<Socket>();
   readonly #onOtherThreads: () => number;
   #moves = 0;
@@ -34,8 +34,8 @@ export class ConnectionPool {
     this.#onOtherThreads = onOtherThreads;
   }
 
-  /** Takes a new connection in, or ends it when every other one is in use. */
-  enter(socket: Socket): void {
+  /** Admits a new connection, or closes it if all others are in use. */
+  admit(socket: Socket): void {
     if (this.isFull()) {
       this.#tell();
       const [longest = this.#longIdle()] = this.#silent.keys();
@@ -49,7 +49,7 @@ export class ConnectionPool {
     this.#add(socket);
   }
 
-  /** TLS has made `secure` of the connection `raw`. */
+  /** Records that the TLS socket `secure` now wraps the connection `raw`. */
   secured(raw: Socket | undefined, secure: Socket): void {
     if (raw !== undefined) this.#leave(raw);
     this.#add(secure);
@@ -71,7 +71,7 @@ export class ConnectionPool {
       this.#idle.set(socket, this.#clock.monotonic());
   }
 
-  /** On this thread. */
+  /** The number of connections on this thread. */
   size(): number {
     return this.#open.size;
   }
@@ -94,7 +94,7 @@ export class ConnectionPool {
     return this.#open.size - this.#upgraded.size - before(this.#silent) - before(this.#idle);
   }
 
-  /** Closes up to `count` connections that have been idle for long, to make room on another thread. */
+  /** Closes up to `count` connections that have been idle for long, to free capacity on another thread. */
   closeIdle(count: number): void {
     for (let closed = 0; closed < count; closed++) {
       const socket = this.#longIdle();
@@ -134,7 +134,7 @@ export class ConnectionPool {
 
   #tell(): void {
     const now = this.#clock.monotonic();
-    if (now - this.#told < TELL_MS) return;
+    if (now - this.#told < LOG_INTERVAL_MS) return;
     this.#told = now;
     this.#log.write('warn', 'too many connections are open: closing idle ones to accept new ones', {
       open: this.#open.size + this.#onOtherThreads(),

@@ -1,6 +1,6 @@
 /**
- * The open connections of a listener, so that closing it can cut at once those that carry no request. Node
- * itself counts a fresh connection as busy and does not know those that are still in their TLS handshake.
+ * The open connections of a listener, so that closing it can immediately close those that carry no request. Node itself counts a
+ * fresh connection as busy and does not know those that are still in their TLS handshake.
  */
 import type { ServerResponse } from 'node:http';
 import type { Server, Socket } from 'node:net';
@@ -10,18 +10,18 @@ import type { Answering } from './list-method.ts';
 export type Connections = {
   /** To be called first, before the PROXY header and the handshake. */
   accepted(socket: Socket): void;
-  /** Tells that `socket` carries a request until `response` is closed. */
+  /** Records that `socket` carries a request until `response` is closed. */
   busy(socket: Socket, response: ServerResponse): void;
   /** Whether an earlier request on `socket` still waits for its response. */
   owesResponse(socket: Answering): boolean;
-  /** `socket` has left HTTP. `shutDown` asks its owner to end it. */
+  /** Records that `socket` was upgraded from HTTP. `shutDown` asks its owner to close it. */
   upgraded(socket: Socket, shutDown: () => void): void;
-  /** From now on a connection ends as soon as it carries no request. Resolves when all have ended. */
+  /** Drains: from now on a connection is closed as soon as it carries no request. Resolves when all are closed. */
   end(): Promise<void>;
   /** The TCP connection below `secured`, whose handshake is not done; undefined when there is none. */
   beforeHandshake(secured: Socket): Socket | undefined;
-  /** Ends all. */
-  cut(): void;
+  /** Destroys all connections. */
+  destroyAll(): void;
 };
 
 export function trackConnections(server: Server, secure: boolean, pool: ConnectionPool): Connections {
@@ -40,7 +40,7 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
   if (secure) {
     server.on('connection', (socket: Socket) => {
       const name = key(socket);
-      pool.enter(socket);
+      pool.admit(socket);
       shaking.set(name, socket);
       socket.once('close', () => shaking.delete(name));
     });
@@ -51,7 +51,7 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
     });
   } else {
     server.on('connection', (socket: Socket) => {
-      pool.enter(socket);
+      pool.admit(socket);
       add(socket);
     });
   }
@@ -93,7 +93,7 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
       return ended.promise;
     },
     beforeHandshake: (secured) => shaking.get(key(secured)),
-    cut() {
+    destroyAll() {
       for (const socket of [...open.keys(), ...accepted]) socket.destroy();
     },
   };

@@ -5,12 +5,12 @@ import type { CorsRules } from '@holdfast/core/requests/kernel/answer';
 const METHODS: readonly string[] = ['DELETE', 'GET', 'OPTIONS', 'POST', 'PUT', 'PATCH', 'LIST', 'SCAN'];
 
 export type CorsDecision =
-  /** Go on; add these headers to the answer. */
+  /** Continue, and add these headers to the response. */
   | { readonly kind: 'pass'; readonly headers: Readonly<Record<string, string>> }
   /** A preflight, answered here. */
   | { readonly kind: 'answer'; readonly status: number; readonly headers: Readonly<Record<string, string>> };
 
-/** Throws Refusal 403 for an origin that is not allowed. */
+/** Applies the CORS rules to a request. Throws Refusal 403 for an origin that is not allowed. */
 export function decideCors(
   rules: CorsRules | undefined,
   method: string,

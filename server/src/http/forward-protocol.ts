@@ -7,7 +7,7 @@ import { isObject } from '@holdfast/api/values';
 import { HTTP_HEAD_BYTES_MAX } from '@holdfast/core/base/limits';
 import type { HandedOver } from '@holdfast/core/model/logical/request';
 import type { ListenerConfig, RequestLimits } from '../config/listener-stanza.ts';
-import type { Shown } from './client-certificates.ts';
+import type { PresentedChain } from './client-certificates.ts';
 import type { Peer } from './proxy-header.ts';
 
 /** Whom a standby wants to meet on the cluster port. */
@@ -59,7 +59,7 @@ export type Way = {
   /** A request worker of this process has begun the request. It is never read from the network. */
   readonly handedOver?: HandedOver | undefined;
   /** What the client showed in the handshake; undefined without TLS. */
-  readonly certificates: Shown | undefined;
+  readonly certificates: PresentedChain | undefined;
   /** As `appendedCertificates` of a request. */
   readonly appended?: readonly number[] | undefined;
   /** Of the client's verified certificate, decimal. */

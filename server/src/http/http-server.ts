@@ -14,7 +14,7 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import type { ListenerConfig } from '../config/listener-stanza.ts';
 import { bringsSnapshot } from '../snapshot/upload.ts';
 import { bodyTooLarge } from './body.ts';
-import { type Chains, clientCertificates, RecentChains } from './client-certificates.ts';
+import { type ChainCache, clientCertificates, RecentChains } from './client-certificates.ts';
 import type { ConnectionPool } from './connection-pool.ts';
 import { trackConnections } from './connections.ts';
 import { isHandshake, mergeRepeatedHeaders } from './events/handshake.ts';
@@ -43,7 +43,7 @@ export type HttpServerDeps = {
   readonly metrics?: Pick<Metrics, 'gauge'>;
   readonly pool: ConnectionPool;
   /** Absent where no other thread serves the listener. */
-  readonly chains?: Chains;
+  readonly chains?: ChainCache;
   readonly handshakeMsMax?: number;
 };
 
@@ -102,7 +102,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     secure,
     client: proxied.client(request.socket),
     connectedMs: ageOf(socketOf(request)),
-    certificates: certificates.shownBy(socketOf(request)),
+    certificates: certificates.presentedBy(socketOf(request)),
     // The handshake refused every certificate that is not of the listener's authority.
     certificateSerial: isVerified ? certificates.serialOf(socketOf(request)) : undefined,
   });
@@ -162,7 +162,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
       current = next.config;
     },
     async close(graceMs) {
-      const cut = setTimeout(() => connections.cut(), graceMs);
+      const cut = setTimeout(() => connections.destroyAll(), graceMs);
       server.close();
       await connections.end();
       clearTimeout(cut);

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { MessagePort } from 'node:worker_threads';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { SharedBudget } from '../http/budget.ts';
-import type { Shown } from '../http/client-certificates.ts';
+import type { PresentedChain } from '../http/client-certificates.ts';
 import type { Way } from '../http/forward-protocol.ts';
 import type { HttpSettings } from '../http/http-server.ts';
 import type { LogFields } from '../process/log-line.ts';
@@ -85,7 +85,7 @@ export type Report = Load & {
 export type ToWorker =
   | OfResponse
   | { readonly kind: 'connection'; readonly listener: number; readonly descriptor: number }
-  | { readonly kind: 'chains'; readonly listener: number; readonly chains: readonly Shown[] }
+  | { readonly kind: 'chains'; readonly listener: number; readonly chains: readonly PresentedChain[] }
   | { readonly kind: 'reload'; readonly listeners: readonly HttpSettings[] }
   | ({ readonly kind: 'tick' } & Tick)
   | { readonly kind: 'outcome'; readonly id: number; readonly outcome: Outcome }

@@ -1,6 +1,6 @@
 /** The client certificate chains of one listener, known to every thread: a TLS session may resume on any of them. */
 import { BroadcastChannel } from 'node:worker_threads';
-import { RecentChains, type Shown } from '../http/client-certificates.ts';
+import { type PresentedChain, RecentChains } from '../http/client-certificates.ts';
 import { waitingMessages } from './waiting-messages.ts';
 
 export class SharedChains extends RecentChains {
@@ -12,22 +12,22 @@ export class SharedChains extends RecentChains {
     this.#channel.onmessage = ({ data }) => this.learn(data);
   }
 
-  override remember(chain: Shown): void {
+  override remember(chain: PresentedChain): void {
     this.learn(chain);
     this.#channel.postMessage(chain);
   }
 
   /** A chain that another thread has seen. */
-  learn(chain: Shown): void {
+  learn(chain: PresentedChain): void {
     super.remember(chain);
   }
 
-  override find(own: Uint8Array): Shown | undefined {
+  override find(own: Uint8Array): PresentedChain | undefined {
     this.#catchUp();
     return super.find(own);
   }
 
-  override all(): readonly Shown[] {
+  override all(): readonly PresentedChain[] {
     this.#catchUp();
     return super.all();
   }
@@ -38,6 +38,6 @@ export class SharedChains extends RecentChains {
 
   /** A client can be back before this thread's event loop has delivered the message about its first connection. */
   #catchUp(): void {
-    for (const chain of waitingMessages<Shown>(this.#channel)) this.learn(chain);
+    for (const chain of waitingMessages<PresentedChain>(this.#channel)) this.learn(chain);
   }
 }

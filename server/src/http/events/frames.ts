@@ -13,7 +13,7 @@ export const FRAME = { text: 1, binary: 2, close: 8 } as const;
 export const CLOSE = { unavailable: 1001, denied: 1008, resync: 1012, slow: 1013 } as const;
 
 const HEAD_BYTES = 5;
-/** What a WebSocket's close frame has room for. */
+/** The longest reason that fits into a WebSocket close frame. */
 const REASON_BYTES_MAX = 123;
 
 export function frameOf(kind: number, payload: Uint8Array): Buffer {
@@ -32,7 +32,7 @@ export function closeFrame(code: number, reason: string): Buffer {
   return frameOf(FRAME.close, payload.subarray(0, 2 + payload.write(reason, 2)));
 }
 
-/** Gives `take` each whole frame of `bytes`, and returns what is left. */
+/** Calls `take` for each complete frame in `bytes`, and returns the remaining bytes. */
 export function readFrames(bytes: Buffer, take: (kind: number, payload: Buffer) => void): Buffer | undefined {
   let at = 0;
   while (at + HEAD_BYTES <= bytes.length) {

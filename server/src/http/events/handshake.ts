@@ -10,7 +10,7 @@ import { refusalAnswer } from '../write-answer.ts';
 /** A namespace may precede it. */
 const SUBSCRIBE = /^[^?]*\/sys\/events\/subscribe\//;
 
-/** On any other request an `Upgrade` header is ignored. */
+/** Whether the request opens a subscription. On any other request an `Upgrade` header is ignored. */
 export function isHandshake({ method, url = '', headers }: IncomingMessage): boolean {
   return (
     method === 'GET' &&
@@ -22,8 +22,8 @@ export function isHandshake({ method, url = '', headers }: IncomingMessage): boo
 }
 
 /**
- * Vault's command line sends the namespace twice. Vault Proxy adds it again at each reconnect, with its current token behind
- * those that have expired. Different namespaces stay, and are refused as on any request.
+ * Merges the repeated headers of a handshake. Vault's command line sends the namespace twice. Vault Proxy adds it again at each
+ * reconnect, with its current token after those that have expired. Different namespaces stay, and are refused as on any request.
  *
  * Repeated tokens thus mark a proxy that may have missed events. It reads only latest versions again, so it needs a catch-up.
  */
@@ -47,7 +47,7 @@ export function mergeRepeatedHeaders(request: IncomingMessage): void {
   );
 }
 
-/** Why this client cannot have the subscription that core has granted. */
+/** Returns the refusal if this client cannot have the subscription that core has granted. */
 export function handshakeRefusal(
   { headers }: HttpRequest,
   way: Way,

@@ -8,11 +8,11 @@ import type { HttpResponse } from '../messages.ts';
 import { refusalAnswer } from '../write-answer.ts';
 import { CLOSE, FRAME, FRAMES_HEADER, readFrames } from './frames.ts';
 
-/** Vault's. It keeps the connection open at load balancers. */
+/** Vault's ping interval, which keeps the connection open at load balancers. */
 export const PING_MS = 30_000;
 /** Clients answer only while they read, and Vault Proxy first refreshes its whole cache. */
 export const UNANSWERED_PINGS_MAX = 10;
-/** For the client to take the last bytes and close its side, ms. */
+/** Time for the client to read the last bytes and close its side, ms. */
 const CLOSE_MS_MAX = 2_000;
 /** Clients send only control frames. */
 const INBOUND_BYTES_MAX = 1024;
@@ -27,7 +27,7 @@ export class SocketResponse extends Writable implements HttpResponse {
   #webSocket: WebSocket | undefined;
   #partialFrame: Buffer | undefined;
 
-  /** `early` is what the client has sent behind the head. */
+  /** `early` is what the client has sent after the request headers. */
   constructor(request: IncomingMessage, early: Buffer) {
     super();
     this.req = request;
@@ -60,7 +60,7 @@ export class SocketResponse extends Writable implements HttpResponse {
     this.#socket.setTimeout(ms);
   }
 
-  /** A handshake that is still under way gets its response from the front. */
+  /** A handshake that is still in progress gets its response from the front. */
   shutDown(): void {
     this.#close(CLOSE.unavailable, 'the server is shutting down');
   }

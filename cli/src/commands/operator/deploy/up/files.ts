@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { decodeText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { LAYOUT, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from '@holdfast/server/deploy/layout';
-import { writeWhole } from '@holdfast/server/deploy/write-file';
+import { writeAtomically } from '@holdfast/server/deploy/write-file';
 import { makeFolderSync } from '@holdfast/server/process/make-folder';
 import { Failure } from '../../../../failure.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
@@ -33,7 +33,7 @@ export function readGenerated(folder: string, name: string): string {
 export function writeSecret(folder: string, name: string, line: string): void {
   const path = join(folder, name);
   try {
-    writeWhole(path, `${line}\n`, { secret: true, locked: true });
+    writeAtomically(path, `${line}\n`, { secret: true, locked: true });
   } catch (error) {
     throw new Failure(1, `Error writing ${path}: ${fileCause(error)}`);
   }
