@@ -13,12 +13,12 @@ export type ServerArguments = {
   readonly logLevel: string | undefined;
   readonly logFormat: string | undefined;
   readonly logFile: string | undefined;
-  /** Only the members that a flag gave. */
+  /** Contains only the fields that a flag has set. */
   readonly logRotation: Partial<Pick<LogConfig, 'rotateBytes' | 'rotateMs' | 'maxFiles'>>;
   /** Whether the banner goes to the log's stream instead of the standard output. */
   readonly combineLogs: boolean;
   readonly dev: DevArguments | undefined;
-  /** Flags that Vault knows and that do nothing here. */
+  /** Flags of Vault that have no effect here. */
   readonly ignored: readonly string[];
 };
 
@@ -34,11 +34,11 @@ export type DevArguments = {
   readonly plugins?: { readonly directory: string; readonly registers: boolean };
   /** File that describes the running server to test programs. */
   readonly clusterJson: string | undefined;
-  /** 'inmem', with `-dev-ha` and `-dev-transactional` one of its kin. */
+  /** 'inmem', or its variant for `-dev-ha` and `-dev-transactional`. */
   readonly storageType: string;
 };
 
-/** A flag that cannot be obeyed; the message is for the operator. */
+/** An invalid flag. The message is for the operator. */
 export class ArgumentError extends Error {
   override readonly name = 'ArgumentError';
 }
@@ -107,7 +107,10 @@ export const FLAGS: Readonly<
   'disable-pki-cel': { kind: 'bool', use: 'ignored' },
 };
 
-/** Flags that go into the environment of the configuration, whose own message would blame a variable. */
+/**
+ * Flags with a fixed set of values. They are validated here because they are passed on as environment variables, and the
+ * configuration's message would blame the variable.
+ */
 const CHOICES: Readonly<
   Record<string, { readonly parse: (text: string) => unknown; readonly names: readonly string[] }>
 > = {
@@ -203,7 +206,7 @@ function checkValue(name: string, kind: Kind, value: string): void {
   if (wrong) throw new ArgumentError(`invalid value "${value}" for flag -${name}`);
 }
 
-/** The page of `server -help`. `program` is the name the command was called by. */
+/** The text of `server -help`. `program` is the name by which the command was invoked. */
 export function helpPage(program: string): string {
   const options = Object.entries(FLAGS)
     .filter(([, flag]) => flag.help !== undefined)

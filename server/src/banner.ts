@@ -4,8 +4,8 @@
 const NAME_WIDTH = 24;
 
 /**
- * The block of facts, sorted by name, in Vault's form that people and scripts look for. Words of a name get
- * capital letters.
+ * Formats the startup banner, sorted by name, in Vault's form that operators and scripts expect. Each word of a name is
+ * capitalized.
  */
 export function configurationBanner(facts: ReadonlyMap<string, string>): string {
   const lines = [...facts.entries()]

@@ -1,4 +1,4 @@
-/** Builds the vault over its storage: engine, ledger, core. Wired by hand, in order, and closed in reverse. */
+/** Builds the server's core over its storage: engine, ledger, core. They are wired by hand, in order, and closed in reverse. */
 import type { Env } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { RaftNode } from '@holdfast/core/cluster/raft/raft-node';
@@ -46,8 +46,8 @@ export type OpenVault = {
 };
 
 /**
- * Opens the storage and builds a sealed vault over it. `current` gives the configuration as of now (SIGHUP may
- * replace it). `storageFailed` is called once when a commit failed: nothing more will be committed.
+ * Opens the storage and builds a sealed core over it. `current` returns the current configuration (SIGHUP may replace it).
+ * `storageFailed` is called once when a commit failed: nothing more will be committed.
  */
 export async function openVault(options: {
   readonly current: () => ServerConfig;
@@ -59,7 +59,7 @@ export async function openVault(options: {
   readonly edges: VaultEdges;
   readonly workers?: VaultDeps['workers'];
   readonly storageFailed: (reason: string) => void;
-  /** Told when the start has to wait for a database. */
+  /** Called when startup has to wait for a database. */
   readonly waiting?: () => void;
   /** A Raft node opens the cluster port itself, when it becomes a member. */
   readonly clustering?: Pick<HostOptions, 'port' | 'forStandbys' | 'askVersion'>;
@@ -94,7 +94,7 @@ export async function openVault(options: {
     });
   }
   const storageLog = env.log.named('storage');
-  // It outlives what happens to its database.
+  // A node on a shared database keeps running when the database fails.
   if (storage.kind === 'postgresql' || storage.kind === 'etcd') {
     const { openNode } = await import('./open-node.ts');
     let node: OpenNode | undefined;
@@ -137,12 +137,12 @@ export async function openVault(options: {
 }
 
 async function loadHandlers(): Promise<Handlers> {
-  // An upgrade may take its native code away before the first login.
+  // Load bcrypt now: an upgrade may remove its native code before the first login.
   await bcrypt();
   return (await import('@holdfast/core/node/handlers')).HANDLERS;
 }
 
-/** Getters, because SIGHUP changes some of it. */
+/** Core's view of the configuration. It uses getters, because SIGHUP changes some settings. */
 function coreConfig(
   { current, release, selfInit }: Parameters<typeof openVault>[0],
   raftNodeId = () => '',

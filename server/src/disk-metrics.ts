@@ -1,4 +1,4 @@
-/** Disks as gauges. They are measured apart from scrapes, which a hung disk must not block. */
+/** Reports disk usage as gauges. Disks are measured separately from scrapes, which a hung disk must not block. */
 import { statfs } from 'node:fs/promises';
 import type { Metrics } from '@holdfast/core/base/env';
 import { roomOf } from './raft/member/disk-room.ts';
@@ -6,7 +6,10 @@ import { sizesFor } from './storage/free-space.ts';
 
 const MEASURE_MS = 1000;
 
-/** Each of these functions returns the one that stops it. `take` gets undefined while the file system reports no size. */
+/**
+ * Measures a disk periodically. `take` gets undefined while the file system reports no size. Like the functions below, it returns
+ * the function that stops it.
+ */
 export function watchDisk(
   path: string,
   take: (disk: { readonly free: number; readonly size: number } | undefined) => void,
@@ -37,7 +40,10 @@ export function reportDisk(metrics: Metrics, path: string, isRaftMember: () => b
   });
 }
 
-/** Its end also withdraws the gauges of other directories, which return with their next measurement. */
+/**
+ * Reports the disk of an audit directory. Stopping it also removes the gauges of other directories, which return with their next
+ * measurement.
+ */
 export function reportAuditDisk(metrics: Metrics, directory: string): () => void {
   const stop = watchDisk(directory, (disk) => {
     if (disk === undefined) return;

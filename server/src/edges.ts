@@ -1,4 +1,4 @@
-/** The vault's doors to the world outside of this process: cluster port, other clusters' APIs, audit files. */
+/** Core's adapters to everything outside this process: the cluster port, other clusters' APIs and audit files. */
 
 import { join, resolve } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
@@ -45,11 +45,11 @@ const LOCAL_RECORD_FILE = 'dr-operations.log';
 export type Edges = VaultEdges & {
   /** Undefined with `disable_clustering`. */
   readonly clusterPort: ClusterPort | undefined;
-  /** Takes the hooks and `public_addr` of `next`. Throws ConfigError and changes nothing if a hook could not run. */
+  /** Applies the hooks and `public_addr` of `next`. Throws ConfigError and changes nothing if a hook could not run. */
   reloadHooks(next: ServerConfig): void;
 };
 
-/** `requests` takes what a former primary forwards. */
+/** Builds the adapters. `requests` serves the requests that a former primary forwards. */
 export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, 'material'>): Edges {
   const { storage } = config;
   const folder = storage.kind === 'embedded' ? resolve(storage.path) : undefined;

@@ -12,8 +12,8 @@ import {
 } from './arguments.ts';
 import { configurationBanner, STARTED_LINE } from './banner.ts';
 import { type Environment, withGivenNames, withOwnNames } from './config/assemble.ts';
+import { ConfigError } from './config/findings.ts';
 import { loadConfig } from './config/load.ts';
-import { ConfigError } from './config/place.ts';
 import { sealFacts } from './config/seal-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { multiplierOf } from './config/storage-stanza.ts';

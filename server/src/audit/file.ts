@@ -1,4 +1,4 @@
-/** A file that grows by one line at a time. Nothing that can be run, and nothing that has a second name. */
+/** The `file` audit device, which appends one line per entry. It refuses executable files and files with a second hard link. */
 
 import { writeFile } from 'node:fs';
 import { constants, type FileHandle, lstat, open, statfs } from 'node:fs/promises';
@@ -13,51 +13,54 @@ import { SingleFlight } from '@holdfast/core/base/single-flight';
 import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 import { reportAuditDisk } from '../disk-metrics.ts';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
-import { isJournal, whileJournalHasRoom } from './journal.ts';
-import { findPlace, type Rules } from './place.ts';
+import { isJournal, requireJournalSpace } from './journal.ts';
 import { Rotation, type RotationSettings } from './rotation.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
+import { type PathRules, resolveTarget } from './target.ts';
 
-export type FileRules = Rules & {
+export type FileRules = PathRules & {
   readonly rotation?: RotationSettings | undefined;
-  /** Takes the gauges of the file's disk. */
+  /** Receives the gauges of the file's disk. */
   readonly metrics?: Metrics;
 };
 
 /** A file may have been replaced by one that is due for rotation. */
 const REOPENS_MAX = 2;
 
-/** By path. */
+/** Opens in progress, by path. */
 const OPENS = new SingleFlight<AuditDevice>();
 
 /**
- * Opens `path` for appending and creates it, with its folders, when it is not there; a named pipe or a standard stream is
- * taken as it is. `mode` are the permissions of a file; undefined leaves those of an existing one. Refusal 400 for a place
- * that is not allowed, Fault when the file system refuses.
+ * Opens `path` for appending, and creates it and its folders if they are missing. A named pipe or a standard stream is used as it
+ * is. `mode` sets the file's permissions; undefined keeps those of an existing file. Throws Refusal 400 for a path that is not
+ * allowed, and Fault for a file system error.
  */
 export function openFileDevice(
   path: string,
   mode: number | undefined,
   rules: FileRules,
 ): Promise<AuditDevice> {
-  return OPENS.queue(path, () => openPlace(path, mode, rules));
+  return OPENS.queue(path, () => openTarget(path, mode, rules));
 }
 
-/** Where the server looks after its audit log, it also does not rely on a journal that is full. */
+/**
+ * Opens a standard stream. If the server rotates its audit logs and the stream goes to journald, writes fail while the journal's
+ * disk is full.
+ */
 export function openStream(name: 'stdout' | 'stderr', { rotation }: FileRules): AuditDevice {
-  return rotation && isJournal(name) ? whileJournalHasRoom(standardDevice(name)) : standardDevice(name);
+  return rotation && isJournal(name) ? requireJournalSpace(standardDevice(name)) : standardDevice(name);
 }
 
-async function openPlace(path: string, mode: number | undefined, rules: FileRules): Promise<AuditDevice> {
-  const place = await findPlace(path, rules);
-  if (place.kind !== 'file') return openStream(place.kind, rules);
-  if ((await lstat(place.path).catch(() => undefined))?.isFIFO() === true) return pipeDevice(place.path);
+async function openTarget(path: string, mode: number | undefined, rules: FileRules): Promise<AuditDevice> {
+  const target = await resolveTarget(path, rules);
+  if (target.kind !== 'file') return openStream(target.kind, rules);
+  if ((await lstat(target.path).catch(() => undefined))?.isFIFO() === true) return pipeDevice(target.path);
   const device = new FileDevice(path, mode, rules);
   await device.reopen();
   return device;
 }
 
-type Waiting = {
+type PendingLine = {
   readonly line: string;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -69,9 +72,9 @@ class FileDevice implements AuditDevice {
   readonly #mode: number | undefined;
   readonly #rules: FileRules;
   #file: OpenFile | undefined;
-  #waiting: Waiting[] = [];
+  #waiting: PendingLine[] = [];
   #stopGauges: (() => void) | undefined;
-  /** What is done to the file, one after the other. */
+  /** Serializes the operations on the file. */
   readonly #work = new Mutex();
 
   constructor(path: string, mode: number | undefined, rules: FileRules) {
@@ -85,7 +88,7 @@ class FileDevice implements AuditDevice {
   }
 
   write(line: string): Promise<void> {
-    // Not when it is opened, as a probe does for a moment.
+    // Start the gauges at the first write, because a probe opens the device only briefly.
     this.#stopGauges ??= this.#rules.metrics && reportAuditDisk(this.#rules.metrics, dirname(this.#path));
     if (this.#waiting.length >= AUDIT_LINES_WAITING_MAX) {
       return Promise.reject(new Congested('audit file is too slow'));
@@ -97,9 +100,9 @@ class FileDevice implements AuditDevice {
   }
 
   async checkRoom(): Promise<void> {
-    const { place = '/dev/null' } = this;
-    const disk = place === '/dev/null' ? undefined : await statfs(place).catch(() => undefined);
-    // Some file systems tell nothing. Root may use the reserved blocks.
+    const { place: target = '/dev/null' } = this;
+    const disk = target === '/dev/null' ? undefined : await statfs(target).catch(() => undefined);
+    // Some file systems report no sizes. Root may use the reserved blocks.
     if (disk?.blocks && (process.geteuid?.() === 0 ? disk.bfree : disk.bavail) === 0)
       throw new Fault(`could not write to ${this.#path}: no space left on device`);
   }
@@ -116,7 +119,7 @@ class FileDevice implements AuditDevice {
   }
 
   async #flush(): Promise<void> {
-    // A trip to the thread pool costs more than a line: the requests that can run now add theirs first.
+    // Let the requests that are ready add their lines first: a round trip to the thread pool costs more than a line.
     await new Promise((next) => process.nextTick(next));
     const lines = this.#waiting;
     this.#waiting = [];
@@ -132,7 +135,7 @@ class FileDevice implements AuditDevice {
     }
   }
 
-  /** Tries a second time with the file opened again: it may have been moved to another disk meanwhile. */
+  /** Appends a block. After a failure it reopens the file and retries once, because the file may have been moved to another disk. */
   async #append(block: string): Promise<void> {
     try {
       await this.#appendOnce(block);
@@ -146,24 +149,24 @@ class FileDevice implements AuditDevice {
     if (this.#file === undefined) throw new Fault('audit file is closed');
     try {
       const file = this.#file.rotation
-        ? await this.#withRoom(this.#file, Buffer.byteLength(block))
+        ? await this.#withFreeSpace(this.#file, Buffer.byteLength(block))
         : this.#file;
       await writeWhole(file.handle.fd, file.torn ? `\n${block}` : block);
       file.torn = false;
     } catch (error) {
-      // A part of it may be there: opening the file again finds out.
+      // The block may be partly written. Reopening the file detects that.
       await this.#drop();
       throw error;
     }
   }
 
-  /** `file`, or the one that has taken its place. */
-  async #withRoom(file: OpenFile, bytes: number, reopens = REOPENS_MAX): Promise<OpenFile> {
+  /** Frees space for `bytes` if needed. Returns `file`, or its successor after a rotation. */
+  async #withFreeSpace(file: OpenFile, bytes: number, reopens = REOPENS_MAX): Promise<OpenFile> {
     const { rotation, handle } = file;
-    if (!rotation || rotation.take(bytes) || (await rotation.makeRoom(await handle.stat(), bytes)))
+    if (!rotation || rotation.take(bytes) || (await rotation.freeSpaceFor(await handle.stat(), bytes)))
       return file;
     if (reopens === 0) throw new Fault(`${this.#path} is replaced whenever it is opened`);
-    return this.#withRoom(await this.#open(), bytes, reopens - 1);
+    return this.#withFreeSpace(await this.#open(), bytes, reopens - 1);
   }
 
   async #open(): Promise<OpenFile> {
@@ -179,12 +182,12 @@ class FileDevice implements AuditDevice {
   }
 }
 
-/** Letters that are encoded in one step. The line of a LIST of 100,000 names has eight million. */
-const STEP_LETTERS: number = 256 * 1024;
+/** Characters that are encoded in one step. The line for a LIST of 100,000 names has eight million. */
+const STEP_CHARACTERS: number = 256 * 1024;
 
-/** In the thread pool, so that a disk that hangs holds up only the requests that wait for their lines. */
+/** Writes in the thread pool, so that a hung disk blocks only the requests that wait for their lines. */
 async function writeWhole(fd: number, text: string): Promise<void> {
-  for (const part of slicesOf(text, STEP_LETTERS)) {
+  for (const part of slicesOf(text, STEP_CHARACTERS)) {
     await new Promise<void>((resolve, reject) =>
       writeFile(fd, part, (error) => (error ? reject(error) : resolve())),
     );
@@ -195,36 +198,36 @@ type OpenFile = {
   readonly handle: FileHandle;
   readonly place: string;
   readonly rotation: Rotation | undefined;
-  /** A part of a line stands at the end, from a disk that was full or a process that died: it needs its line break. */
+  /** The file ends with a partial line, left by a full disk or a crash, and needs a line break first. */
   torn: boolean;
 };
 
 async function openAppending(path: string, mode: number | undefined, rules: FileRules): Promise<OpenFile> {
-  const found = await findPlace(path, rules);
+  const found = await resolveTarget(path, rules);
   if (found.kind !== 'file')
     throw badRequest('audit file has become a stream; disable and enable the device');
-  const place = found.path;
+  const target = found.path;
   const { O_APPEND, O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
   // O_NONBLOCK: opening a named pipe without a reader must fail, not wait.
   const flags = O_APPEND | O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK;
-  const handle = await open(place, flags, mode ?? 0o600).catch((cause: NodeJS.ErrnoException) => {
-    throw new Fault(`could not open ${place}: ${reasonOf(cause)}`, cause);
+  const handle = await open(target, flags, mode ?? 0o600).catch((cause: NodeJS.ErrnoException) => {
+    throw new Fault(`could not open ${target}: ${reasonOf(cause)}`, cause);
   });
   try {
     const facts = await handle.stat();
-    const isNull = place === '/dev/null';
+    const isNull = target === '/dev/null';
     if (!facts.isFile() && !isNull) {
       throw badRequest('audit file is not a regular file, a named pipe, /dev/stdout or /dev/stderr');
     }
     if ((facts.mode & 0o111) !== 0 && !isNull) throw badRequest('audit file has executable permissions');
     if (facts.nlink > 1) throw badRequest('audit file has a second name (hard link)');
     if (mode !== undefined && facts.isFile()) await handle.chmod(mode);
-    const rotation = rules.rotation && !isNull ? new Rotation(place, rules.rotation) : undefined;
+    const rotation = rules.rotation && !isNull ? new Rotation(target, rules.rotation) : undefined;
     return {
       handle,
-      place,
+      place: target,
       rotation,
-      torn: facts.size > 0 && (await lastByte(place, facts.size)) !== LINE_BREAK,
+      torn: facts.size > 0 && (await lastByte(target, facts.size)) !== LINE_BREAK,
     };
   } catch (error) {
     await handle.close();
@@ -232,7 +235,7 @@ async function openAppending(path: string, mode: number | undefined, rules: File
   }
 }
 
-/** In the words of the system, such as "no space left on device". */
+/** The operating system's description of an error, such as "no space left on device". */
 function reasonOf(cause: unknown): string {
   if (!(cause instanceof Error)) return String(cause);
   if (isOverQuota(cause)) return QUOTA_EXCEEDED;

@@ -1,10 +1,10 @@
-/** journald takes every line of a standard stream, and drops it without notice while its disk is full. */
+/** Guards against journald, which accepts every line of a standard stream and silently drops it while its disk is full. */
 import { fstatSync } from 'node:fs';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { AuditDevice } from '@holdfast/core/model/audit/device';
 import { watchDisk } from '../disk-metrics.ts';
 
-/** Without it the journal is in memory. */
+/** If this folder does not exist, the journal is in memory. */
 const FOLDER = '/var/log/journal';
 /** journald grows its files by 8 MiB, and needs a new one to rotate. */
 const FREE_BYTES_MIN = 16 * 1024 * 1024;
@@ -14,8 +14,8 @@ export function isJournal(stream: 'stdout' | 'stderr'): boolean {
   return process.env['JOURNAL_STREAM'] === `${dev}:${ino}`;
 }
 
-/** `device`, which fails while the journal could not store a line. */
-export function whileJournalHasRoom(device: AuditDevice, folder: string = FOLDER): AuditDevice {
+/** Wraps `device` so that writes fail while the journal has no space to store a line. */
+export function requireJournalSpace(device: AuditDevice, folder: string = FOLDER): AuditDevice {
   let isFull = false;
   const stop = watchDisk(folder, (disk) => {
     isFull = disk !== undefined && disk.free < FREE_BYTES_MIN;

@@ -12,7 +12,7 @@ type Instruction = {
   matchRune(codePoint: number): boolean;
 };
 
-/** The numbers of re2js. Every operation from `rune` on takes one character. */
+/** The opcodes of re2js. Every operation from `rune` on consumes one character. */
 const OP = { alternative: 1, assertion: 4, fail: 5, match: 6, rune: 8 } as const;
 const AT = { lineStart: 1, lineEnd: 2, textStart: 4, textEnd: 8, boundary: 16, noBoundary: 32 } as const;
 const NONE = -1;

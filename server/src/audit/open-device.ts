@@ -5,7 +5,7 @@ import type { OpenDevice } from '@holdfast/core/model/audit/device';
 import { type FileRules, openFileDevice, openStream } from './file.ts';
 import { discardDevice } from './streams.ts';
 
-/** The types of this server. Refusal 400 for an unknown one and for options that cannot be. */
+/** Returns the opener for this server's device types. It throws Refusal 400 for an unknown type or invalid options. */
 export function auditDevices(rules: FileRules): OpenDevice {
   return async (type, options) => {
     if (type === 'socket') return (await import('./sockets/socket.ts')).openSocketDevice(options, rules);
@@ -34,7 +34,7 @@ function fileMode(text: string | undefined): number | undefined {
   const mode = Number.parseInt(text, 8);
   if (mode === 0) return undefined;
   if (mode > 0o777) throw badRequest('file mode does not represent a regular file');
-  // A log that can be run is a program written by whoever sends requests (CVE-2025-6000).
+  // An executable log would be a program written by whoever sends requests (CVE-2025-6000).
   if ((mode & 0o111) !== 0) throw badRequest('executable permissions are not allowed for audit files');
   return mode;
 }

@@ -20,7 +20,7 @@ import { needRoot } from '../../../tools/need.ts';
 import { parseConfig } from '../config/load.ts';
 import type { SizeLimit } from '../config/size-limit.ts';
 import { enoughBytes } from '../raft/member/disk-room.ts';
-import { whileJournalHasRoom } from './journal.ts';
+import { requireJournalSpace } from './journal.ts';
 import { auditDevices } from './open-device.ts';
 import { discardDevice } from './streams.ts';
 
@@ -113,7 +113,7 @@ test('a file that was moved away, or covered by a late mount, is opened again wi
 
 test('the journal takes no line while its disk is full', async (t) => {
   const folder = disk(t, 20);
-  const device = whileJournalHasRoom(discardDevice(), folder);
+  const device = requireJournalSpace(discardDevice(), folder);
   t.after(() => device.close());
   const outcome = () => device.write('line').then(() => 'written', String);
   assert.equal(await outcome(), 'written');

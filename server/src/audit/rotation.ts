@@ -12,7 +12,7 @@ import { enoughBytes } from '../raft/member/disk-room.ts';
 
 export type RotationSettings = {
   readonly limit: SizeLimit;
-  /** The storage keeps room for its writes on that file system. */
+  /** The storage's folder. Its file system must keep space for the storage's writes. */
   readonly dataFolder: string | undefined;
   readonly log: Log;
 };
@@ -21,26 +21,26 @@ const MIB = 1024 * 1024;
 /** The limit is divided among about this many files. */
 const FILES = 16;
 const RESERVE = { part: 0.1, bytesMax: 2048 * MIB, besideDataBytes: 32 * MIB } as const;
-/** Others write to the file system too, so an allowance expires. */
+/** Other programs write to the file system too, so an allowance expires. */
 const ALLOWANCE_MS = 1000;
-/** Ours have a time, and those of logrotate a number or a date. */
+/** The suffix of a rotated file: a timestamp from this server, or a number or date from logrotate. */
 const ROTATED = /^(?:\.\d{8}T\d{9}Z|\.\d+|-\d{8,10})(?:\.gz)?$/;
 
 type Rotated = { readonly path: string; readonly size: number; readonly mtimeMs: number };
 
-/** Of one open file. */
+/** The rotation state of one open file. */
 export class Rotation {
-  readonly #place: string;
+  readonly #path: string;
   readonly #settings: RotationSettings;
   /** `until` is monotonic. Undefined until the rotated files have been counted. */
   #allowance: { bytes: number; readonly until: number } | undefined;
 
   constructor(place: string, settings: RotationSettings) {
-    this.#place = place;
+    this.#path = place;
     this.#settings = settings;
   }
 
-  /** Whether `bytes` may be written without `makeRoom`. */
+  /** Counts `bytes` against the allowance. Returns false if `freeSpaceFor` has to be called first. */
   take(bytes: number): boolean {
     const allowance = this.#allowance;
     if (allowance === undefined || bytes > allowance.bytes || performance.now() > allowance.until)
@@ -49,9 +49,12 @@ export class Rotation {
     return true;
   }
 
-  /** False if the file `open` is no longer at its place, which has to be opened again. Fault if the file system has no room. */
-  async makeRoom(open: Stats, bytes: number): Promise<boolean> {
-    const found = await lstat(this.#place).catch(() => undefined);
+  /**
+   * Rotates and deletes files until `bytes` fit. Returns false if the file `open` is no longer at its path, which has to be
+   * reopened. Throws Fault if the file system has no space.
+   */
+  async freeSpaceFor(open: Stats, bytes: number): Promise<boolean> {
+    const found = await lstat(this.#path).catch(() => undefined);
     if (found?.ino !== open.ino || found.dev !== open.dev) return false;
     const { total, spare } = await this.#measure(open.dev);
     const fileMax = total / FILES;
@@ -66,13 +69,13 @@ export class Rotation {
     return true;
   }
 
-  /** `spare` is what is free above the reserve. */
+  /** Measures the file system. `spare` is the free space above the reserve. */
   async #measure(device: number): Promise<{ readonly total: number; readonly spare: number }> {
     const { limit, dataFolder } = this.#settings;
-    const { blocks, bavail, bsize } = await statfs(this.#place);
+    const { blocks, bavail, bsize } = await statfs(this.#path);
     const size = blocks * bsize;
     if (size === 0 && 'percent' in limit)
-      throw new Fault(`the file system of ${this.#place} reports no size: set audit_log_max_size in bytes`);
+      throw new Fault(`the file system of ${this.#path} reports no size: set audit_log_max_size in bytes`);
     const data = dataFolder === undefined ? undefined : await stat(dataFolder).catch(() => undefined);
     const reserve = Math.max(
       Math.min(RESERVE.part * size, RESERVE.bytesMax),
@@ -86,17 +89,20 @@ export class Rotation {
 
   async #rotate(): Promise<void> {
     for (let time = Date.now(); ; time++) {
-      const name = `${this.#place}.${new Date(time).toISOString().replace(/[-:.]/g, '')}`;
-      if ((await lstat(name).catch(() => undefined)) === undefined) return rename(this.#place, name);
+      const name = `${this.#path}.${new Date(time).toISOString().replace(/[-:.]/g, '')}`;
+      if ((await lstat(name).catch(() => undefined)) === undefined) return rename(this.#path, name);
     }
   }
 
-  /** Keeps at most `keptMax` bytes, and frees at least `needed`. It deletes nothing if that would not be enough. */
+  /**
+   * Deletes rotated files until at most `keptMax` bytes remain and at least `needed` are freed. Deletes nothing if that is
+   * impossible.
+   */
   async #prune(keptMax: number, needed: number): Promise<number> {
     const files = await this.#rotated();
     const kept = files.reduce((sum, { size }) => sum + size, 0);
     if (needed > kept)
-      throw new Fault(`could not write to ${this.#place}: no space left on device, above its reserve`);
+      throw new Fault(`could not write to ${this.#path}: no space left on device, above its reserve`);
     let freed = 0;
     for (const { path, size } of files) {
       const isWithinLimit = kept - freed <= keptMax;
@@ -111,9 +117,9 @@ export class Rotation {
     return freed;
   }
 
-  /** Oldest first. */
+  /** Lists the rotated files, oldest first. */
   async #rotated(): Promise<readonly Rotated[]> {
-    const [folder, own] = [dirname(this.#place), basename(this.#place)];
+    const [folder, own] = [dirname(this.#path), basename(this.#path)];
     const files: Rotated[] = [];
     for (const name of (await readdir(folder)).sort()) {
       if (!name.startsWith(own) || !ROTATED.test(name.slice(own.length))) continue;

@@ -1,4 +1,4 @@
-/** Audit devices without a file of their own: standard streams, named pipes, and nothing at all. */
+/** Audit devices without a file of their own: standard streams, named pipes, and `discard`. */
 import { constants, open } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
@@ -7,12 +7,12 @@ import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 
-/** How long a reader may take for one line before it counts as away, ms. */
+/** How long a reader may take for one line before it counts as stalled, ms. */
 const READER_MS_MAX = 1000;
 
 /**
- * Lines to a stream that someone reads. While the reader is away lines are refused at once: no request waits for it.
- * What the stream has taken already arrives whole when the reader is back.
+ * Writes lines to a stream. While its reader is stalled, lines are refused immediately, so that no request waits for it. Lines
+ * that the stream has already accepted arrive complete when the reader resumes.
  */
 class StreamDevice implements AuditDevice {
   readonly takesBlocks = true;
@@ -51,7 +51,7 @@ class StreamDevice implements AuditDevice {
   }
 
   async reopen(): Promise<void> {
-    // The other end is the reader's to change.
+    // Nothing to reopen: the reader controls the other end.
   }
 
   async close(): Promise<void> {
@@ -59,31 +59,31 @@ class StreamDevice implements AuditDevice {
   }
 }
 
-/** Lines go to `stream`, which stays the caller's to close. */
+/** A device that writes to `stream`. The caller closes the stream. */
 export function streamDevice(stream: Writable, place: string, readerMsMax: number): AuditDevice {
   return new StreamDevice(stream, place, readerMsMax);
 }
 
-/** Lines go to a standard stream of the process. */
+/** A device that writes to a standard stream of the process. */
 export function standardDevice(name: 'stdout' | 'stderr', readerMsMax: number = READER_MS_MAX): AuditDevice {
   return streamDevice(process[name], name, readerMsMax);
 }
 
 /**
- * Lines go to the named pipe at `path`. The kernel keeps 64 KiB for a reader that starts later or is started anew; it is
- * opened for reading too, because a pipe that nobody else has open could not be opened without waiting.
+ * A device that writes to the named pipe at `path`. The kernel buffers 64 KiB for a reader that starts later or is restarted. The
+ * pipe is opened for reading too, because opening it only for writing would block while it has no reader.
  */
 export async function pipeDevice(path: string, readerMsMax: number = READER_MS_MAX): Promise<AuditDevice> {
   const { O_RDWR, O_NONBLOCK, O_NOFOLLOW } = constants;
   const fd = await promisify(open)(path, O_RDWR | O_NONBLOCK | O_NOFOLLOW);
   const stream = new Socket({ fd, readable: false, writable: true });
   stream.unref();
-  // Every write hears of the error itself.
+  // Each write's callback gets the error too.
   stream.on('error', () => undefined);
   return new StreamDevice(stream, path, readerMsMax, () => stream.destroy());
 }
 
-/** Lines go nowhere. For tests of clients; an operator sees `discard` in the list of devices. */
+/** A device that drops every line, for tests of clients. It is listed as `discard`. */
 export function discardDevice(): AuditDevice {
   return { write: async () => undefined, reopen: async () => undefined, close: async () => undefined };
 }

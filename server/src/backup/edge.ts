@@ -1,4 +1,4 @@
-/** Disks and buckets for the backups and drills of core. */
+/** Provides core's backups and drills with folders, buckets and scratch storage. */
 
 import { join } from 'node:path';
 import type { BackupEdge } from '@holdfast/core/backup/deps';

@@ -1,4 +1,4 @@
-/** A folder of the server as the destination of a backup. A file gets its name when it is whole and on the disk. */
+/** A local folder as the destination of a backup. A file gets its final name only when it is complete and synced. */
 
 import { createReadStream } from 'node:fs';
 import { open, readdir, rename, rm, stat } from 'node:fs/promises';
@@ -6,13 +6,13 @@ import { join, resolve } from 'node:path';
 import type { Content, Destination, StoredFile } from '@holdfast/core/backup/deps';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { liesIn, realBeginning } from '../audit/place.ts';
+import { isInsideAny, resolveExistingPart } from '../audit/target.ts';
 import { makeFolder } from '../process/make-folder.ts';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { writeInBatches } from '../snapshot/batches.ts';
 
 const PARTIAL = '.holdfast-partial';
-/** A partial file that nobody wrote for this long was left by a crash. */
+/** A partial file that was not written for this long was left by a crash. */
 const ABANDONED_MS = 3_600_000;
 /** One sync of a whole large file would hold up the syncs of the writers on the same disk. */
 const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
@@ -24,8 +24,8 @@ export async function folderDestination(
   forbidden: readonly string[],
   signal: Signal,
 ): Promise<Destination> {
-  const folder = await realBeginning(resolve(path));
-  if (await liesIn(folder, forbidden)) {
+  const folder = await resolveExistingPart(resolve(path));
+  if (await isInsideAny(folder, forbidden)) {
     throw new Fault("the directory is inside the server's own storage; choose another disk");
   }
   return {

@@ -1,4 +1,4 @@
-/** The storage of a scratch server: beside the server's own data, or among the temporary files where it has a database. */
+/** The storage of a scratch server: beside the server's own data, or in the temporary directory if the server uses a database. */
 
 import { mkdtemp, readdir, rm, statfs } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
@@ -14,10 +14,13 @@ import { openScratchEngine } from '../storage/level.ts';
 
 export const SCRATCH_FOLDER = 'scratch-servers';
 
-/** The WAL, the index and compaction take room besides the data, and the server's own writes must still find some. */
-const ROOM_FACTOR = 3;
+/**
+ * Free space needed, as a multiple of the data. The WAL, the index and compaction need space too, and so do the server's own
+ * writes.
+ */
+const SPACE_FACTOR = 3;
 
-/** Servers share the temporary files, so a folder names its process. In a container, each start has the same process ID. */
+/** Servers share the temporary directory, so a folder names its process. In a container, each start has the same process ID. */
 const OF_HOST = `holdfast-scratch-${hostname()}+`;
 const OF_PROCESS = `${OF_HOST}${process.pid}-${Math.floor(performance.timeOrigin)}-`;
 
@@ -32,9 +35,9 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
     const parent = parentOf(storage);
     if (storage.kind === 'embedded') await makeFolder(parent, 0o700);
     const { bavail, bsize } = await statfs(parent);
-    if (bavail * bsize < ROOM_FACTOR * bytes) {
+    if (bavail * bsize < SPACE_FACTOR * bytes) {
       throw new Fault(
-        `the scratch server needs ${Math.ceil((ROOM_FACTOR * bytes) / 1e6)} MB of free disk in ${parent}`,
+        `the scratch server needs ${Math.ceil((SPACE_FACTOR * bytes) / 1e6)} MB of free disk in ${parent}`,
       );
     }
     const folder = await mkdtemp(join(parent, OF_PROCESS));

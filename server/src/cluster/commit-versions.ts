@@ -2,8 +2,8 @@
  * Commit versions over the cluster port: a standby node sends an empty frame, and the active node answers with its version
  * (docs/formats/forwarding.md).
  *
- * Invariant: a connection carries one question at a time, and is closed when its answer is no longer awaited. So a late answer
- * never passes for that of a later question.
+ * Invariant: a connection carries one query at a time, and is closed when its response is no longer awaited. So a late response
+ * is never mistaken for that of a later query.
  */
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';
@@ -23,6 +23,7 @@ const ALPN = 'holdfast_version_v1';
 
 type Source = () => Pick<RequestHandler, 'forwardedBy' | 'commitVersion'> | undefined;
 
+/** The active node's service, which responds with its commit version. */
 export function commitVersions(source: Source): Service {
   return {
     name: SERVER_NAME,

@@ -1,4 +1,4 @@
-/** What core knows of certificates (DER), as node's TLS wants it; and what went wrong, in words. */
+/** Converts core's DER certificates to the form of Node's TLS, and describes connection errors. */
 
 import { hash } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
@@ -16,7 +16,7 @@ export function credentials(material: TlsMaterial): Credentials {
   };
 }
 
-/** For a client of a cluster port. The name in a certificate means nothing there: the caller pins the key. */
+/** TLS options for a client of a cluster port. The name in the certificate is not checked, because the caller pins the key. */
 export function clusterTls(material: TlsMaterial): TlsOptions {
   return {
     secureContext: createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' }),
@@ -26,10 +26,10 @@ export function clusterTls(material: TlsMaterial): TlsOptions {
 }
 
 /**
- * A caller names the CA that it trusts as a second ALPN protocol, which is never selected. An earlier release ignores it, and
- * the server name stays as it is for load balancers that route by it.
+ * The ALPN value that identifies a CA. A caller names the CA that it trusts as a second ALPN protocol, which is never selected.
+ * An earlier release ignores it, and the server name stays as it is for load balancers that route by it.
  */
-export function authorityHint(authority: Bytes): string {
+export function caHint(authority: Bytes): string {
   return `ca-${hash('sha256', authority).slice(0, 32)}`;
 }
 
@@ -49,7 +49,7 @@ export function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
 
 export const NO_PROTOCOL = 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL';
 
-/** For operators, who read it in the status. */
+/** Descriptions of error codes, which operators read in the status. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['ECONNRESET', 'connection reset by peer'],
@@ -65,7 +65,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   [NO_PROTOCOL, 'the node does not serve this protocol now: it may be sealed, or not the active node'],
 ]);
 
-/** What happened in words that name no file and no secret. */
+/** Describes a connection error without naming any file or secret. */
 export function reasonOf(error: Error): string {
   const code = (error as { readonly code?: unknown }).code;
   if (typeof code !== 'string') return error.message;

@@ -1,4 +1,4 @@
-/** Cuts a stream of bytes into frames: four bytes of length, most significant first, then as many bytes. */
+/** Splits a byte stream into frames. Each is a four-byte big-endian length, followed by that many bytes. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { FrameBuffers } from '@holdfast/core/replication/link/network';
 
@@ -12,7 +12,7 @@ export class FrameAssembler {
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   readonly #whole: Bytes[] = [];
   #wholeBytes = 0;
-  /** Is being filled: the length, or the frame behind it. */
+  /** The array being filled: the length, or the frame that follows it. */
   #target: Bytes = this.#length;
   #filled = 0;
 
@@ -26,7 +26,10 @@ export class FrameAssembler {
     return this.#wholeBytes;
   }
 
-  /** Copies `chunk`. Gives a length that is over the bound, for which nothing is allocated; the stream ends there. */
+  /**
+   * Adds a copy of `chunk`. If a frame's length exceeds the limit, returns that length and allocates nothing; the stream ends
+   * there.
+   */
   push(chunk: Bytes): number | undefined {
     for (let at = 0; ; ) {
       const part = chunk.subarray(at, at + this.#target.length - this.#filled);

@@ -1,6 +1,6 @@
 /**
- * Frames on a TLS socket. A length over the bound ends the connection before anything is set aside for it. Both directions push
- * back: `send` waits for room, and no more than a little is read ahead of `receive`.
+ * Frames on a TLS socket. A length over the limit ends the connection before any memory is allocated for it. Both directions have
+ * backpressure: `send` waits for buffer space, and only a little is read ahead of `receive`.
  */
 import type { TLSSocket } from 'node:tls';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -14,7 +14,7 @@ import { FramePool } from './frame-pool.ts';
 const PART_BYTES = 128 * 1024;
 /** Bytes read ahead of `receive` before the socket is paused. */
 const READ_AHEAD_BYTES = 2 * 1024 * 1024;
-/** A dead path is noticed by the kernel too, when nothing is sent for this long, ms. */
+/** TCP keep-alive, so that the kernel also detects a dead link after this long without traffic, ms. */
 const KEEP_ALIVE_MS = 10_000;
 
 export class FrameSocket implements Connection {
@@ -29,7 +29,7 @@ export class FrameSocket implements Connection {
   #received = 0;
   #failure: Fault | undefined;
   #ended = false;
-  /** Wakes whoever waits in `receive` or `send`. */
+  /** Wakes the callers that wait in `receive` or `send`. */
   #wake: (() => void)[] = [];
 
   /** `receiveBytesMax`: the largest frame that the other side may send. */
@@ -127,7 +127,7 @@ export class FrameSocket implements Connection {
     });
   }
 
-  /** One part of `frame`. The first one follows its length. */
+  /** Writes one part of `frame`. The first part is preceded by the frame's length. */
   #write(frame: Bytes, offset: number, written?: () => void): void {
     const part = frame.subarray(offset, offset + PART_BYTES);
     const length = Buffer.allocUnsafe(offset === 0 ? LENGTH_BYTES : 0);

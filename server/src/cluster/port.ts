@@ -1,11 +1,11 @@
 /**
- * The cluster port: one address, several protocols over mutual TLS 1.3. A caller says by server name whom it wants to meet
- * and by ALPN how it speaks; each name has certificates of its own.
+ * The cluster port: one address with several protocols over mutual TLS 1.3. A caller selects the service by server name and the
+ * protocol by ALPN. Each name has its own certificates.
  *
  * Invariants
  *   -    A socket reaches only the service that the caller named, in that service's protocol, with a certificate that the
- *        authority of that service signed.
- *   -    The sockets are bound while something is served, and no longer.
+ *        CA of that service signed.
+ *   -    The addresses are bound only while at least one service is served.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import {
@@ -19,41 +19,44 @@ import type { Log } from '@holdfast/core/base/env';
 import { CONNECT_MS_MAX, HANDSHAKES_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type Listener, materialFor, type TlsMaterial } from '@holdfast/core/replication/link/network';
-import { authorityHint, credentials, reasonOf, sameMaterial } from './credentials.ts';
+import { caHint, credentials, reasonOf, sameMaterial } from './credentials.ts';
 
 export type BindAddress = { readonly host: string; readonly port: number };
 
 export type Service = {
-  /** The server name that its callers send. It is no real one, so that it tells nobody anything. */
+  /** The server name that its callers send. It is not a real host name, so it reveals nothing. */
   readonly name: string;
   /** Whether callers that send no server name reach it, too. */
   readonly unnamed?: boolean;
   readonly alpn: string;
-  /** Its connections outlive it, and their callers end them. It has to refuse what comes over them then. */
+  /** Its connections stay open after it is closed, until their callers end them. It must then refuse requests on them. */
   readonly keepsConnections?: boolean;
-  /** Asked for each connection; undefined refuses it. */
+  /** Called for each connection. Undefined refuses the connection. */
   readonly material: () => TlsMaterial | undefined;
-  /** Owns the socket from then on. `certificate` is the DER of what the caller proved to own. */
+  /** Takes ownership of the socket. `certificate` is the caller's authenticated certificate, in DER. */
   readonly accept: (socket: TLSSocket, certificate: Bytes) => void;
 };
 
 export type ClusterPort = {
-  /** Serves all of `services` until the result is closed, which cuts their connections. Rejects with Fault when an address cannot be bound. */
+  /**
+   * Serves all of `services` until the result is closed, which closes their connections. Rejects with Fault when an address
+   * cannot be bound.
+   */
   serve(services: readonly Service[]): Promise<Listener>;
 };
 
 type Served = Service & { readonly sockets: Set<Socket>; contexts?: readonly [TlsMaterial, SecureContext][] };
 
-/** Listens on `binds`, and holds at most `strangersMax` connections that have not shown a certificate. */
+/** Listens on `binds`, and holds at most `handshakesMax` connections that have not presented a certificate. */
 export function clusterPort(
   binds: readonly BindAddress[],
   log: Log,
-  strangersMax: number = HANDSHAKES_MAX,
+  handshakesMax: number = HANDSHAKES_MAX,
   multiplier = 1,
 ): ClusterPort {
   const served = new Map<string, Served>();
-  /** Connections that have not shown a certificate yet, the oldest first. */
-  const strangers = new Map<string, Socket>();
+  /** Connections that have not presented a certificate yet, oldest first. */
+  const handshaking = new Map<string, Socket>();
   const kept = new Set<Socket>();
   let servers: Promise<readonly Server[]> | undefined;
 
@@ -80,8 +83,8 @@ export function clusterPort(
   });
 
   tls.on('secureConnection', (socket) => {
-    strangers.delete(nameOf(socket));
-    const service = called(calledName(socket));
+    handshaking.delete(nameOf(socket));
+    const service = called(requestedServerName(socket));
     const certificate = socket.getPeerX509Certificate();
     if (
       service === undefined ||
@@ -124,13 +127,13 @@ export function clusterPort(
       return;
     }
     showUnnamed();
-    // Refusing the newest would let anybody who opens connections and says nothing keep every caller out.
-    const [oldest] = strangers.values();
-    if (strangers.size >= strangersMax) oldest?.destroy();
+    // Drop the oldest. Refusing the newest would let anyone keep all callers out with idle connections.
+    const [oldest] = handshaking.values();
+    if (handshaking.size >= handshakesMax) oldest?.destroy();
     const name = nameOf(socket);
-    strangers.set(name, socket);
+    handshaking.set(name, socket);
     socket.once('close', () => {
-      if (strangers.get(name) === socket) strangers.delete(name);
+      if (handshaking.get(name) === socket) handshaking.delete(name);
     });
     tls.emit('connection', socket);
   };
@@ -139,8 +142,8 @@ export function clusterPort(
     const open = servers;
     if (served.size > 0 || open === undefined) return;
     servers = undefined;
-    for (const socket of strangers.values()) socket.destroy();
-    // The addresses are free at once; a server says that it is closed only when its last connection has ended.
+    for (const socket of handshaking.values()) socket.destroy();
+    // The addresses are released immediately, but a server emits 'close' only after its last connection has ended.
     const closing = (await open).map(closed);
     if (kept.size === 0) await Promise.all(closing);
   };
@@ -172,7 +175,7 @@ export function clusterPort(
 function contextOf(service: Served | undefined, protocols: readonly string[]): SecureContext | undefined {
   const all = service?.material();
   if (service === undefined || all === undefined) return undefined;
-  const material = materialFor(all, (authority) => protocols.includes(authorityHint(authority)));
+  const material = materialFor(all, (authority) => protocols.includes(caHint(authority)));
   const { contexts = [] } = service;
   const [, context] = contexts.find(([known]) => sameMaterial(known, material)) ?? [];
   if (context !== undefined) return context;
@@ -181,13 +184,13 @@ function contextOf(service: Served | undefined, protocols: readonly string[]): S
   return made;
 }
 
-/** The server name that a client sent; node's types know it of clients only. */
-function calledName(socket: TLSSocket): string | undefined {
+/** The server name that a client sent. Node's types declare it only for client sockets. */
+function requestedServerName(socket: TLSSocket): string | undefined {
   const { servername }: { readonly servername?: unknown } = socket as { readonly servername?: unknown };
   return typeof servername === 'string' ? servername : undefined;
 }
 
-/** The same for a TCP socket and for the TLS socket that is made of it. */
+/** Identifies a connection. It is the same for a TCP socket and for the TLS socket on top of it. */
 function nameOf(socket: Socket): string {
   return `${socket.remoteAddress ?? ''} ${socket.remotePort ?? 0}`;
 }

@@ -1,4 +1,7 @@
-/** The doctor's connections: one hop at a time, each with a deadline, to no address that an enable would refuse. */
+/**
+ * Probes connections for the doctor: one step at a time, each with a deadline, and only to addresses that enabling a secondary
+ * would accept.
+ */
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -17,9 +20,9 @@ import { reasonOf } from './credentials.ts';
 import { serverNameOf, splitAddress } from './tls-network.ts';
 import { apiUrl, callApi, trustOf } from './unwrap.ts';
 
-type Way = { readonly resolve: Resolve; readonly hopMs: number };
+type NetworkCalls = { readonly resolve: Resolve; readonly hopMs: number };
 
-const SYSTEM: Way = { resolve: systemAddresses, hopMs: 5000 };
+const SYSTEM: NetworkCalls = { resolve: systemAddresses, hopMs: 5000 };
 
 const CAUSES: readonly (readonly [RegExp, TraceFailure['cause']])[] = [
   [/ECONNREFUSED/, 'refused'],
@@ -29,7 +32,7 @@ const CAUSES: readonly (readonly [RegExp, TraceFailure['cause']])[] = [
   [/CERTIFICATE_REQUIRED|ALERT_BAD_CERTIFICATE|ALERT_UNKNOWN_CA/, 'client-certificate'],
 ];
 
-export function networkProber(way: Way = SYSTEM): Prober {
+export function networkProber(calls: NetworkCalls = SYSTEM): Prober {
   return {
     async traceApi(access) {
       const url = apiUrl(access.apiAddress);
@@ -44,12 +47,12 @@ export function networkProber(way: Way = SYSTEM): Prober {
         };
       const { host, port } = placeOf(url);
       const trust = await trustOf(url, access);
-      return trace(way, host, port, trust && (await tlsOptions(trust)));
+      return trace(calls, host, port, trust && (await tlsOptions(trust)));
     },
     traceCluster(address, alpn) {
       const { host, port } = splitAddress(address);
-      // HTTP is on offer too, so that a proxy finishes its handshake and shows its certificate.
-      return trace(way, host, port, {
+      // Offer HTTP too, so that a proxy completes its handshake and presents its certificate.
+      return trace(calls, host, port, {
         servername: serverNameOf(alpn),
         ALPNProtocols: [alpn, 'h2', 'http/1.1'],
       });
@@ -61,7 +64,7 @@ export function networkProber(way: Way = SYSTEM): Prober {
           path,
           token,
         });
-        return { status, body: objectIn(body), via: shown(headers['via'] ?? headers['server']) };
+        return { status, body: objectIn(body), via: sanitized(headers['via'] ?? headers['server']) };
       } catch (error) {
         return failureOf('tls', error instanceof Error ? (error.cause ?? error) : error);
       }
@@ -70,7 +73,7 @@ export function networkProber(way: Way = SYSTEM): Prober {
 }
 
 async function trace(
-  { resolve, hopMs }: Way,
+  { resolve, hopMs }: NetworkCalls,
   host: string,
   port: number,
   tls: TlsOptions | undefined,
@@ -104,14 +107,14 @@ async function trace(
 function handshakeOf(socket: TLSSocket): Handshake {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) throw new Error('the peer presented no certificate');
-  const commonName = (name = '') => shown(/^CN=(.*)$/m.exec(name)?.[1] ?? name);
+  const commonName = (name = '') => sanitized(/^CN=(.*)$/m.exec(name)?.[1] ?? name);
   const misnamed = String(socket.authorizationError).includes('ALTNAME');
   return {
     protocol: socket.getProtocol() ?? 'TLS',
     alpn: socket.alpnProtocol || '',
     subject: commonName(certificate.subject),
     issuer: commonName(certificate.issuer),
-    names: shown(certificate.subjectAltName),
+    names: sanitized(certificate.subjectAltName),
     pin: createHash('sha256')
       .update(certificate.publicKey.export({ type: 'spki', format: 'der' }))
       .digest('hex'),
@@ -125,7 +128,7 @@ function failureOf(hop: TraceFailure['hop'], thrown: unknown): TraceFailure {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   const said = `${'code' in error ? error.code : error.message} ${error.name}`;
   const cause = CAUSES.find(([pattern]) => pattern.test(said))?.[1] ?? 'other';
-  const reason = cause === 'silent' ? 'timed out' : shown(reasonOf(error));
+  const reason = cause === 'silent' ? 'timed out' : sanitized(reasonOf(error));
   return { hop: said.includes('NO_APPLICATION_PROTOCOL') ? 'alpn' : hop, cause, reason };
 }
 
@@ -137,7 +140,7 @@ function objectIn(body: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** A stranger wrote it, and people read it in a terminal. */
-function shown(text: unknown = ''): string {
+/** Sanitizes untrusted text for display in a terminal. */
+function sanitized(text: unknown = ''): string {
   return String(text).slice(0, 200).replace(/\p{C}/gu, ' ');
 }

@@ -1,6 +1,6 @@
 /**
- * The replication network over TCP and mutual TLS 1.3. Certificates carry keys and nothing else: each side accepts
- * what the set's one authority signed, and core decides by the pinned public key.
+ * The replication network over TCP and mutual TLS 1.3. Certificates only carry keys: each side accepts what the replication set's
+ * CA signed, and core decides by the pinned public key.
  */
 import type { OnReadOpts } from 'node:net';
 import type { Signal } from '@holdfast/core/base/env';
@@ -15,23 +15,22 @@ import {
   UnknownAuthority,
 } from '@holdfast/core/replication/link/network';
 import { dialTls } from '../outside/dial.ts';
-import { authorityHint, clusterTls, NO_PROTOCOL, reasonOf } from './credentials.ts';
+import { caHint, clusterTls, NO_PROTOCOL, reasonOf } from './credentials.ts';
 import { FrameSocket } from './frame-socket.ts';
 import type { ClusterPort, Service } from './port.ts';
 
-/** Whom the caller wants to meet. */
+/** The TLS server name that selects the primary's service. */
 export const PRIMARY_NAME = 'primary.replication.holdfast.internal';
 const SUCCESSOR_NAME = 'successor.replication.holdfast.internal';
 const PERFORMANCE_NAME = 'performance.replication.holdfast.internal';
 const TLS_RECORD_BYTES = 16 * 1024;
-const OTHER_AUTHORITY =
-  /^(?:SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/;
+const OTHER_CA = /^(?:SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/;
 
 export function serverNameOf(alpn: string): string {
   return alpn === PERFORMANCE_ALPN ? PERFORMANCE_NAME : PRIMARY_NAME;
 }
 
-/** `requests` is served wherever DR replication listens, with the same certificates. */
+/** Creates the network. `requests` is served wherever DR replication listens, with the same certificates. */
 export function tlsNetwork(port: ClusterPort, requests?: Omit<Service, 'material'>): ReplicationNetwork {
   return {
     connect: (address, options, signal) => dial(address, serverNameOf(options.alpn), options, signal),
@@ -71,7 +70,7 @@ export async function dial(
   let connection: FrameSocket | undefined;
   const tls = {
     ...clusterTls(options.material),
-    ALPNProtocols: [options.alpn, authorityHint(options.material.authority)],
+    ALPNProtocols: [options.alpn, caHint(options.material.authority)],
     servername,
     ...readsInto((chunk) => connection?.feed(chunk)),
   };
@@ -79,7 +78,7 @@ export async function dial(
     (error: NodeJS.ErrnoException) => {
       const message = `dial ${address}: ${reasonOf(error)}`;
       if (error.code === NO_PROTOCOL) throw new NotServing(message, error);
-      const Failure = OTHER_AUTHORITY.test(error.code ?? '') ? UnknownAuthority : Fault;
+      const Failure = OTHER_CA.test(error.code ?? '') ? UnknownAuthority : Fault;
       throw new Failure(message, error);
     },
   );

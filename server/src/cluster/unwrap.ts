@@ -1,7 +1,7 @@
 /**
- * The one API call of a new secondary: the activation token is unwrapped at the primary. The address comes from an
- * operator or a token, so the call goes nowhere else than it says: no redirects, no credentials in the address, no
- * link-local targets (cloud metadata), bounded time and size, and nothing of the answer's body in an error.
+ * The only API call of a new secondary, which unwraps the activation token at the primary. The address comes from an operator or
+ * a token, so the call is restricted: no redirects, no credentials in the address, no link-local targets (cloud metadata),
+ * bounded time and size, and no part of the response body in an error.
  */
 
 import { readdir, readFile, stat } from 'node:fs/promises';
@@ -20,11 +20,11 @@ import { connectionFault, withRetries } from '../outside/retries.ts';
 import type { Trust } from '../outside/trust.ts';
 
 const TIMEOUT_MS = 10_000;
-const ANSWER_BYTES_MAX = 1024 * 1024;
+const RESPONSE_BYTES_MAX = 1024 * 1024;
 const CA_FILE_BYTES_MAX = 1024 * 1024;
 const CA_FILES_MAX = 200;
 
-type Answer = Omit<HttpReply, 'body'> & { readonly body: string };
+type ApiReply = Omit<HttpReply, 'body'> & { readonly body: string };
 
 export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
   return async (call) => {
@@ -54,16 +54,16 @@ export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
   };
 }
 
-/** Undefined for what is no address of an API. */
+/** Parses an API address. Returns undefined if it is invalid. */
 export function apiUrl(address: string): URL | undefined {
   const url = URL.parse(address);
   if (url === null || (url.protocol !== 'https:' && url.protocol !== 'http:')) return undefined;
   return url.pathname === '/' && url.search + url.hash + url.username + url.password === '' ? url : undefined;
 }
 
-/** Whom a call trusts and what it shows; undefined for plain HTTP. Refusal 400 for certificates that cannot be used. */
+/** The CAs and the client certificate for a call, or undefined for plain HTTP. Throws Refusal 400 for unusable certificates. */
 export async function trustOf(url: URL, call: ApiAccess): Promise<Trust | undefined> {
-  const ca = await authorities(call);
+  const ca = await caCertificates(call);
   if (url.protocol !== 'https:') return undefined;
   try {
     return {
@@ -75,8 +75,8 @@ export async function trustOf(url: URL, call: ApiAccess): Promise<Trust | undefi
   }
 }
 
-/** PEM certificates that may sign the primary's; undefined leaves it to the system's. */
-async function authorities(call: ApiAccess): Promise<readonly string[] | undefined> {
+/** The PEM certificates of the CAs that may sign the primary's certificate. Undefined selects the system's CAs. */
+async function caCertificates(call: ApiAccess): Promise<readonly string[] | undefined> {
   const found: string[] = [];
   if (call.caCert !== '') found.push(call.caCert);
   if (call.caFile !== '') found.push(await readPem(call.caFile, 'ca_file'));
@@ -88,7 +88,7 @@ async function authorities(call: ApiAccess): Promise<readonly string[] | undefin
       if (/\.(pem|crt|cer|p7b)$/i.test(name)) found.push(await readPem(join(call.caPath, name), 'ca_path'));
     }
   }
-  // Whoever names authorities does not mean everybody's.
+  // A CA path without certificates must not fall back to the system's CAs.
   if (call.caPath !== '' && found.length === 0) {
     throw badRequest('error loading CA certificates: ca_path has no .pem, .crt or .cer file');
   }
@@ -102,12 +102,12 @@ async function readPem(file: string, field: string): Promise<string> {
     const facts = await stat(file);
     if (facts.isFile() && facts.size <= CA_FILE_BYTES_MAX) return pemText(await readFile(file));
   } catch {
-    // Falls through: why it cannot be read is the server operator's knowledge, not the caller's.
+    // Falls through: the reason is for the server's operator, and is not revealed to the caller.
   }
   throw badRequest(`error loading CA certificates: ${field} cannot be read`);
 }
 
-/** One call without a body. Fault when no answer came. */
+/** Makes one API call without a body. Throws Fault if there is no response. */
 export async function callApi(
   url: URL,
   access: ApiAccess,
@@ -116,7 +116,7 @@ export async function callApi(
     path,
     token,
   }: { readonly method: 'GET' | 'PUT'; readonly path: string; readonly token: string | undefined },
-): Promise<Answer> {
+): Promise<ApiReply> {
   const tls = await trustOf(url, access);
   const headers = { ...(token !== undefined && { 'x-vault-token': token }), 'x-vault-request': 'true' };
   const question = {
@@ -125,7 +125,7 @@ export async function callApi(
     headers,
     body: '',
     tls,
-    replyBytesMax: ANSWER_BYTES_MAX,
+    replyBytesMax: RESPONSE_BYTES_MAX,
     isDirect: true,
     msMax: TIMEOUT_MS,
   };
@@ -163,7 +163,7 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-/** What an operator can do about it; node's own text advises flags that he cannot set. */
+/** Describes an error with a remedy for the operator. Node's own text suggests flags that cannot be set here. */
 function reasonOf(error: Error & { readonly code?: string }): string {
   if (error.code === undefined || !UNTRUSTED.has(error.code)) return error.message;
   return 'the certificate of the primary is not trusted: give its CA certificate as "ca_file" (a path on this server) or "ca_cert" (PEM). The address must be its API port, not its cluster port: "operator dr doctor" checks both';

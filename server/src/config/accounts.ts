@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 const FILES = { user: '/etc/passwd', group: '/etc/group' } as const;
 
-/** The id that `name` stands for, itself when it is one; undefined when there is no such account. */
+/** Resolves a user or group name to its ID. A numeric ID is returned as it is. Undefined if there is no such account. */
 export function accountId(kind: keyof typeof FILES, name: string): number | undefined {
   if (/^\d+$/.test(name)) return Number(name);
   let lines: readonly string[];

@@ -22,7 +22,7 @@ type Test = (one: HostAddress) => boolean;
 type Order = (a: HostAddress, b: HostAddress) => number;
 type Table<T> = Readonly<Record<string, T>>;
 
-/** A function of templates. It takes the addresses that are left, and `count` arguments. */
+/** A template function. It takes the remaining addresses and `count` arguments. */
 type Step = {
   readonly count: number;
   readonly run: (left: Addresses, first: string, second: string) => Addresses | string;
@@ -105,7 +105,7 @@ const STEPS: Table<Step> = {
   join: { count: 2, run: (left, name, separator) => attributes(left, name).join(separator) },
 };
 
-/** `text` with each template filled in. Throws Error with a sentence when a template is wrong or finds no address. */
+/** Expands each template in `text`. Throws Error with a message for the operator if a template is invalid or finds no address. */
 export function fillAddressTemplate(text: string, host: () => Addresses = hostAddresses): string {
   return text.replace(/\{\{-?\s*(.*?)\s*-?\}\}/g, (template, pipeline: string) => {
     let found: string;
@@ -132,7 +132,7 @@ function evaluate(pipeline: string, all: Addresses): string {
   return left;
 }
 
-/** The words of each call. Texts stand in double quotes or in backticks, as in Go. */
+/** Splits a pipeline into calls, and each call into words. Strings are in double quotes or backticks, as in Go. */
 function callsOf(pipeline: string): readonly (readonly string[])[] {
   const calls: string[][] = [[]];
   for (const [word, quoted, raw] of pipeline.matchAll(/"((?:[^"\\]|\\.)*)"|`([^`]*)`|\||[^\s|]+/g)) {
@@ -186,7 +186,7 @@ function whole(text: string): number {
   return Number(text);
 }
 
-/** The name is a pattern, but `eth0` must not find `veth0a1` while there is an `eth0`. */
+/** The addresses of an interface. The name is a pattern, but `eth0` must not find `veth0a1` while there is an `eth0`. */
 function ofInterface(all: Addresses, name: string): Addresses {
   const exact = all.filter((one) => one.name === name);
   const named = exact.length > 0 ? exact : all.filter(selected('name', name));
@@ -243,7 +243,7 @@ function hostAddresses(): Addresses {
   );
 }
 
-/** Linux lists the route with the lowest metric first. Undefined on other systems. */
+/** The interface with the default route. Linux lists the route with the lowest metric first. Undefined on other systems. */
 function defaultInterface(): string | undefined {
   try {
     return /^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/m.exec(readFileSync('/proc/net/route', 'utf8'))?.[1];

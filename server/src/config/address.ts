@@ -6,7 +6,7 @@ export const CLUSTER_PORT = 8201;
 
 export type HostPort = { readonly host: string; readonly port: number };
 
-/** Host and port; a missing host is every interface. Undefined when `text` is no such address. */
+/** Parses `host:port`. A missing host means all interfaces. Returns undefined for an invalid address. */
 export function parseHostPort(text: string, defaultPort: number): HostPort | undefined {
   const parts =
     /^\[([0-9a-fA-F:.%a-z]+)\](?::(\d{1,5}))?$/.exec(text) ?? /^([^:[\]\s/]*)(?::(\d{1,5}))?$/.exec(text);
@@ -25,18 +25,18 @@ export function hostPortText(address: HostPort): string {
   return `${host}:${address.port}`;
 }
 
-/** Whether both cannot be opened at once. Port 0 is a free one, another for each. */
+/** Whether two addresses conflict, so that both cannot be bound. Port 0 never conflicts, because each gets a free port. */
 export function sameSocket(a: HostPort, b: HostPort): boolean {
   if (a.port !== b.port || a.port === 0) return false;
   return a.host === b.host || covers(a.host, b.host) || covers(b.host, a.host);
 }
 
-/** Whether `host` is every interface, `other` among them; `::` takes IPv4 as well. */
+/** Whether `host` is a wildcard address that includes `other`. `::` includes IPv4 as well. */
 function covers(host: string, other: string): boolean {
   return host === '::' || (host === '0.0.0.0' && !other.includes(':'));
 }
 
-/** `addresses` without those that another one of them takes too. */
+/** `addresses` without those that another one of them covers. */
 export function distinctSockets(addresses: readonly HostPort[]): readonly HostPort[] {
   return addresses.filter(
     (address, at) =>
@@ -59,12 +59,12 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }
 
-/** The addresses of `entries` (single or CIDR), or the first entry that is none. */
+/** Parses IP addresses and CIDR ranges. Returns the set, or the first invalid entry. */
 export function parseAddressSet(entries: readonly string[]): BlockList | { readonly wrong: string } {
   const set = new BlockList();
   for (const entry of entries) {
     const [written = '', prefix, more] = entry.trim().split('/');
-    // Vault takes an address with a port or in brackets, and looks at the address alone.
+    // Vault accepts an address with a port or in brackets, and uses only the address.
     const address = (isIP(written) === 0 && parseHostPort(written, 0)?.host) || written;
     const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
     const width = family === 'ipv6' ? 128 : 32;
@@ -76,7 +76,7 @@ export function parseAddressSet(entries: readonly string[]): BlockList | { reado
   return set;
 }
 
-/** Whether `address`, as a socket reports it, is in `set`; an IPv4 address may come in IPv6 clothes. */
+/** Whether `address`, as a socket reports it, is in `set`. It may be an IPv4-mapped IPv6 address. */
 export function addressIn(set: BlockList, address: string): boolean {
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '');
   const family = isIP(plain);

@@ -1,4 +1,7 @@
-/** Makes the finished configuration: environment over files over defaults, and checks across settings. */
+/**
+ * Builds the final configuration, where the environment overrides files and files override defaults, and runs the checks that
+ * involve several settings.
+ */
 
 import { resolve } from 'node:path';
 import { didYouMean } from '@holdfast/api/suggest';
@@ -9,10 +12,10 @@ import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address
 import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
 import { etcdOf } from './etcd-stanza.ts';
+import { type Findings, type Positioned, positionText } from './findings.ts';
 import { checkHooks } from './hook-stanza.ts';
 import { checkInitialize } from './initialize-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
-import { type Findings, type Placed, placeText } from './place.ts';
 import { pluginsOf } from './plugin-settings.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
 import { registrationOf } from './registration-stanza.ts';
@@ -30,7 +33,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const OWN_PREFIX = 'HOLDFAST_';
 
-/** The same with each `HOLDFAST_<name>` under `VAULT_<name>` as well: our own prefix goes over Vault's. */
+/** Returns the environment with each `HOLDFAST_<name>` also set as `VAULT_<name>`, which it overrides. */
 export function withOwnNames(environment: Environment): Environment {
   const own = Object.entries(environment)
     .filter(([name]) => name.startsWith(OWN_PREFIX))
@@ -38,7 +41,7 @@ export function withOwnNames(environment: Environment): Environment {
   return { ...environment, ...Object.fromEntries(own) };
 }
 
-/** `text` with each variable under the name by which it was given. */
+/** Rewrites the variable names in `text` to the names under which they were set. */
 export function withGivenNames(text: string, environment: Environment): string {
   return text.replace(/\bVAULT_([A-Z0-9_]+)/g, (name, rest: string) =>
     environment[OWN_PREFIX + rest] === undefined ? name : OWN_PREFIX + rest,
@@ -51,7 +54,7 @@ const LEASE_TTL_MS = 768 * 3_600_000;
 const REQUEST_MS_MAX = 90_000;
 const LOG_ROTATE_MS = 24 * 3_600_000;
 
-/** Throws ConfigError with all findings when there is any mistake. */
+/** Builds the configuration. Throws ConfigError with all findings when there is any mistake. */
 export function assemble(
   settings: Settings,
   sources: readonly string[],
@@ -61,10 +64,10 @@ export function assemble(
   // After other mistakes something may be missing only because its block was not understood.
   const whole = !findings.any;
   if (whole && settings.storage === undefined) {
-    findings.outsideProblem('no storage: a "storage" block must be given');
+    findings.generalProblem('no storage: a "storage" block must be given');
   }
   if (whole && settings.listeners.length === 0) {
-    findings.outsideProblem('no listener: at least one "listener" block is needed');
+    findings.generalProblem('no listener: at least one "listener" block is needed');
   }
   const storage = storageOf(settings.storage, environment, findings);
   if (settings.witness && storage) checkIndependence(settings.witness, storage, findings);
@@ -131,7 +134,7 @@ export function assemble(
     telemetry: settings.telemetry ?? TELEMETRY_DEFAULTS,
     replication: withFence(settings.replication ?? REPLICATION_DEFAULTS, settings.fence),
     userLockout: { stanzas: settings.userLockout ?? {}, disabled: lockoutDisabled },
-    // As in Vault, every value counts.
+    // As in Vault, any non-empty value means true.
     ...(environment['VAULT_DISABLE_LOCAL_AUTH_MOUNT_ENTITIES'] && { disableLocalEntities: true }),
     warnings: findings.warnings,
     ...(findings.note !== undefined && { note: findings.note }),
@@ -140,7 +143,7 @@ export function assemble(
   return { ...config, sanitized: sanitizedState(config) };
 }
 
-/** Switches of Vault that restrict, and what to do instead. */
+/** Restrictive variables of Vault that are not enforced here, and what to do instead. */
 const UNOBEYED_SWITCHES: Readonly<Record<string, string>> = {
   VAULT_DISABLE_PUBLIC_ACME: 'set eab_policy=always-required at config/acme of each PKI mount',
   VAULT_ENABLE_FILE_PERMISSIONS_CHECK: 'the permissions of configuration files are not checked',
@@ -155,21 +158,21 @@ function checkVariables(environment: Environment, findings: Findings): void {
   }
 }
 
-/** No two listeners can have one address; the system's own message would name none of them. */
+/** Rejects two listeners on one address. The system's own error would name neither. */
 function checkListeners(listeners: readonly ListenerConfig[], findings: Findings): void {
   for (const [index, listener] of listeners.entries()) {
     const other = listeners.slice(0, index).find((earlier) => collide(earlier.endpoint, listener.endpoint));
     if (other === undefined) continue;
     findings.problem(
       listener.place,
-      `"address" of this listener, ${listener.address}, is taken by the listener at ${placeText(other.place)} with ${other.address}`,
+      `"address" of this listener, ${listener.address}, is taken by the listener at ${positionText(other.place)} with ${other.address}`,
     );
   }
 }
 
 /**
- * The cluster port opens only when the cluster becomes a primary: one that is taken would show in the middle of
- * setting up replication, with the activation token used up.
+ * Checks the cluster ports for conflicts now. They open only when the cluster becomes a primary, so a conflict would otherwise
+ * appear during replication setup, after the activation token is used up.
  */
 function checkClusterPorts(listeners: readonly ListenerConfig[], findings: Findings): void {
   for (const listener of listeners) {
@@ -179,7 +182,7 @@ function checkClusterPorts(listeners: readonly ListenerConfig[], findings: Findi
     if (taken === undefined) continue;
     findings.problem(
       listener.place,
-      `the cluster port of this listener, ${listener.clusterAddress}, is taken by the listener at ${placeText(taken.place)} with ${taken.address}: give this one another "cluster_address"`,
+      `the cluster port of this listener, ${listener.clusterAddress}, is taken by the listener at ${positionText(taken.place)} with ${taken.address}: give this one another "cluster_address"`,
     );
   }
 }
@@ -191,7 +194,7 @@ function collide(a: Endpoint, b: Endpoint): boolean {
   return sameSocket(a, b);
 }
 
-/** What the stanza and the environment say together. */
+/** The storage configuration from the stanza and the environment. */
 export function storageOf(
   stanza: StorageStanza | undefined,
   environment: Environment,
@@ -223,7 +226,7 @@ export function storageOf(
   };
 }
 
-/** The folder that the environment puts in the place of `path`. */
+/** The folder from the environment, which overrides `path`. */
 export function folderVariable({ type }: StorageStanza, environment: Environment): string | undefined {
   return (type === 'raft' && environment['VAULT_RAFT_PATH']) || undefined;
 }
@@ -236,12 +239,12 @@ function addressesOf(
   const read = (
     variables: readonly string[],
     setting: string,
-    placed: Placed<string> | undefined,
+    placed: Positioned<string> | undefined,
   ): URL | undefined => {
     const variable = variables.find((name) => (environment[name] ?? '') !== '');
     const text = variable === undefined ? (placed?.value ?? '') : filledFrom(variable, environment, findings);
     if (text === '') return undefined;
-    // The cluster port has one scheme, so `host:port` says all.
+    // The cluster port has one scheme, so `host:port` is enough.
     const bare = setting === 'cluster_addr' && /^[^/]+:\d+$/.test(text);
     const url = parseAddress(bare ? `https://${text}` : text);
     if (url === undefined) {
@@ -271,12 +274,12 @@ function addressesOf(
   return { apiAddr, clusterAddr, ...(shared && { publicAddr: addressText(shared, shared.protocol) }) };
 }
 
-/** '' after a mistake. */
+/** An environment variable with its address templates expanded. '' after a mistake. */
 function filledFrom(variable: string, environment: Environment, findings: Findings): string {
   try {
     return fillAddressTemplate(environment[variable] ?? '');
   } catch (error) {
-    findings.outsideProblem(`${variable}: ${messageOf(error)}`);
+    findings.generalProblem(`${variable}: ${messageOf(error)}`);
     return '';
   }
 }
@@ -296,7 +299,7 @@ function addressText(url: URL, protocol: string): string {
   return `${protocol}//${url.host}${path}`;
 }
 
-/** A node that knows where its cluster port is reached is reached there by clients too. */
+/** The default `api_addr`: the host of `cluster_addr`, with the port of the first TCP listener. */
 function derivedApiAddr(cluster: URL | undefined, listeners: readonly ListenerConfig[]): string {
   const listener = listeners.find((candidate) => candidate.endpoint.type === 'tcp');
   if (cluster === undefined || listener?.endpoint.type !== 'tcp') return '';
@@ -304,7 +307,7 @@ function derivedApiAddr(cluster: URL | undefined, listeners: readonly ListenerCo
   return `${listener.tls === undefined ? 'http' : 'https'}://${hostPortText({ host, port: listener.endpoint.port })}`;
 }
 
-/** Vault's rule: the port after the one of `api_addr`. */
+/** The default `cluster_addr`. As in Vault, it has the port after that of `api_addr`. */
 function derivedClusterAddr(apiAddr: string): string {
   if (apiAddr === '') return '';
   const url = new URL(apiAddr);
@@ -325,7 +328,7 @@ function logOf(settings: Settings, environment: Environment, findings: Findings)
     if (text === '') return undefined;
     const value = parse(text);
     if (value === undefined) {
-      findings.outsideProblem(
+      findings.generalProblem(
         `${name} must be one of ${options.join(', ')}, not "${text}"${didYouMean(text, options)}`,
       );
     }
@@ -353,7 +356,7 @@ function requestWorkersFrom(environment: Environment, findings: Findings): numbe
   const text = environment['VAULT_REQUEST_WORKERS']?.trim() ?? '';
   if (text === '') return undefined;
   if (/^\d+$/.test(text) && Number(text) <= REQUEST_WORKERS_MAX) return Number(text);
-  findings.outsideProblem(
+  findings.generalProblem(
     `VAULT_REQUEST_WORKERS must be a whole number from 0 to ${REQUEST_WORKERS_MAX}, not "${text}"`,
   );
   return undefined;
@@ -363,6 +366,6 @@ function booleanFrom(name: string, environment: Environment, findings: Findings)
   const text = environment[name] ?? '';
   if (text === '') return undefined;
   const value = parseBool(text);
-  if (value === undefined) findings.outsideProblem(`${name} must be true or false, not "${text}"`);
+  if (value === undefined) findings.generalProblem(`${name} must be true or false, not "${text}"`);
   return value;
 }

@@ -1,7 +1,7 @@
 /**
- * Reads one block of a configuration file setting by setting. Each call names a setting and its type, so the
- * set of known names is what was asked for: `finish` reports everything else with a suggestion. As in Vault, letter
- * case, `-` and `_` make no difference (`MaxLeaseTTL`), and the last of several equal names counts.
+ * Reads one block of a configuration file setting by setting. Each call names a setting and its type, so the set of known names
+ * is what was read: `finish` reports everything else with a suggestion. As in Vault, letter case, `-` and `_` make no difference
+ * (`MaxLeaseTTL`), and the last of several equal names counts.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -13,13 +13,16 @@ import { HclError } from '@holdfast/core/base/hcl/ast';
 import { type Block, blocks, toPlainJson } from '@holdfast/core/base/hcl/blocks';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { parseDuration } from '@holdfast/core/base/time';
-import { type Findings, type Place, type Placed, placeOf } from './place.ts';
+import { type Findings, type Positioned, type SourcePosition, sourcePosition } from './findings.ts';
 import { type References, resolveReference } from './references.ts';
 
 /** `file` is the one that a reference has named. */
-export type Secret = Placed<string> & { readonly file?: string | undefined };
+export type Secret = Positioned<string> & { readonly file?: string | undefined };
 
-/** Stands for a secret that cannot be read. The reference itself is public, and an empty text would select default credentials. */
+/**
+ * The placeholder for a secret that cannot be read. The reference itself is public, and an empty string would select default
+ * credentials.
+ */
 export const UNRESOLVED: string = `unresolved-${randomUUID()}`;
 
 const SIZE_UNIT: Readonly<Record<string, number>> = {
@@ -33,7 +36,7 @@ const SIZE_UNIT: Readonly<Record<string, number>> = {
   gib: 1024 ** 3,
 };
 
-/** Bytes of a capacity as Vault writes it: `33554432`, `"32MiB"`, `"1 gb"`; undefined when it is none. */
+/** Parses a size as Vault writes it, such as `33554432`, `"32MiB"` or `"1 gb"`, into bytes. Undefined if it is invalid. */
 export function parseSize(text: string): number | undefined {
   const parts = /^(-?\d+(?:\.\d+)?)\s*([a-z]*)$/i.exec(text.trim());
   const unit = SIZE_UNIT[parts?.[2]?.toLowerCase() ?? 'none'];
@@ -42,7 +45,7 @@ export function parseSize(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/** What names have in common that Vault takes for the same. */
+/** Normalizes a setting's name, so that spellings that Vault treats as equal are equal. */
 export function folded(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
@@ -50,7 +53,7 @@ export function folded(name: string): string {
 export class BlockReader {
   readonly #object: HclObject;
   readonly #where: string;
-  /** Names that were asked for, by their folded form. */
+  /** The names that have been read, by their folded form. */
   readonly #known = new Map<string, string>();
   readonly #references: References | undefined;
   readonly file: string;
@@ -70,17 +73,17 @@ export class BlockReader {
     return new BlockReader(this.file, body, where, this.findings, this.#references);
   }
 
-  /** A text that may be a reference. */
+  /** Reads a string that may be a reference to a secret. */
   secret(name: string, kind: 'text' | 'url' = 'text'): Secret | undefined {
     const written = this.given(name);
     return written && this.resolved(name, written, kind);
   }
 
   /**
-   * Earlier versions took a reference for the secret itself, so one that leads nowhere does not stop an initialized node. It
-   * never was a valid URL.
+   * Resolves a reference. Earlier versions treated a reference as the secret itself, so an unresolvable one does not stop an
+   * initialized node. The exception is a URL, as which it was never valid.
    */
-  resolved(name: string, written: Placed<string>, kind: 'text' | 'url' = 'text'): Secret {
+  resolved(name: string, written: Positioned<string>, kind: 'text' | 'url' = 'text'): Secret {
     const { place } = written;
     const found = this.#references && resolveReference(written.value, this.#references.environment);
     if (found === undefined) return written;
@@ -100,19 +103,19 @@ export class BlockReader {
     return { value: UNRESOLVED, place, file };
   }
 
-  string(name: string): Placed<string> | undefined {
+  string(name: string): Positioned<string> | undefined {
     return this.#scalar(name, 'a text', (value) => scalarText(value));
   }
 
-  /** A text that counts as not set when it is empty: templates leave one where a variable is not set. */
-  given(name: string): Placed<string> | undefined {
+  /** Reads a string, and treats an empty one as unset: templates leave one where a variable is not set. */
+  given(name: string): Positioned<string> | undefined {
     const text = this.string(name);
     return text?.value === '' ? undefined : text;
   }
 
-  bool(name: string): Placed<boolean> | undefined {
+  bool(name: string): Positioned<boolean> | undefined {
     return this.#scalar(name, 'true or false', (value) =>
-      // An empty text is false in Vault: templates leave one where a variable is not set.
+      // An empty string is false in Vault: templates leave one where a variable is not set.
       value.kind === 'bool'
         ? value.value
         : scalarText(value) === ''
@@ -122,7 +125,7 @@ export class BlockReader {
   }
 
   /** A whole number from `min` to `max`. */
-  int(name: string, min: number, max: number = Number.MAX_SAFE_INTEGER): Placed<number> | undefined {
+  int(name: string, min: number, max: number = Number.MAX_SAFE_INTEGER): Positioned<number> | undefined {
     const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
     return this.#scalar(name, `a whole number ${range}`, (value) => {
       const written = value.kind === 'bool' ? undefined : scalarText(value);
@@ -133,7 +136,7 @@ export class BlockReader {
   }
 
   /** Milliseconds; a bare number is seconds. Never negative. */
-  duration(name: string): Placed<number> | undefined {
+  duration(name: string): Positioned<number> | undefined {
     return this.#scalar(name, 'a duration such as "30s" or "768h", or seconds', (value) => {
       const ms = value.kind === 'bool' ? undefined : parseDuration(scalarText(value));
       return ms !== undefined && ms >= 0 ? ms : undefined;
@@ -141,17 +144,17 @@ export class BlockReader {
   }
 
   /** Bytes. Negative values pass only with `negative`. */
-  size(name: string, negative = false): Placed<number> | undefined {
+  size(name: string, negative = false): Positioned<number> | undefined {
     return this.#scalar(name, 'a number of bytes such as 33554432 or "32MiB"', (value) => {
       const text = value.kind === 'bool' ? undefined : scalarText(value)?.trim();
-      // Vault reads an empty text as zero, which its settings take for "not set".
+      // Vault reads an empty string as zero, which its settings treat as "not set".
       const bytes = text === undefined ? undefined : text === '' ? 0 : parseSize(text);
       return bytes !== undefined && (negative || bytes >= 0) ? bytes : undefined;
     });
   }
 
-  /** One of `options`, in any case. */
-  choice<const T extends string>(name: string, options: readonly T[]): Placed<T> | undefined {
+  /** Reads one of `options`, case-insensitively. */
+  choice<const T extends string>(name: string, options: readonly T[]): Positioned<T> | undefined {
     const list = options
       .filter((option) => option !== '')
       .map((option) => `"${option}"`)
@@ -162,8 +165,8 @@ export class BlockReader {
     });
   }
 
-  /** A list of texts, or one text with commas. */
-  list(name: string): Placed<readonly string[]> | undefined {
+  /** Reads a list of strings, or one comma-separated string. */
+  list(name: string): Positioned<readonly string[]> | undefined {
     return this.#scalar(name, 'a list of strings', (value) => {
       if (value.kind !== 'list') {
         const text = scalarText(value);
@@ -185,22 +188,22 @@ export class BlockReader {
   }
 
   /** The blocks called `name`; mistakes in their shape are reported and give none. */
-  blocks(name: string, labelCount: number): readonly (Block & { readonly place: Place })[] {
+  blocks(name: string, labelCount: number): readonly (Block & { readonly place: SourcePosition })[] {
     this.#known.set(folded(name), name);
     try {
       return blocks(this.#named(name), name, labelCount).map((block) => ({
         ...block,
-        place: placeOf(this.file, block.position),
+        place: sourcePosition(this.file, block.position),
       }));
     } catch (error) {
       if (!(error instanceof HclError)) throw error;
-      this.findings.problem(placeOf(this.file, error.position), `${error.message}${this.#where}`);
+      this.findings.problem(sourcePosition(this.file, error.position), `${error.message}${this.#where}`);
       return [];
     }
   }
 
   /** Blocks without labels, which may also be given as one string that holds a JSON array. */
-  blocksOrJson(name: string): readonly (Block & { readonly place: Place })[] {
+  blocksOrJson(name: string): readonly (Block & { readonly place: SourcePosition })[] {
     const item = this.#items(name).at(-1);
     if (item?.value.kind !== 'string') return this.blocks(name, 0);
     this.#known.set(folded(name), name);
@@ -233,7 +236,7 @@ export class BlockReader {
     }
   }
 
-  /** The same for every setting whose name begins with `prefix`. */
+  /** Like `ignored`, for every setting whose name begins with `prefix`. */
   ignoredGroup(prefix: string, why: string): void {
     const names = this.#object.items.map(({ keys }) => keys[0]?.text ?? '');
     for (const name of new Set(names)) if (folded(name).startsWith(folded(prefix))) this.ignored(name, why);
@@ -245,10 +248,10 @@ export class BlockReader {
     if (this.#items(name).length > 0) this.findings.needless(name);
   }
 
-  /** An ignored setting whose value may restrict. Then a new node does not start with it. */
+  /** An ignored setting whose value may be a restriction. If it is, a new node refuses to start. */
   unobeyed<T>(
     name: string,
-    given: Placed<T> | undefined,
+    given: Positioned<T> | undefined,
     restricts: (value: T) => boolean,
     why: string,
   ): void {
@@ -256,7 +259,7 @@ export class BlockReader {
     else this.findings.restriction(given.place, `"${name}"${this.#where} has no effect: ${why}`);
   }
 
-  /** A setting of Vault that asks for what we cannot give: stops the start. */
+  /** A setting of Vault that requests something unsupported. It stops the start. */
   refused(name: string, why: string): void {
     this.#known.set(folded(name), name);
     for (const item of this.#items(name)) {
@@ -265,9 +268,9 @@ export class BlockReader {
   }
 
   /**
-   * Reports every setting that nothing asked for. One that resembles a known name is a slip, which could leave a door
-   * open, and stops the start; any other may be of a newer Vault and is warned about, as Vault does it. A block that
-   * Vault does not have refuses those too.
+   * Reports every setting that was not read. One that resembles a known name is a typo, which could leave a protection off, and
+   * stops the start. Any other may belong to a newer Vault and gets a warning, as in Vault. With 'refuse', for blocks that Vault
+   * does not have, those stop the start too.
    */
   finish(unknown: 'warn' | 'refuse' = 'warn'): void {
     for (const item of this.#object.items) {
@@ -290,7 +293,7 @@ export class BlockReader {
     return this.#object.items.filter((item) => folded(item.keys[0]?.text ?? '') === folded(name));
   }
 
-  /** The object with every spelling of `name` written as that. */
+  /** The object with every spelling of `name` normalized to `name`. */
   #named(name: string): HclObject {
     const items = this.#object.items.map((item) => {
       const [key, ...labels] = item.keys;
@@ -300,11 +303,15 @@ export class BlockReader {
     return { ...this.#object, items };
   }
 
-  #placeOf(item: HclItem): Place {
-    return placeOf(this.file, item.keys[0]?.position ?? item.value.position);
+  #placeOf(item: HclItem): SourcePosition {
+    return sourcePosition(this.file, item.keys[0]?.position ?? item.value.position);
   }
 
-  #scalar<T>(name: string, wanted: string, read: (value: HclValue) => T | undefined): Placed<T> | undefined {
+  #scalar<T>(
+    name: string,
+    wanted: string,
+    read: (value: HclValue) => T | undefined,
+  ): Positioned<T> | undefined {
     this.#known.set(folded(name), name);
     const items = this.#items(name);
     const item = items.at(-1);
@@ -315,7 +322,7 @@ export class BlockReader {
     const value = item.assigned && item.keys.length === 1 ? read(item.value) : undefined;
     if (value === undefined) {
       this.findings.problem(
-        placeOf(this.file, item.value.position),
+        sourcePosition(this.file, item.value.position),
         `"${name}"${this.#where} must be ${wanted}, not ${describe(item)}`,
       );
       return undefined;

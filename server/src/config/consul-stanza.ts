@@ -1,10 +1,10 @@
-/** `service_registration "consul"`. Its settings go over the variables of Consul's client, as in Vault. */
+/** `service_registration "consul"`. Its settings override the variables of Consul's client, as in Vault. */
 import type { SecureVersion } from 'node:tls';
 import { isObject, parseBool } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
 import type { BlockReader } from './block-reader.ts';
 
-/** How the local agent is reached. A text that is not set is ''. */
+/** How to reach the local agent. An unset string is ''. */
 export type ConsulAgent = {
   /** May end in a path prefix, as behind a reverse proxy. */
   readonly url: string;
@@ -14,7 +14,7 @@ export type ConsulAgent = {
   readonly tokenFile: string;
   /** `user:password`, for a proxy in front of the agent. */
   readonly basicAuth: string;
-  /** Of Consul Enterprise. */
+  /** Consul Enterprise only. */
   readonly namespace: string;
   readonly partition: string;
   /** A file, or the folder of CONSUL_CAPATH. */
@@ -31,7 +31,7 @@ export type ConsulConfig = {
   readonly agent: ConsulAgent;
   readonly id: string;
   readonly name: string;
-  /** '' stands for the address of the agent's node. */
+  /** '' means the address of the agent's node. */
   readonly address: string;
   readonly port: number;
   readonly tags: readonly string[];
@@ -114,7 +114,7 @@ function agentOf(stanza: ConsulStanza, environment: Environment): ConsulAgent | 
   const address = stanza.address ?? (variable('HTTP_ADDR') || AGENT_ADDRESS);
   const [, written, rest = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(address) ?? [];
   const socketPath = written === 'unix' ? rest : undefined;
-  // Whichever asks for TLS gets it, so that the token is never sent in the clear by mistake.
+  // Use TLS if either source asks for it, so that the token is never sent in the clear by mistake.
   const isSecure =
     [written, stanza.scheme].includes('https') || (!stanza.scheme && parseBool(variable('HTTP_SSL')));
   const url = URL.parse(

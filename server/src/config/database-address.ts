@@ -1,7 +1,6 @@
 /**
- * Where a database is and how it is reached, as PostgreSQL's own programs read it: a URL or words such as `host=…`, several
- * hosts, and what is missing from the environment (PGHOST and the others). No message here repeats what it read: there are
- * passwords in it.
+ * Parses a PostgreSQL connection string as libpq does: a URL or keyword/value pairs such as `host=…`, several hosts, and defaults
+ * from the environment (PGHOST and the others). No error message repeats the input, which contains passwords.
  */
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -12,7 +11,7 @@ import { AMBIGUOUS_URL, isAmbiguousUrl } from '@holdfast/core/base/database-url'
 export const TLS_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type TlsMode = (typeof TLS_MODES)[number];
 
-/** Those of `require_auth` that the driver can answer. */
+/** The methods of `require_auth` that the driver supports. */
 const AUTH_METHODS = ['none', 'password', 'md5', 'scram-sha-256'] as const;
 export type AuthMethod = (typeof AUTH_METHODS)[number];
 
@@ -27,7 +26,7 @@ export type DatabaseHost = {
 export type DatabaseAddress = {
   readonly hosts: readonly DatabaseHost[];
   readonly user: string;
-  /** Undefined: from the password file, when the database asks for one. */
+  /** If undefined, the password file is read when the database asks for a password. */
   readonly password: string | undefined;
   readonly passwordFile: string | undefined;
   readonly database: string;
@@ -46,7 +45,7 @@ export type DatabaseAddress = {
   /** How the server may authenticate this client. */
   readonly auth: { readonly methods: readonly AuthMethod[]; readonly bindsChannel: boolean };
   readonly connectMsMax: number;
-  /** What the database calls our sessions. */
+  /** The `application_name` of our sessions. */
   readonly applicationName: string | undefined;
   /** Settings of the session, in the form of PostgreSQL's command line. */
   readonly options: string | undefined;
@@ -59,7 +58,7 @@ const PORT = 5432;
 const CONNECT_MS_MAX = 10_000;
 const SOCKET_FOLDERS = ['/var/run/postgresql', '/tmp'];
 
-/** Our setting by the variable of the environment that gives it where the text does not. */
+/** The environment variable that supplies each setting if the connection string does not. */
 const VARIABLES: Readonly<Record<string, string>> = {
   host: 'PGHOST',
   port: 'PGPORT',
@@ -92,7 +91,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
   service: 'PGSERVICE',
 };
 
-/** Restrictions that the driver cannot obey: the values that restrict nothing, and what to use instead. */
+/** Restrictions that the driver cannot enforce: the values that restrict nothing, and what to use instead. */
 const UNSUPPORTED: Readonly<
   Record<string, { readonly harmless: readonly string[]; readonly instead: string }>
 > = {
@@ -120,13 +119,13 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   ],
 ]);
 
-/** Sessions that may be asked for: this server has to write, so it looks for one that takes writes anyway. */
+/** The accepted values of `target_session_attrs`. The server has to write, so it always looks for a writable host. */
 const SESSIONS: ReadonlySet<string> = new Set(['any', 'read-write', 'primary', 'prefer-standby']);
 
-/** Reads a connection string. Throws Error with a sentence for the operator that holds nothing secret. */
+/** Parses a connection string. Throws Error with a message for the operator that contains no secret. */
 export function parseDatabaseAddress(pasted: string, environment: Environment): DatabaseAddress {
   const text = pasted.trim();
-  const written = /^postgres(?:ql)?:\/\//i.test(text) ? fromUrl(text) : fromWords(text);
+  const written = /^postgres(?:ql)?:\/\//i.test(text) ? fromUrl(text) : fromKeywords(text);
   const setting = (name: string): string | undefined =>
     written[name] || environment[VARIABLES[name] ?? ''] || undefined;
   const auth = authOf(setting('require_auth'), setting('channel_binding'));
@@ -171,7 +170,7 @@ export function parseDatabaseAddress(pasted: string, environment: Environment): 
 
 type Setting = (name: string) => string | undefined;
 
-/** A setting that needs TLS, or a verified certificate, raises a mode that would do without. */
+/** The effective `sslmode`. A setting that needs TLS or a verified certificate raises a weaker mode. */
 function modeOf(setting: Setting, bindsChannel: boolean): TlsMode {
   const given = setting('sslmode') ?? (setting('requiressl') === '1' ? 'require' : 'prefer');
   const mode =
@@ -231,9 +230,9 @@ function fromUrl(text: string): Settings {
   if (settings['port']?.replaceAll(',', '') === '') delete settings['port'];
   for (const part of query.split('&').filter((each) => each !== '')) {
     const [name = '', value = ''] = part.split(/=(.*)/s);
-    // The spelling of JDBC, which PostgreSQL's programs read too.
+    // JDBC's spelling, which libpq accepts too.
     if (part === 'ssl=true') settings['requiressl'] = '1';
-    else settings[ours(decoded(name))] = decoded(value.replaceAll('+', '%20'));
+    else settings[canonicalName(decoded(name))] = decoded(value.replaceAll('+', '%20'));
   }
   return settings;
 }
@@ -242,19 +241,19 @@ function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // A password with a bare percent sign: as it stands, which is how it was meant.
+    // A password with a bare percent sign is meant literally.
     return text;
   }
 }
 
 /** `host=db user='a name'`: quotes around spaces, a backslash before a quote. */
-function fromWords(text: string): Settings {
+function fromKeywords(text: string): Settings {
   const settings: Record<string, string> = {};
   const word = /\s*(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s'\\]|\\.)*))(?=\s|$)/gsy;
   let end = 0;
   for (let found = word.exec(text); found !== null; found = word.exec(text)) {
     const [, name = '', quoted, bare = ''] = found;
-    settings[ours(name)] = (quoted ?? bare).replace(/\\(.)/gs, '$1');
+    settings[canonicalName(name)] = (quoted ?? bare).replace(/\\(.)/gs, '$1');
     end = word.lastIndex;
   }
   if (text.slice(end).trim() !== '') {
@@ -269,8 +268,8 @@ function wrong(why: string): never {
   throw new Error(why);
 }
 
-/** Go's driver has a second name for one. */
-function ours(name: string): string {
+/** Maps an alias that Go's driver accepts to the standard name. */
+function canonicalName(name: string): string {
   return name === 'database' ? 'dbname' : name;
 }
 
@@ -306,7 +305,7 @@ function connectMs(text: string | undefined): number {
   return seconds === 0 ? CONNECT_MS_MAX : seconds * 1000;
 }
 
-/** Names that are of no client are settings of the session, such as `search_path`. */
+/** Names that no client library knows are session settings, such as `search_path`. */
 function sessionOptions(given: string | undefined, written: Settings): string | undefined {
   const known = new Set([...Object.keys(VARIABLES), ...WITHOUT_EFFECT]);
   const settings = Object.entries(written)

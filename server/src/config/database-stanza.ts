@@ -1,25 +1,25 @@
 /** The settings of `storage "postgresql"`. */
 import type { BlockReader } from './block-reader.ts';
 import { type DatabaseAddress, parseDatabaseAddress } from './database-address.ts';
-import type { Findings, Place, Placed } from './place.ts';
+import type { Findings, Positioned, SourcePosition } from './findings.ts';
 
 export type PostgresqlConfig = {
   readonly kind: 'postgresql';
   readonly type: 'postgresql';
   readonly address: DatabaseAddress;
   readonly table: string;
-  /** Where the nodes of a cluster agree on the one that writes; undefined without `ha_enabled`. */
+  /** The table in which the nodes of an HA cluster register. Undefined without `ha_enabled`. */
   readonly haTable: string | undefined;
   readonly createTables: boolean;
-  /** Most connections for reading. */
+  /** The maximum number of read connections. */
   readonly connections: number;
-  /** How often a start tries again while the database is away; 0 is without end. */
+  /** How often startup retries while the database is unavailable. 0 means forever. */
   readonly connectRetriesMax: number;
 };
 
 /** What the stanza says; the address may still come from the environment. */
 export type DatabaseStanza = Omit<PostgresqlConfig, 'address'> & {
-  readonly connectionUrl: Placed<string> | undefined;
+  readonly connectionUrl: Positioned<string> | undefined;
 };
 
 /** Vault's default of `max_parallel`. */
@@ -44,7 +44,7 @@ export function readDatabase(reader: BlockReader): DatabaseStanza {
   };
 }
 
-/** Sessions tell by their name which table they serve; PostgreSQL cuts names off behind 63 bytes. */
+/** Adds the address, with a session name that identifies the table. PostgreSQL truncates names after 63 bytes. */
 export function withAddress(
   storage: Omit<PostgresqlConfig, 'address'>,
   address: DatabaseAddress,
@@ -53,9 +53,9 @@ export function withAddress(
   return { ...storage, address: { ...address, applicationName } };
 }
 
-/** The address of the database, which the environment gives before the file, as in Vault. */
+/** Resolves the database's configuration. As in Vault, the environment overrides the file's address. */
 export function databaseOf(
-  stanza: { readonly place: Place; readonly database: DatabaseStanza },
+  stanza: { readonly place: SourcePosition; readonly database: DatabaseStanza },
   environment: Readonly<Record<string, string | undefined>>,
   findings: Findings,
 ): PostgresqlConfig | undefined {
@@ -75,7 +75,7 @@ export function databaseOf(
     const what = variable === undefined ? '"connection_url"' : 'VAULT_PG_CONNECTION_URL';
     const message = `${what} cannot be used: ${(error as Error).message}`;
     if (variable === undefined) findings.problem(connectionUrl?.place ?? stanza.place, message);
-    else findings.outsideProblem(message);
+    else findings.generalProblem(message);
     return undefined;
   }
 }

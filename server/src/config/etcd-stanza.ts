@@ -1,6 +1,6 @@
 /** The settings and variables of `storage "etcd"`, which are Vault's. `witness "etcd"` shares those that reach the cluster. */
 import type { BlockReader } from './block-reader.ts';
-import type { Findings, Place } from './place.ts';
+import type { Findings, SourcePosition } from './findings.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -32,7 +32,7 @@ export type EtcdConfig = EtcdAccess & {
   readonly quotaBytes: number | undefined;
 };
 
-/** What the stanza says. The environment comes before it, as in Vault. */
+/** What the stanza says. The environment overrides it, as in Vault. */
 export type EtcdStanza = Pick<EtcdConfig, 'haEnabled' | 'maintenance' | 'quotaBytes'> & {
   readonly access: AccessStanza;
 };
@@ -87,7 +87,7 @@ export function readEtcdAccess(reader: BlockReader, defaults: Pick<EtcdAccess, '
 
 export function etcdOf(
   { access, ...settings }: EtcdStanza,
-  place: Place,
+  place: SourcePosition,
   environment: Environment,
   findings: Findings,
 ): EtcdConfig {
@@ -142,7 +142,7 @@ export function etcdAccessOf(
   };
 }
 
-/** Undefined if it is not the URL of a member. */
+/** Parses the client URL of a member. Undefined if it is invalid. */
 export function parseEtcdUrl(text: string): EtcdAddress | undefined {
   const path = /^unix:\/\/(.+)$/.exec(text)?.[1];
   if (path !== undefined) return { kind: 'unix', path };

@@ -3,7 +3,7 @@ import { HOOK_EVENT_TYPES, HOOK_TIMEOUT_MS_MAX, type HookEventType } from '@hold
 import { didYouMean } from '@holdfast/api/suggest';
 import { isObject } from '@holdfast/api/values';
 import type { BlockReader } from './block-reader.ts';
-import { type Findings, type Place, placeText } from './place.ts';
+import { type Findings, positionText, type SourcePosition } from './findings.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -26,7 +26,7 @@ export type ExecHookConfig = {
 };
 
 export type HookConfig = (HttpHookConfig | ExecHookConfig) & {
-  readonly place: Place;
+  readonly place: SourcePosition;
   readonly name: string;
   readonly events: readonly HookEventType[];
   readonly timeoutMs: number;
@@ -61,14 +61,14 @@ export function readHooks(file: BlockReader): readonly HookConfig[] {
   });
 }
 
-/** For the hooks of all files together. The journal knows a hook by its name. */
+/** Checks the hooks of all files together. The journal identifies a hook by its name. */
 export function checkHooks(hooks: readonly HookConfig[], findings: Findings): void {
   for (const [at, { name, place }] of hooks.entries()) {
     const other = hooks.slice(0, at).find((earlier) => earlier.name === name);
     if (other)
       findings.problem(
         place,
-        `the hook at ${placeText(other.place)} is called "${name}" too: set another "name"`,
+        `the hook at ${positionText(other.place)} is called "${name}" too: set another "name"`,
       );
     if (at === HOOKS_MAX) findings.problem(place, `at most ${HOOKS_MAX} "hook" blocks are permitted`);
   }
@@ -85,7 +85,7 @@ function readEvents(reader: BlockReader, refuse: Refuse): readonly HookEventType
   return HOOK_EVENT_TYPES.filter((type) => namesOf(type).some((name) => wanted.includes(name)));
 }
 
-function readHttp(reader: BlockReader, place: Place, refuse: Refuse): HttpHookConfig | undefined {
+function readHttp(reader: BlockReader, place: SourcePosition, refuse: Refuse): HttpHookConfig | undefined {
   const given = (name: string) => reader.given(name)?.value;
   const url = URL.parse(reader.secret('url', 'url')?.value ?? '');
   const [inline, file] = [reader.secret('secret'), given('secret_file')];

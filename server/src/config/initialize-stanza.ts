@@ -1,12 +1,12 @@
 /** OpenBao's `initialize` stanzas. Released versions ignored them, so a mistake stops only a new node. */
 import { checkStep, STEP_FIELDS, type Step, stepProblem } from '@holdfast/core/node/self-init/steps';
 import type { BlockReader } from './block-reader.ts';
-import type { Findings, Placed } from './place.ts';
+import type { Findings, Positioned } from './findings.ts';
 import type { SealsConfig } from './seal-stanza.ts';
 
 const NAME = /^[A-Za-z_][\w-]*$/;
 
-export function readInitialize(file: BlockReader): readonly Placed<Step>[] {
+export function readInitialize(file: BlockReader): readonly Positioned<Step>[] {
   const { findings } = file;
   return findings.leniently(() =>
     file.blocks('initialize', 1).flatMap(({ labels: [outer = ''], body, place }) => {
@@ -34,9 +34,9 @@ export function readInitialize(file: BlockReader): readonly Placed<Step>[] {
   );
 }
 
-/** For the stanzas of all files together. */
+/** Checks the stanzas of all files together. */
 export function checkInitialize(
-  steps: readonly Placed<Step>[],
+  steps: readonly Positioned<Step>[],
   { seals }: SealsConfig,
   findings: Findings,
 ): void {

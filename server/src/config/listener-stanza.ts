@@ -22,13 +22,13 @@ import {
 } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
-import type { Findings, Place, Placed } from './place.ts';
+import type { Findings, Positioned, SourcePosition } from './findings.ts';
 import { type ProxyProtocolConfig, readProxyProtocol } from './proxy-protocol.ts';
 import { type ResponseHeaders, readResponseHeaders } from './response-headers.ts';
 import { readTls, type TlsConfig } from './tls-settings.ts';
 
 export type ForwardedForConfig = {
-  /** Proxies whose X-Forwarded-For is believed. */
+  /** Proxies whose X-Forwarded-For is trusted. */
   readonly authorized: BlockList;
   readonly hopSkips: number;
   readonly rejectNotPresent: boolean;
@@ -37,7 +37,7 @@ export type ForwardedForConfig = {
   readonly certificateHeader: string | undefined;
   /** That header is read only as Envoy's list. Otherwise its format is detected. */
   readonly isEnvoy: boolean;
-  /** It also counts when one of these proxies sends no X-Forwarded-For, as a sidecar does. */
+  /** The header also counts when one of these proxies sends no X-Forwarded-For, as with a sidecar. */
   readonly keepsNotForwarded: boolean;
 };
 
@@ -62,10 +62,10 @@ const REQUEST_LIMITS = [
   'max_token_header_size',
 ] as const;
 
-/** By the names of their settings. */
+/** Request limits, keyed by the names of their settings. */
 export type RequestLimits = { readonly [name in (typeof REQUEST_LIMITS)[number]]?: number };
 
-/** No request gets beyond these, whatever its listener allows. */
+/** No request may exceed these, whatever its listener allows. */
 const BUILT_IN_LIMITS: RequestLimits = {
   max_json_depth: JSON_DEPTH_MAX,
   max_json_string_value_length: JSON_FREE_FORM_STRING_MAX,
@@ -75,9 +75,9 @@ const BUILT_IN_LIMITS: RequestLimits = {
 };
 
 export type ListenerConfig = {
-  readonly place: Place;
+  readonly place: SourcePosition;
   readonly endpoint: Endpoint;
-  /** `host:port` or the socket's path, for people. */
+  /** `host:port` or the socket's path, for display. */
   readonly address: string;
   /** Where the cluster port of this listener is, `host:port`; '' for unix sockets. */
   readonly clusterAddress: string;
@@ -99,14 +99,14 @@ export type ListenerConfig = {
   /** Undefined when no connection may begin with a PROXY header. */
   readonly proxyProtocol: ProxyProtocolConfig | undefined;
   readonly unauthenticatedMetrics: boolean;
-  /** Members that status answers leave empty on this listener. */
+  /** The fields that status responses leave empty on this listener. */
   readonly redacted: readonly string[];
   /** Whether `sys/metrics` is served here: beside the rest of the API, alone, or not at all. */
   readonly metrics: 'served' | 'alone' | 'hidden';
   /** Where a listener with only metrics serves them too. */
   readonly metricsPath?: string;
   readonly statusEndpointsDisabled: boolean;
-  /** The namespace that stands for the root here, with a trailing slash. */
+  /** The namespace that acts as the root on this listener, with a trailing slash. */
   readonly chroot?: string;
   readonly responseHeaders: ResponseHeaders;
   /** The stanza as it was written, for sys/config/state/sanitized. */
@@ -120,9 +120,9 @@ const IDLE_TIMEOUT_MS = 5 * 60_000;
 /** A head that may take longer than this is an attack surface, not a setting. */
 const HEADER_TIMEOUT_MS_MAX = 60_000;
 
-type ListenerBlock = Block & { readonly place: Place };
+type ListenerBlock = Block & { readonly place: SourcePosition };
 
-/** Undefined (and findings) when the stanza has mistakes that leave nothing to listen on. */
+/** Reads one stanza. Returns undefined, and adds findings, if its mistakes leave nothing to listen on. */
 export function readListener(
   block: ListenerBlock,
   file: string,
@@ -168,7 +168,7 @@ export function readListener(
   };
 }
 
-/** The setting `type` goes over the label, and both may be written in capitals. */
+/** The setting `type` overrides the label. Both are case-insensitive. */
 function listenerType(block: ListenerBlock, findings: Findings): string {
   const given = lastItemNamed(block.body, 'type')?.value;
   const written = given?.kind === 'string' ? given.value : (block.labels[0] ?? '');
@@ -184,7 +184,7 @@ function rawOf(block: ListenerBlock): Readonly<Record<string, unknown>> {
 
 type Addresses = Pick<ListenerConfig, 'endpoint' | 'address' | 'clusterAddress'>;
 
-function readTcp(reader: BlockReader, place: Place, findings: Findings): Addresses | undefined {
+function readTcp(reader: BlockReader, place: SourcePosition, findings: Findings): Addresses | undefined {
   reader.string('type');
   const written = reader.given('address') ?? { value: `127.0.0.1:${API_PORT}`, place };
   const main = readAddress(written, API_PORT, 'address', findings);
@@ -202,7 +202,7 @@ function readTcp(reader: BlockReader, place: Place, findings: Findings): Address
   };
 }
 
-function readAddress(text: Placed<string>, port: number, name: string, findings: Findings) {
+function readAddress(text: Positioned<string>, port: number, name: string, findings: Findings) {
   try {
     const address = parseHostPort(fillAddressTemplate(text.value), port);
     if (address === undefined) {
@@ -218,7 +218,7 @@ function readAddress(text: Placed<string>, port: number, name: string, findings:
   }
 }
 
-function readUnix(reader: BlockReader, place: Place, findings: Findings): Addresses | undefined {
+function readUnix(reader: BlockReader, place: SourcePosition, findings: Findings): Addresses | undefined {
   reader.string('type');
   const path = reader.given('address');
   const mode = reader.given('socket_mode');
@@ -241,7 +241,7 @@ function readUnix(reader: BlockReader, place: Place, findings: Findings): Addres
 }
 
 function readId(
-  name: Placed<string> | undefined,
+  name: Positioned<string> | undefined,
   kind: 'user' | 'group',
   findings: Findings,
 ): number | undefined {
@@ -284,7 +284,7 @@ function readLimits(reader: BlockReader, findings: Findings) {
   };
 }
 
-/** What each setting keeps out of the answers that need no token. */
+/** The fields that each setting removes from unauthenticated responses. */
 const REDACTED: Readonly<Record<string, readonly string[]>> = {
   redact_addresses: ['leader_address', 'leader_cluster_address'],
   redact_cluster_name: ['cluster_name'],
@@ -373,7 +373,7 @@ function readForwardedFor(reader: BlockReader, findings: Findings): ForwardedFor
   return {
     authorized,
     hopSkips: hopSkips?.value ?? 0,
-    // Vault's defaults: once proxies are named, everything else is turned away.
+    // Vault's defaults: once proxies are named, everything else is rejected.
     rejectNotPresent: notPresent?.value ?? true,
     rejectNotAuthorized: notAuthorized?.value ?? true,
     certificateHeader: header?.value.toLowerCase(),
@@ -387,7 +387,7 @@ const DECODER_SETTINGS = [
   'x_forwarded_for_client_cert_decoders',
   'x_forwarded_for_client_certificate_processing',
 ];
-/** The encodings that the others name are recognized in any order, also when they are not named. */
+/** The accepted decoders. Except for ENVOY, these encodings are detected in any order, even if they are not listed. */
 const DECODERS = ['BASE64', 'DER', 'ENVOY', 'PEM', 'RFC9440', 'URL'];
 
 function readDecoding(

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testCertificates } from '../http/testing/certificates.ts';
+import { ConfigError } from './findings.ts';
 import { loadConfig } from './load.ts';
-import { ConfigError } from './place.ts';
 
 function folderWith(files: Readonly<Record<string, string>>) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-config-'));

@@ -7,19 +7,18 @@ import { HclError } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { HCL_CHARACTERS_MAX } from '@holdfast/core/base/limits';
 import { assemble, type Environment } from './assemble.ts';
+import { ConfigError, Findings, sourcePosition } from './findings.ts';
 import { checkMachine } from './machine.ts';
-import { ConfigError, Findings, placeOf } from './place.ts';
 import type { ServerConfig } from './server-config.ts';
+import { settingDigests } from './setting-digests.ts';
 import { mergeSettings, readSettings, type Settings } from './settings.ts';
-import { writtenIn } from './written.ts';
 
 export type ConfigText = { readonly file: string; readonly text: string };
 
 /**
- * The configuration of all `paths`, files or folders, merged in order (of a folder: its `.hcl` and `.json`
- * files by name). Throws ConfigError with every mistake and its place. For a start the files that it names are
- * looked at too; a reload leaves that to whoever opens them, and goes on with the old ones. With settings that come
- * `first` there need not be any file.
+ * Loads and merges `paths` in order. A folder contributes its `.hcl` and `.json` files, sorted by name. Throws ConfigError with
+ * every mistake and its position. On a start, the files that the configuration names are checked too. A reload leaves that to the
+ * code that opens them, and continues with the old ones. If `first` supplies settings, no file is required.
  */
 export function loadConfig(
   paths: readonly string[],
@@ -30,7 +29,7 @@ export function loadConfig(
   const findings = new Findings();
   const files = new Map<string, string>();
   for (const path of paths) {
-    // A file that a folder already gave is not read twice.
+    // A file that a folder has already supplied is not read twice.
     for (const file of filesOf(path, findings)) if (!files.has(resolve(file))) files.set(resolve(file), file);
   }
   if (files.size === 0 && !findings.any && first === undefined) {
@@ -45,10 +44,10 @@ export function loadConfig(
   const check = occasion === 'start' ? checkMachine : undefined;
   const all = first === undefined ? texts : [first, ...texts];
   const config = parseConfig(all, environment, findings, check);
-  return { ...config, sources: paths, written: writtenIn(texts.map(({ text }) => parseHcl(text))) };
+  return { ...config, sources: paths, written: settingDigests(texts.map(({ text }) => parseHcl(text))) };
 }
 
-/** The same for texts that were read already. */
+/** Like `loadConfig`, for texts that have already been read. */
 export function parseConfig(
   sources: readonly ConfigText[],
   environment: Environment,
@@ -66,13 +65,13 @@ export function parseConfig(
       settings = mergeSettings(settings, readSettings(file, root, findings, { environment, files }));
     } catch (error) {
       if (!(error instanceof HclError)) throw error;
-      findings.problem(placeOf(file, error.position), error.message);
+      findings.problem(sourcePosition(file, error.position), error.message);
       unread = true;
     }
   }
   if (empty && !unread) {
     for (const { file } of sources) {
-      const place = placeOf(file, { line: 1, column: 1 });
+      const place = sourcePosition(file, { line: 1, column: 1 });
       findings.problem(place, 'the file is empty: "storage" and "listener" must be given');
     }
     unread = true;
@@ -97,7 +96,7 @@ function filesOf(path: string, findings: Findings): readonly string[] {
       .map((entry) => join(path, entry.name))
       .sort();
   } catch (error) {
-    findings.outsideProblem(`cannot read configuration ${path}: ${messageOf(error)}`);
+    findings.generalProblem(`cannot read configuration ${path}: ${messageOf(error)}`);
     return [];
   }
 }
@@ -114,7 +113,7 @@ export function readText(file: string, findings: Findings): string | undefined {
     if (statSync(file).size > HCL_CHARACTERS_MAX) throw new Error('file is too large');
     bytes = readFileSync(file);
   } catch (error) {
-    findings.outsideProblem(`cannot read configuration ${file}: ${messageOf(error)}`);
+    findings.generalProblem(`cannot read configuration ${file}: ${messageOf(error)}`);
     return undefined;
   }
   try {
@@ -123,7 +122,7 @@ export function readText(file: string, findings: Findings): string | undefined {
     return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {
     if (!(error instanceof NotText)) throw error;
-    findings.problem(placeOf(file, error), 'the file is not UTF-8 text: invalid byte here');
+    findings.problem(sourcePosition(file, error), 'the file is not UTF-8 text: invalid byte here');
     return undefined;
   }
 }

@@ -3,9 +3,9 @@
 import { didYouMean } from '@holdfast/api/suggest';
 import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settings';
 import { BlockReader } from './block-reader.ts';
-import type { Findings } from './place.ts';
+import type { Findings } from './findings.ts';
 
-/** The labels that Vault takes. */
+/** The labels that Vault accepts. */
 const TYPES: readonly string[] = ['all', 'approle', 'userpass', 'ldap'];
 
 export function readLockouts(reader: BlockReader, findings: Findings): LockoutStanzas | undefined {

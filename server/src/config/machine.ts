@@ -1,6 +1,6 @@
 /**
- * What can only be told on the machine itself: whether the files that a configuration names can be used. Checked
- * before anything is opened, so that it is reported together with all other mistakes, each at its place.
+ * Checks that depend on the host: whether the files that a configuration names can be used. They run before anything is opened,
+ * so that their findings are reported with all other mistakes, each at its position.
  */
 import { closeSync, existsSync, openSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { inClusterServer } from '../outside/kubernetes/api.ts';
 import { POD_FOLDER } from '../outside/pod-files.ts';
 import { DATABASE_FOLDER } from '../storage/embedded.ts';
 import { type Environment, folderVariable } from './assemble.ts';
-import type { Findings } from './place.ts';
+import type { Findings } from './findings.ts';
 import type { Settings } from './settings.ts';
 
 export function checkMachine(settings: Settings, environment: Environment, findings: Findings): void {
@@ -43,10 +43,10 @@ function checkFolder({ storage }: Settings, environment: Environment, findings: 
   const text = `${folder} contains the data of a Vault or OpenBao server (${foreign}), which this server cannot read: use an empty directory, and restore that data as docs/moving-in.md shows`;
   if (variable === undefined && storage?.path !== undefined)
     findings.problem(storage.path.place, `"path": ${text}`);
-  else findings.outsideProblem(`VAULT_RAFT_PATH: ${text}`);
+  else findings.generalProblem(`VAULT_RAFT_PATH: ${text}`);
 }
 
-/** What Vault and OpenBao make in the folder of storage "raft" and of storage "file". */
+/** Files that Vault and OpenBao create in the folder of storage "raft" and of storage "file". */
 const FOREIGN = ['vault.db', 'raft', 'core/_keyring', 'core/_master', 'core/_seal-config'];
 
 /** The first of these in `folder`, unless this program already keeps its own data beside it. */
@@ -55,7 +55,10 @@ function foreignData(folder: string): string | undefined {
   return FOREIGN.find((name) => existsSync(join(folder, name)));
 }
 
-/** Asks by doing: permissions, read-only disks and missing folders all show. The file is as it was afterwards. */
+/**
+ * Returns why `path` cannot be written. It tries to write, which detects permissions, read-only disks and missing folders alike.
+ * The file is left unchanged.
+ */
 function whyUnwritable(path: string): string | undefined {
   const there = existsSync(path);
   try {

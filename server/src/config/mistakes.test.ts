@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ConfigError } from './findings.ts';
 import { parseConfig } from './load.ts';
-import { ConfigError } from './place.ts';
-import { WAY_TO_RAFT } from './storage-stanza.ts';
+import { USE_RAFT_HINT } from './storage-stanza.ts';
 
 function problems(text: string, environment: Readonly<Record<string, string>> = {}): readonly string[] {
   try {
@@ -93,7 +93,7 @@ test('a mistake at the top of the file is reported with its place and a hint', (
     ['seal "tranzit" {}', '1:1: seal type "tranzit" is unknown; did you mean "transit"?'],
     [
       'ha_storage "consul" {}',
-      `1:1: "ha_storage" is not supported: one storage holds the data and elects the active node; ${WAY_TO_RAFT}`,
+      `1:1: "ha_storage" is not supported: one storage holds the data and elects the active node; ${USE_RAFT_HINT}`,
     ],
     ['storage "inmem" {}', '2:1: only one storage block is permitted'],
     ['backend "inmem" {}', '1:1: only one storage block is permitted'],
@@ -251,7 +251,7 @@ test('TLS needs its files, and its settings must fit together', () => {
 test('a mistake in the storage stanza is reported with its place and a hint', () => {
   const rows: readonly (readonly [string, string])[] = [
     ['storage "rafft" { path = "/d" }', '1:1: storage type "rafft" is unknown; did you mean "raft"?'],
-    ['storage "consul" { address = "a" }', `1:1: storage type "consul" is not supported: ${WAY_TO_RAFT}`],
+    ['storage "consul" { address = "a" }', `1:1: storage type "consul" is not supported: ${USE_RAFT_HINT}`],
     ['storage "raft" {}', '1:1: storage "raft" needs "path", its data directory'],
     ['storage "file" {}', '1:1: storage "file" needs "path", its data directory'],
     [

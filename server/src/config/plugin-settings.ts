@@ -1,8 +1,11 @@
-/** Releases up to 0.3.0 ignored these settings, so a wrong one does not stop the start. It keeps plugins from running. */
+/**
+ * The plugin settings. Releases up to 0.3.0 ignored these settings, so a wrong one does not stop the start. It keeps plugins from
+ * running.
+ */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Environment } from './assemble.ts';
-import type { Findings, Placed } from './place.ts';
+import type { Findings, Positioned } from './findings.ts';
 import type { Settings } from './settings.ts';
 
 export type PluginConfig = {
@@ -19,7 +22,7 @@ export type PluginConfig = {
 };
 
 const PROXY_VARIABLES = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy', 'ALL_PROXY', 'all_proxy'];
-/** The handshake sets these. */
+/** Variables that the plugin handshake sets, and that cannot be configured. */
 const RESERVED =
   /^(?:PLUGIN_(?:CLIENT_CERT|PROTOCOL_VERSIONS|MULTIPLEX_GRPC|UNIX_SOCKET_DIR)|(?:VAULT|BAO)_(?:(?:BACKEND|DATABASE)_PLUGIN|PLUGIN_(?:AUTOMTLS_ENABLED|METADATA_MODE)|UNWRAP_TOKEN|VERSION))$/;
 
@@ -36,7 +39,7 @@ export function pluginsOf(
   } = settings;
   const variables = variablesOf(settings, environment, findings);
   if (!given?.value) return undefined;
-  const warn = ({ place }: Placed<string>, problem: string): undefined => {
+  const warn = ({ place }: Positioned<string>, problem: string): undefined => {
     findings.warning(place, `${problem}: no plugin can run`);
   };
   if (uid && !/^\d{1,10}$/.test(uid.value)) return warn(uid, '"plugin_file_uid" must be a numeric user ID');

@@ -1,19 +1,19 @@
-/** Whose word about the real client of a connection a listener takes (`proxy_protocol_*`), with Vault's names. */
+/** The `proxy_protocol_*` settings of a listener: which proxies may report the real client of a connection. The names are Vault's. */
 import { BlockList, isIP, SocketAddress } from 'node:net';
 import { parseAddressSet } from './address.ts';
 import type { BlockReader } from './block-reader.ts';
-import type { Findings } from './place.ts';
+import type { Findings } from './findings.ts';
 
 export type ProxyProtocolConfig = {
-  /** Proxies that are believed; undefined is everybody. */
+  /** The trusted proxies. Undefined trusts every sender. */
   readonly authorized: BlockList | undefined;
   /** Those of them that are given as one IP address, in its shortest form. */
   readonly proxies: readonly string[];
-  /** What happens to connections from elsewhere: they end, or count as those of their sender. */
+  /** Connections from other senders are either refused, or treated as direct connections. */
   readonly others: 'refused' | 'direct';
 };
 
-/** Undefined when the protocol is not spoken. */
+/** Reads the settings. Undefined if the PROXY protocol is off. */
 export function readProxyProtocol(reader: BlockReader, findings: Findings): ProxyProtocolConfig | undefined {
   const behavior = reader.choice('proxy_protocol_behavior', [
     'use_always',

@@ -4,7 +4,7 @@ import { messageOf } from '@holdfast/api/values';
 import { AUTO_JOIN_DEFAULTS, type JoinTarget, type JoinTls } from '@holdfast/core/model/ha/join-target';
 import { parseAutoJoin } from '../raft/discovery/auto-join.ts';
 import type { BlockReader } from './block-reader.ts';
-import type { Findings, Place, Placed } from './place.ts';
+import type { Findings, Positioned, SourcePosition } from './findings.ts';
 
 export type RaftSettings = {
   readonly retryJoin: readonly JoinTarget[];
@@ -66,14 +66,14 @@ export function readRaft(reader: BlockReader): RaftSettings {
   };
 }
 
-/** The origin of an API address, or undefined when the text is none. */
+/** The origin of an API address, or undefined if the text is not one. */
 export function leaderOrigin(text: string): string | undefined {
   const url = URL.parse(text.trim());
   if (url === null || (url.protocol !== 'http:' && url.protocol !== 'https:')) return undefined;
   return url.username + url.password === '' ? url.origin : undefined;
 }
 
-function readTarget(block: BlockReader, place: Place): JoinTarget | undefined {
+function readTarget(block: BlockReader, place: SourcePosition): JoinTarget | undefined {
   const { findings } = block;
   const address = block.given('leader_api_addr');
   const query = block.secret('auto_join');
@@ -95,7 +95,7 @@ function readTarget(block: BlockReader, place: Place): JoinTarget | undefined {
   return undefined;
 }
 
-function isValidQuery(query: Placed<string>, findings: Findings): boolean {
+function isValidQuery(query: Positioned<string>, findings: Findings): boolean {
   try {
     parseAutoJoin(query.value);
     return true;
@@ -105,7 +105,7 @@ function isValidQuery(query: Placed<string>, findings: Findings): boolean {
   }
 }
 
-function readTls(block: BlockReader, place: Place): JoinTls {
+function readTls(block: BlockReader, place: SourcePosition): JoinTls {
   const text = (name: string) => block.given(name)?.value ?? '';
   const certificate = (name: string) => inlineCertificate(name, block.given(name), block.findings);
   const tls = {
@@ -123,7 +123,7 @@ function readTls(block: BlockReader, place: Place): JoinTls {
   return tls;
 }
 
-function inlineCertificate(name: string, given: Placed<string> | undefined, findings: Findings): string {
+function inlineCertificate(name: string, given: Positioned<string> | undefined, findings: Findings): string {
   if (given !== undefined && certificatesPem(given.value) === '') {
     findings.restriction(given.place, `"${name}" must be a PEM certificate; for a path use "${name}_file"`);
   }

@@ -1,4 +1,7 @@
-/** `env://VARIABLE`, `file://PATH` and `string://TEXT` in the place of a secret. No message repeats a secret. */
+/**
+ * Resolves `env://VARIABLE`, `file://PATH` and `string://TEXT`, which may be written instead of a secret. No message repeats a
+ * secret.
+ */
 import { readFileSync, statSync } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
@@ -8,15 +11,18 @@ export type Resolved =
   | { readonly kind: 'value'; readonly bytes: Buffer; readonly file?: string }
   | { readonly kind: 'problem'; readonly problem: string; readonly lacksFile?: true };
 
-/** Of one reading of a configuration. `files` collects the paths that its references have named. */
+/** The context of one load of a configuration. `files` collects the paths that its references name. */
 export type References = { readonly environment: Environment; readonly files: Set<string> };
 
 const PATH_CHARACTERS_MAX = 512;
-/** A longer one that names no file may be a key in base64, and the status shows problems without a token. */
+/**
+ * The longest path that an error shows. A longer one that names no file may be a key in base64, and the status shows problems
+ * without a token.
+ */
 const SHOWN_PATH_CHARACTERS_MAX = 128;
 const FILE_BYTES_MAX = 1024 * 1024;
 
-/** Undefined for a text that is no reference. */
+/** Resolves a reference. Returns undefined if the text is not one. */
 export function resolveReference(written: string, environment: Environment): Resolved | undefined {
   const [, scheme, rest = ''] = /^(env|file|string):\/\/(.*)$/s.exec(written) ?? [];
   if (scheme === undefined) return undefined;

@@ -7,7 +7,7 @@ import { inClusterServer, NOT_IN_A_POD } from '../outside/kubernetes/api.ts';
 import type { Environment } from './assemble.ts';
 import type { BlockReader } from './block-reader.ts';
 import { type ConsulConfig, type ConsulStanza, consulOf, readConsul } from './consul-stanza.ts';
-import type { Findings, Place } from './place.ts';
+import type { Findings, SourcePosition } from './findings.ts';
 
 export type PodConfig = {
   readonly type: 'kubernetes';
@@ -25,7 +25,7 @@ type PodStanza = {
   readonly podName: string | undefined;
 };
 
-export type RegistrationStanza = { readonly place: Place } & (PodStanza | ConsulStanza);
+export type RegistrationStanza = { readonly place: SourcePosition } & (PodStanza | ConsulStanza);
 
 const NAME = 'service_registration';
 const TYPES = ['kubernetes', 'consul'];
@@ -56,7 +56,7 @@ function readStanza(file: BlockReader): RegistrationStanza | undefined {
   return stanza && { place, ...stanza };
 }
 
-/** What the stanza and the environment say together. */
+/** The registration's configuration from the stanza and the environment. */
 export function registrationOf(
   stanza: RegistrationStanza | undefined,
   apiAddr: string,

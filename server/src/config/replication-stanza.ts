@@ -9,7 +9,7 @@ import type { BlockReader } from './block-reader.ts';
 import { readSafety } from './safety-settings.ts';
 
 export type ReplicationConfig = {
-  /** Bound of the log that a primary keeps for secondaries that are behind, bytes; undefined is the built-in one. */
+  /** The most WAL that a primary keeps for lagging secondaries, bytes. Undefined selects the default. */
   readonly logRetainedBytesMax: number | undefined;
   /** Bytes per second that a sync may fetch; 0 is no limit. Our own setting. */
   readonly syncBytesPerSecond: number;
@@ -51,7 +51,7 @@ export function readReplication(reader: BlockReader): ReplicationConfig {
   return config;
 }
 
-/** A `fence` block counts at the top of a file too. The one inside of `replication` comes first, but cannot undo `stop_reads`. */
+/** Merges a top-level `fence` block. The one inside `replication` takes precedence, but cannot undo `stop_reads`. */
 export function withFence(
   config: ReplicationConfig,
   fence: WriteLeaseSettings | undefined,

@@ -1,11 +1,11 @@
 /** `custom_response_headers` of a listener: extra headers by status. */
 import type { HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
-import { type Findings, type Place, placeOf } from './place.ts';
+import { type Findings, type SourcePosition, sourcePosition } from './findings.ts';
 
 /** Status such as "404", class such as "4xx", or "default"; then lower-case header name and value. */
 export type ResponseHeaders = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
-/** Headers that the server must own: its answers would break or lie otherwise. */
+/** Headers that only the server may set. Overriding them would break or falsify its responses. */
 const OWNED: ReadonlySet<string> = new Set([
   'connection',
   'content-encoding',
@@ -18,7 +18,7 @@ const OWNED: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Headers for `status`: of the exact status over its class over the default. */
+/** The headers for `status`. The exact status overrides its class, which overrides the default. */
 export function headersFor(headers: ResponseHeaders, status: number): ReadonlyMap<string, string> {
   if (headers.size === 0) return new Map();
   const exact = headers.get(String(status)) ?? new Map<string, string>();
@@ -37,7 +37,7 @@ export function readResponseHeaders(
     for (const item of body.items) {
       const [key] = item.keys;
       if (key === undefined) continue;
-      const place = placeOf(file, key.position);
+      const place = sourcePosition(file, key.position);
       if (!/^(?:default|[1-5]xx|[1-5]\d\d)$/.test(key.text)) {
         findings.problem(
           place,
@@ -58,7 +58,7 @@ function readHeaders(file: string, object: HclObject, into: Map<string, string>,
   for (const header of object.items) {
     const [key] = header.keys;
     if (key === undefined) continue;
-    const place = placeOf(file, key.position);
+    const place = sourcePosition(file, key.position);
     const name = key.text.toLowerCase();
     const value = headerValue(header.value);
     if (!/^[a-z0-9!#$%&'*+.^_`|~-]+$/.test(name))
@@ -72,7 +72,7 @@ function readHeaders(file: string, object: HclObject, into: Map<string, string>,
 }
 
 /** JSON may wrap each object in a list. */
-function objectsOf(value: HclValue, place: Place, findings: Findings): readonly HclObject[] {
+function objectsOf(value: HclValue, place: SourcePosition, findings: Findings): readonly HclObject[] {
   if (value.kind === 'object') return [value];
   if (value.kind === 'list') return value.items.flatMap((item) => objectsOf(item, place, findings));
   findings.problem(place, 'custom_response_headers must map header names to lists of strings');

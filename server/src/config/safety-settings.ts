@@ -1,4 +1,4 @@
-/** The settings of synchronous mode and of the grace of leases, and the `fence` block of the write lease. */
+/** The settings of synchronous mode and of the grace period of leases, and the `fence` block of the write lease. */
 import { SECONDARIES_MAX } from '@holdfast/core/base/limits';
 import { goDuration } from '@holdfast/core/base/time';
 import { DURABILITY_FORMS, parseDurability } from '@holdfast/core/model/mounts/durability';

@@ -1,4 +1,4 @@
-/** The configuration as `sys/config/state/sanitized` shows it: Vault's member names, nothing secret. */
+/** The configuration as `sys/config/state/sanitized` shows it: Vault's field names, nothing secret. */
 import { hostPortText } from './address.ts';
 import type { SealsConfig } from './seal-stanza.ts';
 import type { ServerConfig } from './server-config.ts';

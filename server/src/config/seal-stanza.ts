@@ -4,18 +4,18 @@ import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { SEAL_TYPES, type SealType, type ServiceConfig } from '../seal/seal-types.ts';
 import type { Environment } from './assemble.ts';
 import { BlockReader } from './block-reader.ts';
-import type { Findings, Place, Placed } from './place.ts';
+import type { Findings, Positioned, SourcePosition } from './findings.ts';
 import { SealValues } from './seal-values.ts';
 
 export type SealStanza = {
   /** Undefined for the seal of VAULT_SEAL_TYPE. */
-  readonly place: Place | undefined;
+  readonly place: SourcePosition | undefined;
   readonly type: string;
   readonly name: string;
   readonly priority: number | undefined;
   readonly disabled: boolean;
   readonly strictRecovery?: boolean | undefined;
-  readonly values: ReadonlyMap<string, Placed<string>>;
+  readonly values: ReadonlyMap<string, Positioned<string>>;
 };
 
 type RereadableService = ServiceConfig & {
@@ -44,7 +44,7 @@ const ENABLED_SEALS_MAX = 3;
 const KEY_REPLACED =
   'the key in its file has changed, and a restart would use the new one: restore the file, or send SIGHUP to wrap the root key with the new key';
 
-/** Types of Vault and OpenBao that we do not have, to tell them from a typo. */
+/** Seal types of Vault and OpenBao that are not supported, to distinguish them from a typo. */
 const UNSUPPORTED: readonly string[] = ['aead', 'alicloudkms', 'kmip', 'ocikms'];
 
 export function readSeals(top: BlockReader): readonly SealStanza[] {
@@ -150,7 +150,7 @@ function withTypeVariable(
     findings.restriction(undefined, `VAULT_SEAL_TYPE ${whyUnsupported(type)}`);
     return stanzas;
   }
-  if (enabled.length > 1) findings.outsideProblem(`VAULT_SEAL_TYPE is "${type}", but no seal has that type`);
+  if (enabled.length > 1) findings.generalProblem(`VAULT_SEAL_TYPE is "${type}", but no seal has that type`);
   for (const { place, type: replaced } of enabled) {
     if (place !== undefined)
       findings.warning(place, `seal "${replaced}" has no effect: VAULT_SEAL_TYPE is "${type}"`);

@@ -4,11 +4,11 @@ import { createHash } from 'node:crypto';
 import { withoutBom } from '@holdfast/api/text';
 import { parseBool } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
-import type { Placed } from './place.ts';
+import type { Positioned } from './findings.ts';
 import { type Resolved, readSecretFile, resolveReference } from './references.ts';
 
 export type SealSetting = {
-  /** The first that is set counts. */
+  /** Its environment variables. The first that is set wins. */
   readonly variables: readonly string[];
   /** As in Vault, the stanza overrides the variables: always, or when it has any setting of this group. */
   readonly stanzaWins?: true | 'tls';
@@ -16,7 +16,7 @@ export type SealSetting = {
 
 export type SealSources = {
   readonly name: string;
-  readonly stanza: ReadonlyMap<string, Placed<string>>;
+  readonly stanza: ReadonlyMap<string, Positioned<string>>;
   readonly environment: Environment;
   /** Another seal has the same type. A variable without the seal's name then only fills in what the stanza leaves out. */
   readonly sharesVariables: boolean;
@@ -37,12 +37,12 @@ export class SealValues<Name extends string> {
     return this.#sources.environment;
   }
 
-  /** Of the content of every file that has been read. */
+  /** A digest of the content of every file that has been read. */
   filesDigest(): string {
     return this.#files.copy().digest('hex');
   }
 
-  /** With `env://`, `file://` and `string://` resolved. Undefined when it is not set. */
+  /** Reads a value, with `env://`, `file://` and `string://` resolved. Undefined if it is not set. */
   bytes(name: Name): Buffer | undefined {
     const written = this.#written(name)?.text;
     if (written === undefined) return undefined;
@@ -54,7 +54,7 @@ export class SealValues<Name extends string> {
     return withoutBom(this.bytes(name)?.toString() ?? '').trim() || undefined;
   }
 
-  /** '' after a problem. */
+  /** Reads a required value. Returns '' after a problem. */
   required(name: Name): string {
     return this.text(name) ?? this.missing(name) ?? '';
   }
@@ -64,7 +64,7 @@ export class SealValues<Name extends string> {
     return parseBool(text) ?? this.problem(name, `must be true or false, not "${text}"`) ?? false;
   }
 
-  /** Without a final slash. A bare `host:port` means https. */
+  /** Reads a URL, without a trailing slash. A bare `host:port` means https. */
   url(name: Name): string | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
@@ -88,7 +88,7 @@ export class SealValues<Name extends string> {
     return this.problem(name, `is required${variable === undefined ? '' : ` (or set ${variable})`}`);
   }
 
-  /** Keeps the first problem of each setting. */
+  /** Records a problem. Only the first one of each setting is kept. */
   problem(name: Name, what: string, lacksFile = false): undefined {
     if (this.problems.some(({ setting }) => setting === name)) return undefined;
     const variable = this.#written(name)?.variable;

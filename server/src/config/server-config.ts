@@ -10,11 +10,11 @@ import type { PluginConfig } from './plugin-settings.ts';
 import type { RegistrationConfig } from './registration-stanza.ts';
 import type { ReplicationConfig } from './replication-stanza.ts';
 import type { SealsConfig } from './seal-stanza.ts';
+import type { SettingDigests } from './setting-digests.ts';
 import type { SizeLimit } from './size-limit.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 import type { TelemetryConfig } from './telemetry-stanza.ts';
 import type { WitnessConfig } from './witness-stanza.ts';
-import type { Written } from './written.ts';
 
 export type LogConfig = {
   readonly level: LogLevel;
@@ -32,7 +32,7 @@ export type ServerConfig = {
   /** The files that `file://` references name, except those of seals. Absent when there are none. */
   readonly secretFiles?: readonly string[];
   /** Absent unless it was read from files. A reload updates the settings that it applies. */
-  readonly written?: Written;
+  readonly written?: SettingDigests;
   readonly storage: StorageConfig;
   /** Absent for the default. */
   readonly entryBytesMax?: number;
@@ -84,7 +84,7 @@ export type ServerConfig = {
   readonly warnings: readonly string[];
   /** For the log: the settings of Vault Enterprise that are not needed; absent when there are none. */
   readonly note?: string;
-  /** The warnings about restrictions that this server cannot obey; absent when there are none. A new node does not start. */
+  /** The warnings about restrictions that this server cannot enforce; absent when there are none. A new node does not start. */
   readonly unobeyed?: readonly string[];
   /** What sys/config/state/sanitized shows. */
   readonly sanitized: Readonly<Record<string, unknown>>;

@@ -11,68 +11,68 @@ import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-li
 import { isOneInterface } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
+import type { Findings, Positioned } from './findings.ts';
 import { type HookConfig, readHooks } from './hook-stanza.ts';
 import { readInitialize } from './initialize-stanza.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
-import type { Findings, Placed } from './place.ts';
 import type { References } from './references.ts';
 import { type RegistrationStanza, readRegistration } from './registration-stanza.ts';
 import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
 import { readFence } from './safety-settings.ts';
 import { readSeals, type SealStanza } from './seal-stanza.ts';
-import { readStorage, type StorageStanza, WAY_TO_RAFT } from './storage-stanza.ts';
+import { readStorage, type StorageStanza, USE_RAFT_HINT } from './storage-stanza.ts';
 import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
 import { readWitness, type WitnessConfig } from './witness-stanza.ts';
 
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
 export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-operation-token'] as const;
 
-/** One writer cannot keep more of them busy. */
+/** The most request workers. One writer cannot keep more of them busy. */
 export const REQUEST_WORKERS_MAX = 64;
 
-/** Every member that is undefined was not set. */
+/** The settings of one or more files. An undefined field was not set. */
 export type Settings = {
   readonly storage?: StorageStanza | undefined;
-  readonly initialize?: readonly Placed<Step>[];
-  readonly witness?: Placed<WitnessConfig> | undefined;
+  readonly initialize?: readonly Positioned<Step>[];
+  readonly witness?: Positioned<WitnessConfig> | undefined;
   readonly listeners: readonly ListenerConfig[];
   readonly seals?: readonly SealStanza[] | undefined;
-  readonly multiseal?: Placed<boolean> | undefined;
-  readonly apiAddr?: Placed<string> | undefined;
-  readonly clusterAddr?: Placed<string> | undefined;
-  readonly publicAddr?: Placed<string> | undefined;
+  readonly multiseal?: Positioned<boolean> | undefined;
+  readonly apiAddr?: Positioned<string> | undefined;
+  readonly clusterAddr?: Positioned<string> | undefined;
+  readonly publicAddr?: Positioned<string> | undefined;
   readonly hooks?: readonly HookConfig[] | undefined;
-  readonly clusterName?: Placed<string> | undefined;
-  readonly apiLevel?: Placed<string> | undefined;
-  readonly ui?: Placed<boolean> | undefined;
-  readonly defaultLeaseTtlMs?: Placed<number> | undefined;
-  readonly maxLeaseTtlMs?: Placed<number> | undefined;
-  readonly defaultMaxRequestMs?: Placed<number> | undefined;
-  readonly requestWorkers?: Placed<number> | undefined;
-  readonly logLevel?: Placed<LogLevel> | undefined;
-  readonly logFormat?: Placed<LogFormat> | undefined;
-  readonly logFile?: Placed<string> | undefined;
-  readonly logRotateBytes?: Placed<number> | undefined;
-  readonly logRotateMs?: Placed<number> | undefined;
-  readonly logRotateMaxFiles?: Placed<number> | undefined;
-  readonly auditLogMaxSize?: Placed<string> | undefined;
-  readonly pidFile?: Placed<string> | undefined;
-  readonly disableMlock?: Placed<boolean> | undefined;
-  readonly disableClustering?: Placed<boolean> | undefined;
-  readonly disablePerformanceStandby?: Placed<boolean> | undefined;
-  readonly disableStandbyReads?: Placed<boolean> | undefined;
-  readonly sharesCredentials?: Placed<boolean> | undefined;
-  readonly strictParsing?: Placed<boolean> | undefined;
-  readonly rawStorageEndpoint?: Placed<boolean> | undefined;
-  readonly responseHeaderHostname?: Placed<boolean> | undefined;
-  readonly responseHeaderRaftNodeId?: Placed<boolean> | undefined;
-  readonly unauthenticatedAccess?: Placed<readonly string[]> | undefined;
-  readonly pluginDirectory?: Placed<string> | undefined;
-  readonly pluginTmpdir?: Placed<string> | undefined;
-  readonly pluginEnvironment?: Placed<readonly string[]> | undefined;
-  readonly pluginFileUid?: Placed<string> | undefined;
-  readonly pluginFilePermissions?: Placed<string> | undefined;
+  readonly clusterName?: Positioned<string> | undefined;
+  readonly apiLevel?: Positioned<string> | undefined;
+  readonly ui?: Positioned<boolean> | undefined;
+  readonly defaultLeaseTtlMs?: Positioned<number> | undefined;
+  readonly maxLeaseTtlMs?: Positioned<number> | undefined;
+  readonly defaultMaxRequestMs?: Positioned<number> | undefined;
+  readonly requestWorkers?: Positioned<number> | undefined;
+  readonly logLevel?: Positioned<LogLevel> | undefined;
+  readonly logFormat?: Positioned<LogFormat> | undefined;
+  readonly logFile?: Positioned<string> | undefined;
+  readonly logRotateBytes?: Positioned<number> | undefined;
+  readonly logRotateMs?: Positioned<number> | undefined;
+  readonly logRotateMaxFiles?: Positioned<number> | undefined;
+  readonly auditLogMaxSize?: Positioned<string> | undefined;
+  readonly pidFile?: Positioned<string> | undefined;
+  readonly disableMlock?: Positioned<boolean> | undefined;
+  readonly disableClustering?: Positioned<boolean> | undefined;
+  readonly disablePerformanceStandby?: Positioned<boolean> | undefined;
+  readonly disableStandbyReads?: Positioned<boolean> | undefined;
+  readonly sharesCredentials?: Positioned<boolean> | undefined;
+  readonly strictParsing?: Positioned<boolean> | undefined;
+  readonly rawStorageEndpoint?: Positioned<boolean> | undefined;
+  readonly responseHeaderHostname?: Positioned<boolean> | undefined;
+  readonly responseHeaderRaftNodeId?: Positioned<boolean> | undefined;
+  readonly unauthenticatedAccess?: Positioned<readonly string[]> | undefined;
+  readonly pluginDirectory?: Positioned<string> | undefined;
+  readonly pluginTmpdir?: Positioned<string> | undefined;
+  readonly pluginEnvironment?: Positioned<readonly string[]> | undefined;
+  readonly pluginFileUid?: Positioned<string> | undefined;
+  readonly pluginFilePermissions?: Positioned<string> | undefined;
   readonly registration?: RegistrationStanza | undefined;
   readonly telemetry?: TelemetryConfig | undefined;
   readonly replication?: ReplicationConfig | undefined;
@@ -137,7 +137,7 @@ export function readSettings(
 ): Settings {
   const reader = new BlockReader(file, root, '', findings, references);
   const rawEndpoint = reader.bool('raw_storage_endpoint');
-  // Vault's own name of it in the program, which it takes too.
+  // Vault's internal name for the setting, which it accepts too.
   const rawEndpointOld = reader.bool('enable_raw_endpoint');
   const settings: Settings = {
     storage: readStorages(reader, findings),
@@ -202,7 +202,7 @@ export function readSettings(
     'audit devices are enabled through the API',
   );
   for (const name of ['ha_storage', 'ha_backend']) {
-    reader.refused(name, `one storage holds the data and elects the active node; ${WAY_TO_RAFT}`);
+    reader.refused(name, `one storage holds the data and elects the active node; ${USE_RAFT_HINT}`);
   }
   reader.refused('audit', 'enable audit devices with "audit enable", which every node then has');
   reader.finish();
@@ -210,7 +210,10 @@ export function readSettings(
   return settings;
 }
 
-/** `later` wins, with Vault's exceptions: listeners, seals, hooks and `initialize` add up, switches that are on stay on, TTLs take the longer. */
+/**
+ * Merges two files. `later` wins, with Vault's exceptions: listeners, seals, hooks and `initialize` accumulate, enabled switches
+ * stay on, and the longer TTL wins.
+ */
 export function mergeSettings(earlier: Settings, later: Settings): Settings {
   const merged = { ...earlier };
   for (const [name, value] of Object.entries(later)) {
@@ -248,7 +251,7 @@ function readStorages(reader: BlockReader, findings: Findings): StorageStanza | 
 }
 
 /** Terraform's provider crashes on a version that it cannot parse. */
-function readApiLevel(reader: BlockReader, findings: Findings): Placed<string> | undefined {
+function readApiLevel(reader: BlockReader, findings: Findings): Positioned<string> | undefined {
   const level = reader.given('vault_api_level');
   if (level !== undefined && !/^(?:0|[1-9]\d{0,3})(?:\.(?:0|[1-9]\d{0,3})){2}(?:\+ent)?$/.test(level.value)) {
     findings.problem(
@@ -259,7 +262,7 @@ function readApiLevel(reader: BlockReader, findings: Findings): Placed<string> |
   return level;
 }
 
-function readGroups(reader: BlockReader, findings: Findings): Placed<readonly string[]> | undefined {
+function readGroups(reader: BlockReader, findings: Findings): Positioned<readonly string[]> | undefined {
   const groups = reader.list('enable_unauthenticated_access');
   for (const group of groups?.value ?? []) {
     if (!UNAUTHENTICATED_GROUPS.some((known) => known === group)) {
@@ -273,12 +276,12 @@ function readGroups(reader: BlockReader, findings: Findings): Placed<readonly st
 }
 
 function parsed<T>(
-  text: Placed<string> | undefined,
+  text: Positioned<string> | undefined,
   parse: (text: string) => T | undefined,
   name: string,
   options: readonly string[],
   findings: Findings,
-): Placed<T> | undefined {
+): Positioned<T> | undefined {
   if (text === undefined) return undefined;
   const value = parse(text.value);
   if (value !== undefined) return { value, place: text.place };
@@ -289,7 +292,7 @@ function parsed<T>(
   return undefined;
 }
 
-function filled(text: Placed<string> | undefined, findings: Findings): Placed<string> | undefined {
+function filled(text: Positioned<string> | undefined, findings: Findings): Positioned<string> | undefined {
   if (text === undefined) return undefined;
   try {
     return { value: fillAddressTemplate(text.value), place: text.place };
@@ -310,11 +313,17 @@ function warnAbout(settings: Settings, findings: Findings): void {
   }
 }
 
-function either(a: Placed<boolean> | undefined, b: Placed<boolean> | undefined): Placed<boolean> | undefined {
+function either(
+  a: Positioned<boolean> | undefined,
+  b: Positioned<boolean> | undefined,
+): Positioned<boolean> | undefined {
   return a?.value === true ? a : (b ?? a);
 }
 
-function longer(a: Placed<number> | undefined, b: Placed<number> | undefined): Placed<number> | undefined {
+function longer(
+  a: Positioned<number> | undefined,
+  b: Positioned<number> | undefined,
+): Positioned<number> | undefined {
   if (a === undefined || b === undefined) return b ?? a;
   return b.value >= a.value ? b : a;
 }

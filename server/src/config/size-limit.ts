@@ -1,6 +1,6 @@
 /** `audit_log_max_size`: a number of bytes, or a percentage of the file system. */
 import { parseSize } from './block-reader.ts';
-import type { Findings, Placed } from './place.ts';
+import type { Findings, Positioned } from './findings.ts';
 
 export type SizeLimit = { readonly bytes: number } | { readonly percent: number };
 
@@ -10,9 +10,9 @@ export const AUDIT_LIMIT = { setting: 'audit_log_max_size', variable: 'VAULT_AUD
 const BYTES_MIN = 1024 * 1024;
 const PERCENT_MAX = 90;
 
-/** The variable overrides the setting. Undefined if there is no limit. */
+/** Reads the limit. The variable overrides the setting. Undefined if there is no limit. */
 export function auditLimitOf(
-  setting: Placed<string> | undefined,
+  setting: Positioned<string> | undefined,
   variable: string | undefined,
   findings: Findings,
 ): SizeLimit | undefined {

@@ -6,12 +6,12 @@ import { ENTRY_BYTES_CONFIGURED_MAX } from '@holdfast/core/base/limits';
 import type { BlockReader } from './block-reader.ts';
 import { type DatabaseStanza, type PostgresqlConfig, readDatabase } from './database-stanza.ts';
 import { type EtcdConfig, type EtcdStanza, readEtcd } from './etcd-stanza.ts';
-import type { Place, Placed } from './place.ts';
+import type { Positioned, SourcePosition } from './findings.ts';
 import { type RaftSettings, readRaft } from './raft-stanza.ts';
 
 export type MemoryType = 'inmem' | 'inmem_ha' | 'inmem_transactional' | 'inmem_transactional_ha';
 
-/** A lone node uses the embedded engine. A member of a cluster keeps its etcd data in the same directory. */
+/** A standalone node uses the embedded engine. A member of a cluster keeps its etcd data in the same directory. */
 export type RaftConfig = {
   readonly kind: 'embedded';
   readonly type: 'raft';
@@ -30,19 +30,19 @@ export type StorageConfig =
 
 /** What the stanza says; `path` may still come from the environment. */
 export type StorageStanza = {
-  readonly place: Place;
+  readonly place: SourcePosition;
   readonly type: MemoryType | 'file' | 'raft' | 'postgresql' | 'etcd';
-  readonly path: Placed<string> | undefined;
-  readonly nodeId: Placed<string> | undefined;
+  readonly path: Positioned<string> | undefined;
+  readonly nodeId: Positioned<string> | undefined;
   readonly raft: RaftSettings | undefined;
   readonly entryBytesMax: number | undefined;
-  /** Of PostgreSQL, whose address may come from the environment. */
+  /** For PostgreSQL, whose address may come from the environment. */
   readonly database: DatabaseStanza | undefined;
   readonly etcd: EtcdStanza | undefined;
-  /** Older places of these settings. */
-  readonly apiAddr: Placed<string> | undefined;
-  readonly clusterAddr: Placed<string> | undefined;
-  readonly disableClustering: Placed<boolean> | undefined;
+  /** These settings used to be written inside the storage stanza. */
+  readonly apiAddr: Positioned<string> | undefined;
+  readonly clusterAddr: Positioned<string> | undefined;
+  readonly disableClustering: Positioned<boolean> | undefined;
 };
 
 /** `performance_multiplier`. */
@@ -50,13 +50,13 @@ export function multiplierOf(storage: StorageConfig): number {
   return ('raft' in storage ? storage.raft.performanceMultiplier : undefined) ?? 1;
 }
 
-const OURS = [
+const SUPPORTED_TYPES = [
   ...['inmem', 'inmem_ha', 'inmem_transactional', 'inmem_transactional_ha'],
   ...['file', 'raft', 'postgresql', 'etcd'],
 ] as const satisfies readonly string[];
 
-/** Vault's other storage types, to tell a slip from a type that we do not have. */
-const VAULTS: ReadonlySet<string> = new Set([
+/** Vault's other storage types, to distinguish a typo from an unsupported type. */
+const UNSUPPORTED_TYPES: ReadonlySet<string> = new Set([
   'aerospike',
   'alicloudoss',
   'azure',
@@ -78,24 +78,24 @@ const VAULTS: ReadonlySet<string> = new Set([
   'zookeeper',
 ]);
 
-export const WAY_TO_RAFT =
+export const USE_RAFT_HINT =
   'use storage "raft", and restore the data of Vault, or copy it with "holdfast operator import" (docs/moving-in.md)';
 
-/** Reads the block that stands under `name`. Undefined (and a finding) when its type is not ours. */
+/** Reads the block called `name`. Returns undefined, and adds a finding, for an unsupported type. */
 export function readStorage(
   name: string,
-  block: Block & { readonly place: Place },
+  block: Block & { readonly place: SourcePosition },
   root: BlockReader,
 ): StorageStanza | undefined {
   const { findings } = root;
   const written = block.labels[0] ?? '';
   const label = written.toLowerCase();
   if (label !== written) findings.warning(block.place, `${name} type "${written}" is read as "${label}"`);
-  const type = OURS.find((known) => known === label);
+  const type = SUPPORTED_TYPES.find((known) => known === label);
   if (type === undefined) {
-    const why = VAULTS.has(label)
-      ? `is not supported: ${WAY_TO_RAFT}`
-      : `is unknown${didYouMean(label, OURS)}`;
+    const why = UNSUPPORTED_TYPES.has(label)
+      ? `is not supported: ${USE_RAFT_HINT}`
+      : `is unknown${didYouMean(label, SUPPORTED_TYPES)}`;
     findings.problem(block.place, `storage type "${label}" ${why}`);
     return undefined;
   }
@@ -109,8 +109,8 @@ export function readStorage(
     clusterAddr: reader.string('cluster_addr'),
     disableClustering: reader.bool('disable_clustering'),
   };
-  let path: Placed<string> | undefined;
-  let nodeId: Placed<string> | undefined;
+  let path: Positioned<string> | undefined;
+  let nodeId: Positioned<string> | undefined;
   const database = type === 'postgresql' ? readDatabase(reader) : undefined;
   const etcd = type === 'etcd' ? readEtcd(reader) : undefined;
   const raft = type === 'raft' ? findings.leniently(() => readRaft(reader)) : undefined;

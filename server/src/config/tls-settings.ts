@@ -2,7 +2,7 @@
 
 import { didYouMean } from '@holdfast/api/suggest';
 import type { BlockReader } from './block-reader.ts';
-import type { Findings, Place, Placed } from './place.ts';
+import type { Findings, Positioned, SourcePosition } from './findings.ts';
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
@@ -19,10 +19,10 @@ export type TlsConfig = {
   readonly reloadMs?: number;
   /** Whether clients are asked for a certificate, which they may leave out. */
   readonly asksClients: boolean;
-  /** A client must show a certificate of this authority. */
+  /** A client must present a certificate that this CA has signed. */
   readonly clientCaFile: string | undefined;
-  /** Where the files are named, for those who report what is wrong with one. */
-  readonly places?: Readonly<Partial<Record<TlsFileSetting, Place>>>;
+  /** The positions of the file settings, for error messages about the files. */
+  readonly places?: Readonly<Partial<Record<TlsFileSetting, SourcePosition>>>;
 };
 
 export type TlsFileSetting = 'tls_cert_file' | 'tls_key_file' | 'tls_client_ca_file';
@@ -68,7 +68,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
  */
 export function readTls(
   reader: BlockReader,
-  place: Place,
+  place: SourcePosition,
   findings: Findings,
   byDefault: boolean,
 ): TlsConfig | undefined {
@@ -83,7 +83,7 @@ export function readTls(
   const noClientCerts = reader.bool('tls_disable_client_certs')?.value ?? false;
   reader.ignored('tls_prefer_server_cipher_suites', 'the server always prefers its own order');
   let keyExchanges = readKeyExchanges(reader);
-  // No setting of Vault, but frequent in its configurations, and no slip of `tls_cert_file`.
+  // Not a setting of Vault, but common in its configurations, and not a typo of `tls_cert_file`.
   reader.ignored(
     'tls_ca_file',
     'put the chain into "tls_cert_file", and client CAs into "tls_client_ca_file"',
@@ -173,15 +173,15 @@ function readReload(reader: BlockReader): number | undefined {
   return Math.min(Math.max(interval.value, RELOAD_MS_MIN), TIMER_MS_MAX);
 }
 
-/** Suites that Go knows and nobody should offer; the others of a list still count. */
+/** Weak suites that Go knows. They are left out, and the others of a list still apply. */
 const WEAK_SUITE =
   /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128|3DES_EDE_CBC|AES_(?:128|256)_(?:CBC|GCM))_SHA(?:256|384)?$/;
 
 function readVersion(
-  version: Placed<string> | undefined,
+  version: Positioned<string> | undefined,
   name: string,
   findings: Findings,
-): Placed<TlsVersion> | undefined {
+): Positioned<TlsVersion> | undefined {
   if (version === undefined) return undefined;
   switch (version.value.toLowerCase()) {
     case '':
@@ -207,7 +207,7 @@ function readVersion(
   }
 }
 
-function readSuites(list: Placed<readonly string[]> | undefined, findings: Findings): string | undefined {
+function readSuites(list: Positioned<readonly string[]> | undefined, findings: Findings): string | undefined {
   if (list === undefined) return undefined;
   const names: string[] = [];
   for (const suite of list.value) {

@@ -12,7 +12,7 @@ import type { BlockReader } from './block-reader.ts';
 import { parseDatabaseAddress } from './database-address.ts';
 import type { PostgresqlConfig } from './database-stanza.ts';
 import { type EtcdAccess, etcdAccessOf, readEtcdAccess } from './etcd-stanza.ts';
-import type { Findings, Placed } from './place.ts';
+import type { Findings, Positioned } from './findings.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 
 export type WitnessTable = Pick<PostgresqlConfig, 'address' | 'table' | 'createTables'>;
@@ -20,7 +20,7 @@ export type WitnessTable = Pick<PostgresqlConfig, 'address' | 'table' | 'createT
 export type WitnessConfig = {
   /** For operators. It contains no credentials. */
   readonly location: string;
-  /** Of one read or swap, with the connection that it may have to open. */
+  /** The timeout of one read or swap, including any connection that it has to open. */
   readonly requestTimeoutMs: number;
 } & (
   | ({ readonly type: 'etcd' } & EtcdAccess)
@@ -49,7 +49,7 @@ const INAPPLICABLE = [
   ...['interval', 'increment_interval', 'verify_interval', 'retain', 'local_max_space'],
 ];
 
-export function readWitness(root: BlockReader): Placed<WitnessConfig> | undefined {
+export function readWitness(root: BlockReader): Positioned<WitnessConfig> | undefined {
   const { findings } = root;
   const [block, second] = root.blocks('witness', 1);
   if (block === undefined) return undefined;
@@ -75,9 +75,12 @@ export function readWitness(root: BlockReader): Placed<WitnessConfig> | undefine
   return value && { value, place };
 }
 
-/** A witness on the storage's server is safe, but is lost together with this cluster, when it is needed. */
+/**
+ * Checks that the witness is independent of the storage. A witness on the storage's server is safe, but is lost together with
+ * this cluster, when it is needed.
+ */
 export function checkIndependence(
-  { value: witness, place }: Placed<WitnessConfig>,
+  { value: witness, place }: Positioned<WitnessConfig>,
   storage: StorageConfig,
   findings: Findings,
 ): void {

@@ -2,7 +2,7 @@
 import { chmod, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import { ConfigError } from '../config/place.ts';
+import { ConfigError } from '../config/findings.ts';
 import type { Change } from './changes.ts';
 import { isSecret, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from './layout.ts';
 import { writeAtomically } from './write-file.ts';

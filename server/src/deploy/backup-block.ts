@@ -7,13 +7,13 @@ import { messageOf } from '@holdfast/api/values';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
 import type { Environment } from '../config/assemble.ts';
 import type { BlockReader } from '../config/block-reader.ts';
-import { ConfigError, type Place, placeText } from '../config/place.ts';
+import { ConfigError, positionText, type SourcePosition } from '../config/findings.ts';
 import type { Backup, Description } from './description.ts';
 import { PATH } from './names.ts';
 
 const NOT_IN_BLOCK = ['name', 'storage_type', 'path_prefix', 'aws_s3_bucket'];
 
-export function readBackup(reader: BlockReader, place: Place): Backup | undefined {
+export function readBackup(reader: BlockReader, place: SourcePosition): Backup | undefined {
   const to = reader.given('to');
   const destination = destinationOf(to?.value.trim() ?? '');
   const fields = { ...destination };
@@ -55,7 +55,7 @@ export function backupFields({ file, backup }: Description, environment: Environ
       if (!text?.trim()) throw new Error(`${rest} is empty or not set`);
       return [name, text.trim()];
     } catch (error) {
-      throw new ConfigError([`${placeText(backup.place)}: "${name}" in "backup": ${messageOf(error)}`]);
+      throw new ConfigError([`${positionText(backup.place)}: "${name}" in "backup": ${messageOf(error)}`]);
     }
   });
   return Object.fromEntries(resolved);

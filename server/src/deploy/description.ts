@@ -3,7 +3,7 @@
 import type { Settings } from '@holdfast/core/backup/settings';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';
 import { hostPortText } from '../config/address.ts';
-import type { Place, Placed } from '../config/place.ts';
+import type { Positioned, SourcePosition } from '../config/findings.ts';
 import type { SealStanza } from '../config/seal-stanza.ts';
 import type { WitnessConfig } from '../config/witness-stanza.ts';
 import { hostOf } from './names.ts';
@@ -19,7 +19,7 @@ export type Description = {
   /** The first one is the first primary. */
   readonly sites: readonly [Site, Site];
   readonly backup: Backup;
-  readonly witness: (Placed<WitnessConfig> & { readonly stanza: HclItem }) | undefined;
+  readonly witness: (Positioned<WitnessConfig> & { readonly stanza: HclItem }) | undefined;
   /** `config` and `data` may contain `{host}`. */
   readonly directories: {
     readonly config: string;
@@ -44,7 +44,7 @@ export type Description = {
 
 export type Site = {
   readonly name: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
   /** Lowercase names or IP addresses. A site on Kubernetes has one: that of its service. */
   readonly hosts: readonly string[];
   readonly voters: number;
@@ -57,11 +57,11 @@ export type Site = {
   /** Further settings of the server. */
   readonly config: readonly HclItem[];
   /** Files that each node gets in its configuration directory, as absolute paths on this machine. */
-  readonly files: readonly Placed<string>[];
+  readonly files: readonly Positioned<string>[];
 };
 
 export type Backup = {
-  readonly place: Place;
+  readonly place: SourcePosition;
   /** For `sys/replication/dr/backup/config/NAME`, once `backupFields` has resolved the references among them. */
   readonly fields: Readonly<Record<string, string | number | boolean>>;
   readonly settings: Settings;

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import { ConfigError, Findings } from '../config/place.ts';
+import { ConfigError, Findings } from '../config/findings.ts';
 import { LAYOUT } from './layout.ts';
 
 /**
@@ -53,7 +53,7 @@ export class Draft {
   }
 
   problem(path: string, text: string): void {
-    this.findings.outsideProblem(this.refusal(path, text).message);
+    this.findings.generalProblem(this.refusal(path, text).message);
   }
 
   refusal(path: string, text: string): ConfigError {

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Generated } from '@holdfast/api/doctor/files';
 import { authorityOf } from '@holdfast/api/doctor/report';
-import { ConfigError } from '../config/place.ts';
+import { ConfigError } from '../config/findings.ts';
 import { apiAddr, type Description } from './description.ts';
 import { checksum, Draft } from './draft.ts';
 import { LAYOUT } from './layout.ts';

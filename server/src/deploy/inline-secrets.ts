@@ -2,7 +2,7 @@
 import type { HclItem, HclValue } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { folded } from '../config/block-reader.ts';
-import { type Findings, placeOf, placeText } from '../config/place.ts';
+import { type Findings, positionText, sourcePosition } from '../config/findings.ts';
 import { itemsOf, nameOf, positionOf } from './hcl-items.ts';
 
 /** Matches the folded names of secret settings, including a hook's headers and variables. */
@@ -45,7 +45,7 @@ const REMEDY = 'keep it in a file in secrets/';
 export function credentialNotes(file: string, items: readonly HclItem[]): readonly string[] {
   return doubtful(items).map(({ item, parent }) => {
     const remedy = REMEDIES[parent === 'env' ? parent : folded(nameOf(item))] ?? REMEDY;
-    return `${placeText(placeOf(file, positionOf(item)))}: "${nameOf(item)}" may contain a credential, and is copied into files for git. If it does, replace the credential, and ${remedy} (docs/deploy-reference.md#secrets).`;
+    return `${positionText(sourcePosition(file, positionOf(item)))}: "${nameOf(item)}" may contain a credential, and is copied into files for git. If it does, replace the credential, and ${remedy} (docs/deploy-reference.md#secrets).`;
   });
 }
 
@@ -107,7 +107,7 @@ export function refuseInlineSecrets(
         ? 'name a password file with "passfile"'
         : 'write "file://PATH" or "env://VARIABLE" in its place';
     findings.problem(
-      placeOf(file, positionOf(item)),
+      sourcePosition(file, positionOf(item)),
       `"${nameOf(item)}" contains a secret, and the description is a public file: ${remedy} (docs/deploy-reference.md#secrets)`,
     );
   }

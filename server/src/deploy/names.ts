@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { normalize } from 'node:path';
-import type { Findings, Placed } from '../config/place.ts';
+import type { Findings, Positioned } from '../config/findings.ts';
 
 /** A kind of name. `wanted` describes it for error messages, and `parse` returns the canonical spelling of a valid text. */
 export type NameKind = { readonly wanted: string; parse(text: string): string | undefined };
@@ -86,7 +86,7 @@ export const AUDIT_PATH: NameKind = {
 /** Validates a value. Returns undefined if none is given, or after reporting a problem. */
 export function checked(
   what: string,
-  given: Placed<string> | undefined,
+  given: Positioned<string> | undefined,
   kind: NameKind,
   findings: Findings,
 ): string | undefined {

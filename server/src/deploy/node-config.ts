@@ -2,8 +2,8 @@
 import { isIP } from 'node:net';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';
 import { hostPortText } from '../config/address.ts';
+import { ConfigError, Findings, sourcePosition } from '../config/findings.ts';
 import { parseConfig } from '../config/load.ts';
-import { ConfigError, Findings, placeOf } from '../config/place.ts';
 import { apiAddr, clusterAddr, type Description, directoryOf, type Site } from './description.ts';
 import {
   block,
@@ -49,7 +49,7 @@ export function nodeConfig(
     const taken = theirs.filter((item) => isNamed(item, ...ours.map(nameOf)));
     for (const item of taken)
       findings.problem(
-        placeOf(file, positionOf(item)),
+        sourcePosition(file, positionOf(item)),
         `"config" cannot set "${nameOf(item)}", which is generated`,
       );
     return [...ours, ...theirs.filter((item) => !taken.includes(item))];
@@ -130,7 +130,7 @@ function validate(lines: readonly Line[], site: Site, findings: Findings): void 
   for (const complaint of complaintsAbout(text, site)) {
     const [, line, message = complaint] = /^[^: ]+:(\d+):\d+: (.*)$/s.exec(complaint) ?? [];
     const from = lines[Number(line) - 1]?.from;
-    findings.problem(from ? placeOf(site.place.file, from) : site.place, message);
+    findings.problem(from ? sourcePosition(site.place.file, from) : site.place, message);
   }
 }
 

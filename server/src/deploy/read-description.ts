@@ -5,8 +5,8 @@ import { HclError, type HclItem, type HclObject } from '@holdfast/core/base/hcl/
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { API_PORT, CLUSTER_PORT } from '../config/address.ts';
 import { BlockReader } from '../config/block-reader.ts';
+import { Findings, type SourcePosition, sourcePosition } from '../config/findings.ts';
 import { readText } from '../config/load.ts';
-import { Findings, type Place, placeOf } from '../config/place.ts';
 import { readSeals } from '../config/seal-stanza.ts';
 import { readWitness } from '../config/witness-stanza.ts';
 import { readBackup } from './backup-block.ts';
@@ -35,7 +35,7 @@ const SHARED_DEFAULTS: Shared = {
 };
 
 class StrictFindings extends Findings {
-  override warning(place: Place, message: string): void {
+  override warning(place: SourcePosition, message: string): void {
     this.problem(
       place,
       message.replace(': this value is used', '').replace(' is read as ', ' must be written '),
@@ -55,7 +55,7 @@ export function readDescription(file: string): Description {
   if (read === undefined) throw new Error('a description without findings is incomplete');
   const description = { ...read, notes: credentialNotes(file, root?.items ?? []) };
   const at = (name: string) =>
-    placeOf(file, root?.items.find((item) => isNamed(item, name))?.keys[0]?.position ?? START);
+    sourcePosition(file, root?.items.find((item) => isNamed(item, name))?.keys[0]?.position ?? START);
   checkSafety(description, at, findings);
   findings.stopOnProblems();
   return description;
@@ -67,14 +67,14 @@ function treeOf(file: string, findings: Findings): HclObject | undefined {
     return text === undefined ? undefined : parseHcl(text);
   } catch (error) {
     if (!(error instanceof HclError)) throw error;
-    findings.problem(placeOf(file, error.position), error.message);
+    findings.problem(sourcePosition(file, error.position), error.message);
     return undefined;
   }
 }
 
 function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {
   const { file, findings } = top;
-  const start = placeOf(file, START);
+  const start = sourcePosition(file, START);
   need(top, start, 'public_addr', 'the URL at which clients reach the load balancers');
   need(top, start, 'load_balancers', 'the IP addresses from which the load balancers connect, or []');
   const publicAddr = one(top, 'public_addr', names.ORIGIN);
@@ -130,7 +130,7 @@ function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {
   };
 }
 
-function readSite(reader: BlockReader, name: string, place: Place, inherited: Shared): Site {
+function readSite(reader: BlockReader, name: string, place: SourcePosition, inherited: Shared): Site {
   const shared = readShared(reader, inherited);
   const pods = reader.block('kubernetes');
   const listed = reader.list('hosts');
@@ -157,7 +157,10 @@ function readSite(reader: BlockReader, name: string, place: Place, inherited: Sh
   return { name, place, ...nodes, ...shared, sealType };
 }
 
-function readKubernetes(reader: BlockReader, place: Place): Pick<Site, 'hosts' | 'voters' | 'kubernetes'> {
+function readKubernetes(
+  reader: BlockReader,
+  place: SourcePosition,
+): Pick<Site, 'hosts' | 'voters' | 'kubernetes'> {
   need(reader, place, 'address', 'the DNS name of the service of this site');
   need(reader, place, 'image', names.IMAGE.wanted);
   const nodes = {
@@ -233,7 +236,7 @@ function inBlock<T>(parent: BlockReader, name: string, read: (reader: BlockReade
   return value;
 }
 
-function need(reader: BlockReader, place: Place, name: string, meaning: string): void {
+function need(reader: BlockReader, place: SourcePosition, name: string, meaning: string): void {
   if (reader.plain(name) === undefined) reader.findings.problem(place, `"${name}" is required: ${meaning}`);
 }
 

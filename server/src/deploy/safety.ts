@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { Settings } from '@holdfast/core/backup/settings';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';
 import { isLoopback } from '../config/address.ts';
-import { type Findings, type Place, placeOf } from '../config/place.ts';
+import { type Findings, type SourcePosition, sourcePosition } from '../config/findings.ts';
 import { type Description, directoryOf, passwordFileOf, publicHost, type Site } from './description.ts';
 import { isNamed, itemsOf, nameOf, positionOf } from './hcl-items.ts';
 import { HOST, hostOf, isWithin } from './names.ts';
@@ -11,7 +11,7 @@ import { HOST, hostOf, isWithin } from './names.ts';
 /** A server that the deployment needs. `insecure` says how its connection must change. */
 type Dependency = {
   readonly what: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
   readonly host: string;
   readonly insecure: string | false;
 };
@@ -45,7 +45,11 @@ const NOT_IN_LISTENER: typeof NOT_IN_CONFIG = [
 ];
 
 /** Runs the checks. `at` returns the position of a top-level setting. */
-export function checkSafety(description: Description, at: (name: string) => Place, findings: Findings): void {
+export function checkSafety(
+  description: Description,
+  at: (name: string) => SourcePosition,
+  findings: Findings,
+): void {
   const { sites, loadBalancers } = description;
   const [first, second] = sites;
   const hosts = sites.flatMap((site) => site.hosts);
@@ -130,14 +134,17 @@ function checkSite(
     for (const item of items) {
       const why = rules.find(([names]) => isNamed(item, ...names))?.[1];
       if (why)
-        findings.problem(placeOf(file, positionOf(item)), `"config" cannot set "${nameOf(item)}": ${why}`);
+        findings.problem(
+          sourcePosition(file, positionOf(item)),
+          `"config" cannot set "${nameOf(item)}": ${why}`,
+        );
     }
   };
   refuse(site.config, NOT_IN_CONFIG);
   for (const item of site.config.filter((one) => isNamed(one, 'raft', 'listener'))) {
     if (item.keys.length > 1 || item.value.kind !== 'object')
       findings.problem(
-        placeOf(file, positionOf(item)),
+        sourcePosition(file, positionOf(item)),
         `"${nameOf(item)}" in "config" must be a block without a label, whose settings are added to the generated one`,
       );
     refuse(itemsOf(item.value), isNamed(item, 'raft') ? NOT_IN_CONFIG : NOT_IN_LISTENER);
@@ -164,7 +171,11 @@ function checkSite(
     findings.problem(site.place, `pods can write "audit_files" only below ${directories.log}`);
 }
 
-function checkDirectories(description: Description, at: (name: string) => Place, findings: Findings): void {
+function checkDirectories(
+  description: Description,
+  at: (name: string) => SourcePosition,
+  findings: Findings,
+): void {
   const { directories, backup, auditFiles, sites } = description;
   const audited = auditFiles.filter((path) => path !== 'stdout').map(dirname);
   for (const host of sites.flatMap((site) => site.hosts)) {

@@ -2,7 +2,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { orAborted } from '@holdfast/core/base/scope';
-import { ConfigError } from '../config/place.ts';
+import { ConfigError } from '../config/findings.ts';
 
 export type Status = 'ok' | 'warn' | 'fail' | 'skipped';
 

@@ -6,8 +6,8 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { type Environment, withGivenNames, withOwnNames } from '../config/assemble.ts';
+import { ConfigError } from '../config/findings.ts';
 import { loadConfig } from '../config/load.ts';
-import { ConfigError } from '../config/place.ts';
 import type { ServerConfig } from '../config/server-config.ts';
 import { bcrypt } from '../crypto/password.ts';
 import { hookEdge } from '../hooks/edge.ts';

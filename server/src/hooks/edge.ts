@@ -6,8 +6,8 @@ import { HTTP_REPLY_BYTES_MAX } from '@holdfast/core/base/outside';
 import { createScope } from '@holdfast/core/base/scope';
 import type { Hook, HookEdge, PublicAddress } from '@holdfast/core/replication/operations/hooks/edge';
 import { UNRESOLVED } from '../config/block-reader.ts';
+import { ConfigError, positionText } from '../config/findings.ts';
 import type { HookConfig } from '../config/hook-stanza.ts';
-import { ConfigError, placeText } from '../config/place.ts';
 import type { ServerConfig } from '../config/server-config.ts';
 import { lookUp, type Resolve } from '../outside/dial.ts';
 import { exchange } from '../outside/exchange.ts';
@@ -69,7 +69,7 @@ function checkUsable({ log }: Env, config: HookConfig, occasion: Occasion): void
     if (config.type === 'http') readCredentials(config);
     else if (config.program.includes('/')) accessSync(config.program, constants.X_OK);
   } catch (error) {
-    const problem = `${placeText(config.place)}: hook "${config.name}": ${messageOf(error)}`;
+    const problem = `${positionText(config.place)}: hook "${config.name}": ${messageOf(error)}`;
     if (config.type === 'http' || occasion === 'reload') throw new ConfigError([problem]);
     // A program belongs to another package, whose removal must not keep the server down.
     log.named('replication').write('warn', 'the program of a hook cannot be run', { problem });

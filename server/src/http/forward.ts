@@ -14,7 +14,7 @@ import { FairQueue } from '@holdfast/core/base/fair-queue';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { type Owner, ownerOfPath } from '@holdfast/core/base/shares';
 import type { ForwardTarget } from '@holdfast/core/requests/kernel/answer';
-import { authorityHint, clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
+import { caHint, clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';
 import { placeOf } from '../outside/proxy.ts';
@@ -163,7 +163,7 @@ function agentOf({ material, pin, to }: Place, connectMsMax: number): Agent {
     lookup: racingLookup(address.port, { msMax: connectMsMax }),
     // One for all connections: to read the certificates anew costs more than a handshake.
     ...clusterTls(material),
-    ALPNProtocols: [ALPN_REQUESTS, authorityHint(material.authority)],
+    ALPNProtocols: [ALPN_REQUESTS, caHint(material.authority)],
     servername: pin === undefined ? ACTIVE_NAME : SUCCESSOR_REQUESTS_NAME,
     // The name says only what is asked for. The authority of the nodes signs nothing else; that of a set signs every secondary.
     checkServerIdentity: (_name, shown) =>

@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { certificatesPem, hasDamagedBlock, isCertificate, pem, pemBlocks, pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
-import { type Place, placeText } from '../config/place.ts';
+import { positionText, type SourcePosition } from '../config/findings.ts';
 import type { TlsConfig, TlsFileSetting } from '../config/tls-settings.ts';
 import { keyPem, privateKeyIn } from '../outside/key-pair.ts';
 
@@ -41,13 +41,13 @@ const CIPHERS = [
 /** What is wrong with a file of a listener. The message begins with the place where the file is named, if known. */
 export class TlsFileError extends Error {
   override readonly name = 'TlsFileError';
-  readonly place: Place | undefined;
+  readonly place: SourcePosition | undefined;
   /** The message without the place. */
   readonly text: string;
   constructor(config: TlsConfig, setting: TlsFileSetting, problem: string) {
     const place = config.places?.[setting];
     const text = place === undefined ? problem : `"${setting}": ${problem}`;
-    super(place === undefined ? text : `${placeText(place)}: ${text}`);
+    super(place === undefined ? text : `${positionText(place)}: ${text}`);
     this.place = place;
     this.text = text;
   }

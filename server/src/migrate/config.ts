@@ -3,8 +3,8 @@ import { HclError } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { type Environment, storageOf } from '../config/assemble.ts';
 import { BlockReader } from '../config/block-reader.ts';
+import { Findings, sourcePosition } from '../config/findings.ts';
 import { readText } from '../config/load.ts';
-import { Findings, placeOf } from '../config/place.ts';
 import { readStorage, type StorageConfig } from '../config/storage-stanza.ts';
 
 export type MigrationConfig = {
@@ -38,7 +38,7 @@ function parsed(file: string, text: string, findings: Findings): ReturnType<type
     return parseHcl(text);
   } catch (error) {
     if (!(error instanceof HclError)) throw error;
-    findings.problem(placeOf(file, error.position), error.message);
+    findings.problem(sourcePosition(file, error.position), error.message);
     findings.stopOnProblems();
     throw error;
   }
@@ -51,7 +51,8 @@ function readStanza(
   findings: Findings,
 ): StorageConfig | undefined {
   const [block, second] = reader.blocks(name, 1);
-  if (block === undefined) findings.problem(placeOf(reader.file, TOP), `a "${name}" block must be given`);
+  if (block === undefined)
+    findings.problem(sourcePosition(reader.file, TOP), `a "${name}" block must be given`);
   if (second !== undefined) findings.problem(second.place, `only one "${name}" block is permitted`);
   const stanza = block && readStorage(name, block, reader);
   const storage = storageOf(stanza, environment, findings);

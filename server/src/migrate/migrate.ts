@@ -9,7 +9,7 @@ import { systemClock } from '../process/world.ts';
 import { loadMigration } from './config.ts';
 import { openSide } from './open-side.ts';
 
-export { ConfigError } from '../config/place.ts';
+export { ConfigError } from '../config/findings.ts';
 
 /** How often the log says how far it is, ms. */
 const SAY_MS = 1000;

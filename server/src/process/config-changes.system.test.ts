@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { NodeReport } from '@holdfast/api/doctor/report';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { loadConfig } from '../config/load.ts';
-import { changedNames } from '../config/written.ts';
+import { changedNames } from '../config/setting-digests.ts';
 import { edges } from '../edges.ts';
 import { testCertificates } from '../http/testing/certificates.ts';
 import { release } from '../release.ts';

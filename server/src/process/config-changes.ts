@@ -2,10 +2,10 @@
 import { messageOf } from '@holdfast/api/values';
 import type { ConfigChanges, ConfigFacts } from '@holdfast/core/replication/operations/deps';
 import { folded } from '../config/block-reader.ts';
+import { ConfigError, positionText } from '../config/findings.ts';
 import type { ListenerConfig } from '../config/listener-stanza.ts';
-import { ConfigError, placeText } from '../config/place.ts';
 import type { ServerConfig } from '../config/server-config.ts';
-import { changedNames, isAmong, type Written } from '../config/written.ts';
+import { changedNames, isAmong, type SettingDigests } from '../config/setting-digests.ts';
 import { readCredentials } from '../hooks/webhook.ts';
 import type { Listener } from '../http/listener.ts';
 import { loadTls } from '../http/tls.ts';
@@ -108,7 +108,7 @@ export function causeOf(errors: readonly unknown[]): string {
   return [...shown, ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
 }
 
-function writtenOf({ raw }: ListenerConfig): Written {
+function writtenOf({ raw }: ListenerConfig): SettingDigests {
   const settings = Object.entries(raw).filter(([name]) => folded(name) !== 'address');
   return new Map(settings.map(([name, value]) => [name, JSON.stringify(value)]));
 }
@@ -117,6 +117,6 @@ function at({ place }: Pick<ListenerConfig, 'place'>, check: () => unknown): voi
   try {
     check();
   } catch (error) {
-    throw new ConfigError([`${placeText(place)}: ${messageOf(error)}`]);
+    throw new ConfigError([`${positionText(place)}: ${messageOf(error)}`]);
   }
 }

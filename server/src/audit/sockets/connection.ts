@@ -1,10 +1,13 @@
 /** One connection to a collector of audit lines. */
 export interface Connection {
-  /** It has ended for good. A collector that is only slow, or a line that is too long, does not end it. */
+  /** Whether the connection has ended permanently. A slow collector or an oversized line does not end it. */
   readonly isBroken: boolean;
   /** Sends `line` and a line break. Resolves when the operating system has them. */
   write(line: string): Promise<void>;
-  /** Of a stream, which may hold the rest of a line: takes no more, and ends when the collector has read all. */
+  /**
+   * For a stream, which may still buffer part of a line: accepts no more lines, and closes once the collector has read
+   * everything.
+   */
   retire?(): void;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** An audit device over a connection that may end. It reconnects once; if that fails, further attempts are the broker's. */
+/** An audit device over a connection that may end. It reconnects once; if that fails, the audit broker makes further attempts. */
 import { messageOf } from '@holdfast/api/values';
 import { type AuditDevice, Unreachable } from '@holdfast/core/model/audit/device';
 import type { Connect, Connection } from './connection.ts';
@@ -13,7 +13,7 @@ type State =
   | { readonly kind: 'down'; readonly failure: Unreachable }
   | { readonly kind: 'closed' };
 
-/** `name` is the collector's, for errors. Rejects with Unreachable. */
+/** Connects and returns the device. `name` identifies the collector in errors. Rejects with Unreachable. */
 export async function reconnectingDevice(name: string, connect: Connect): Promise<AuditDevice> {
   const named = () =>
     connect().catch((error: unknown) => {
@@ -32,7 +32,7 @@ class ReconnectingDevice implements AuditDevice {
     this.#state = { kind: 'connected', connection };
   }
 
-  /** A line that meets the end of its connection is sent once more, so a collector may get it twice. */
+  /** A line whose connection ends while it is sent is resent once, so a collector may get it twice. */
   async write(line: string): Promise<void> {
     const connection = await this.#current();
     try {
@@ -43,7 +43,7 @@ class ReconnectingDevice implements AuditDevice {
     }
   }
 
-  /** The collector's name may lead elsewhere by now. */
+  /** Reconnects, because the collector's name may resolve to another address by now. */
   async reopen(): Promise<void> {
     if (this.#state.kind === 'connected') this.#replace(this.#state.connection);
     await this.#current();

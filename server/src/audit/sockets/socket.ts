@@ -4,7 +4,7 @@ import { badRequest } from '@holdfast/core/base/refusal';
 import { parseDuration } from '@holdfast/core/base/time';
 import type { AuditDevice } from '@holdfast/core/model/audit/device';
 import { systemAddresses } from '../../outside/dial.ts';
-import type { Rules } from '../place.ts';
+import type { PathRules } from '../target.ts';
 import type { Connect } from './connection.ts';
 import { reconnectingDevice } from './reconnecting.ts';
 import { connectStream } from './stream.ts';
@@ -14,26 +14,31 @@ import { UNIX_TYPES, unixConnect } from './unix.ts';
 type Options = Readonly<Record<string, string>>;
 
 const FAMILIES = { '': 0, '4': 4, '6': 6 } as const;
-/** A stalled collector holds up every request for this long, also the one that would disable its device. */
+/** A stalled collector blocks every request for this long, including the one that would disable its device. */
 const TIMEOUT_MS_MAX = 30_000;
 const PORT_MAX = 65_535;
 
-/** Refusal 400 for options that cannot be, Unreachable when the collector does not accept the connection. */
-export async function openSocketDevice(options: Options, rules: Rules): Promise<AuditDevice> {
+/** Opens the device. Throws Refusal 400 for invalid options, and Unreachable if the collector does not accept the connection. */
+export async function openSocketDevice(options: Options, rules: PathRules): Promise<AuditDevice> {
   const address = options['address']?.trim() ?? '';
   if (address === '') throw badRequest('address is required');
   const type = options['socket_type']?.trim() || 'tcp';
   return reconnectingDevice(address, await connectOf(type, address, writeTimeoutOf(options), rules));
 }
 
-/** Of a connection attempt, and of one line. 0, which Vault documents as no limit, gives the longest. */
+/** The timeout of a connection attempt and of one line, ms. 0, which Vault documents as no limit, selects the maximum. */
 export function writeTimeoutOf(options: Options): number {
   const ms = parseDuration(options['write_timeout']?.trim() || '2s');
   if (ms === undefined || ms < 0) throw badRequest('write_timeout must be a duration, such as "2s"');
   return ms === 0 ? TIMEOUT_MS_MAX : Math.min(ms, TIMEOUT_MS_MAX);
 }
 
-async function connectOf(type: string, address: string, timeoutMs: number, rules: Rules): Promise<Connect> {
+async function connectOf(
+  type: string,
+  address: string,
+  timeoutMs: number,
+  rules: PathRules,
+): Promise<Connect> {
   const unix = UNIX_TYPES.find((known) => known === type);
   if (unix !== undefined) return unixConnect(unix, address, timeoutMs, rules);
   const [, protocol, version] = /^(tcp|udp)([46]?)$/.exec(type) ?? [];

@@ -4,10 +4,10 @@ import { dial, type Target } from '../../outside/dial.ts';
 import { streamDevice } from '../streams.ts';
 import type { Connection } from './connection.ts';
 
-/** How long a closed connection may still deliver what it has taken, ms. */
+/** How long a closed connection may still deliver its buffered lines, ms. */
 export const LINGER_MS = 5000;
 
-/** A collector that stops reading keeps its connection, so that it gets the lines that were sent when it goes on. */
+/** Opens a stream connection. A collector that stops reading keeps its connection, so that it gets the sent lines when it resumes. */
 export async function connectStream(target: Target, name: string, timeoutMs: number): Promise<Connection> {
   const socket = await dial(target, { msMax: timeoutMs });
   // Only a socket that is read notices that the collector has closed it.

@@ -2,13 +2,13 @@
 import { messageOf } from '@holdfast/api/values';
 import { badRequest } from '@holdfast/core/base/refusal';
 import type { AuditDevice } from '@holdfast/core/model/audit/device';
-import type { Rules } from '../place.ts';
+import type { PathRules } from '../target.ts';
 import type { Connect, Connection } from './connection.ts';
 import { reconnectingDevice } from './reconnecting.ts';
 import { writeTimeoutOf } from './socket.ts';
 import { unixConnect } from './unix.ts';
 
-/** Of Linux, macOS and the BSDs. */
+/** The syslog sockets of Linux, macOS and the BSDs. */
 const AGENT_SOCKETS: readonly string[] = ['/dev/log', '/var/run/syslog', '/var/run/log'];
 
 /** RFC 5424, section 6.2.1. */
@@ -20,10 +20,10 @@ const FACILITIES: ReadonlyMap<string, number> = new Map([
 ]);
 const INFORMATIONAL = 6;
 
-/** Refusal 400 for options that cannot be, Unreachable when no agent accepts the connection. */
+/** Opens the device. Throws Refusal 400 for invalid options, and Unreachable if no agent accepts the connection. */
 export async function openSyslogDevice(
   options: Readonly<Record<string, string>>,
-  rules: Rules,
+  rules: PathRules,
   agentSockets: readonly string[] = AGENT_SOCKETS,
 ): Promise<AuditDevice> {
   const facility = FACILITIES.get((options['facility']?.trim() || 'AUTH').toUpperCase());
@@ -58,7 +58,7 @@ async function firstOf(connects: readonly Connect[]): Promise<Connection> {
       failures.push(error);
     }
   }
-  // A socket that is absent, or of the other type, says least.
+  // Report the most informative error: a missing socket, or one of the other type, is the least.
   throw failures.find((failure) => !/ENOENT|EPROTOTYPE/.test(messageOf(failure))) ?? failures[0];
 }
 

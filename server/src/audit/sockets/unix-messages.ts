@@ -18,7 +18,7 @@ class MessageConnection implements Connection {
   readonly #turns = new Mutex();
   #descriptor: number | undefined;
   #waiting = 0;
-  /** A line has timed out. Until one gets through, none waits. */
+  /** Set after a line has timed out. Until one gets through, lines fail without waiting. */
   #isStalled = false;
 
   constructor(descriptor: number, name: string, timeoutMs: number) {

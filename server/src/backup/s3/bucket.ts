@@ -31,13 +31,13 @@ const PARTS_MAX = 10_000;
 /** A page is parsed within a few milliseconds. */
 const KEYS_PER_PAGE = 250;
 const PAGES_MAX = 10_000;
-/** Of one request with its retries. A small one ends before the client of a configuration gives up. */
+/** The deadline of one request with its retries. A small request ends before the client that configures the backup times out. */
 const SMALL_MS_MAX = 40_000;
 const LARGE_MS_MAX = 900_000;
 /** Hashed in one turn of the event loop. */
 const SLICE_BYTES = 512 * 1024;
 
-/** S3's word, and those of compatible stores for a locked file. */
+/** Matches S3's errors for a denied deletion, and those of compatible stores for a locked file. */
 const DELETE_DENIED = /^S3 answers (?:AccessDenied|AllAccessDisabled|MethodNotAllowed)|WORM|Locked|Retention/;
 
 type Sending = { readonly abortSignal: AbortSignal };
@@ -47,9 +47,9 @@ export class Bucket implements Destination {
   readonly #signal: Signal;
   readonly #folder: string;
   readonly #client: S3Client;
-  /** SHA-256 of the parts on their way. The SDK would compute each in one piece, and hold up the server. */
+  /** SHA-256 of the parts being uploaded. The SDK would compute each in one piece, and block the server. */
   readonly #hashes = new WeakMap<object, string>();
-  /** Why the last attempt failed, for a request whose time ends during its retries. */
+  /** Why the last attempt failed, for a request whose deadline passes during its retries. */
   #failure: unknown;
 
   constructor(settings: Settings, signal: Signal) {
@@ -87,7 +87,7 @@ export class Bucket implements Destination {
     let ContinuationToken: string | undefined;
     for (let pages = 0; pages < PAGES_MAX; pages++) {
       const command = new ListObjectsV2Command({ ...query, ContinuationToken });
-      const page = await this.#ask(0, (sending) => this.#client.send(command, sending));
+      const page = await this.#request(0, (sending) => this.#client.send(command, sending));
       for (const { Key = '', Size = 0 } of page.Contents ?? [])
         files.push({ name: Key.slice(this.#folder.length), bytes: Size });
       if (page.IsTruncated !== true) return files;
@@ -101,31 +101,31 @@ export class Bucket implements Destination {
     const object = { ...this.#object(name), ...encryptionOf(this.#settings) };
     if (content.length <= PART_BYTES) {
       for await (const part of partsOf(content)) {
-        const command = new PutObjectCommand({ ...object, ...(await this.#checked(part)) });
-        await this.#ask(part.length, (sending) => client.send(command, sending));
+        const command = new PutObjectCommand({ ...object, ...(await this.#withChecksum(part)) });
+        await this.#request(part.length, (sending) => client.send(command, sending));
       }
       return;
     }
     const create = new CreateMultipartUploadCommand({ ...object, ...(await this.#sdkChecksum()) });
-    const { UploadId } = await this.#ask(0, (sending) => client.send(create, sending));
+    const { UploadId } = await this.#request(0, (sending) => client.send(create, sending));
     const upload = { ...this.#object(name), UploadId };
     try {
       const Parts: CompletedPart[] = [];
       for await (const part of partsOf(content)) {
         const PartNumber = Parts.length + 1;
-        const checked = await this.#checked(part);
+        const checked = await this.#withChecksum(part);
         const command = new UploadPartCommand({ ...upload, PartNumber, ...checked });
-        const { ETag, ChecksumCRC32 } = await this.#ask(part.length, (sending) =>
+        const { ETag, ChecksumCRC32 } = await this.#request(part.length, (sending) =>
           client.send(command, sending),
         );
         Parts.push({ PartNumber, ETag, ...('ChecksumAlgorithm' in checked && { ChecksumCRC32 }) });
       }
       const complete = new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } });
-      const done = await this.#ask(content.length, (sending) => client.send(complete, sending));
+      const done = await this.#request(content.length, (sending) => client.send(complete, sending));
       if (!done.ETag && !done.Key && !done.Location)
         throw new Fault('the endpoint does not confirm the upload');
     } catch (error) {
-      // The parts cost money until they are dropped. The first failure is the one to tell.
+      // Uploaded parts cost money until the upload is aborted. The original failure is the one to report.
       const abortSignal = AbortSignal.timeout(SMALL_MS_MAX);
       client.send(new AbortMultipartUploadCommand(upload), { abortSignal }).catch(() => undefined);
       throw error;
@@ -136,14 +136,14 @@ export class Bucket implements Destination {
     for (let at = 0; at < bytes; at += PART_BYTES) {
       const end = Math.min(at + PART_BYTES, bytes);
       const command = new GetObjectCommand({ ...this.#object(name), Range: `bytes=${at}-${end - 1}` });
-      const { Body } = await this.#ask(end - at, (sending) => this.#client.send(command, sending));
+      const { Body } = await this.#request(end - at, (sending) => this.#client.send(command, sending));
       yield (await Body?.transformToByteArray()) ?? EMPTY;
     }
   }
 
   async delete(name: string): Promise<void> {
     const command = new DeleteObjectCommand(this.#object(name));
-    await this.#ask(0, (sending) => this.#client.send(command, sending)).catch((fault: unknown) => {
+    await this.#request(0, (sending) => this.#client.send(command, sending)).catch((fault: unknown) => {
       throw fault instanceof Fault && DELETE_DENIED.test(fault.message)
         ? new DeleteDenied(fault.message)
         : fault;
@@ -159,8 +159,8 @@ export class Bucket implements Destination {
     return isOn ? ({ ChecksumAlgorithm: 'CRC32' } as const) : undefined;
   }
 
-  /** A part with its checksum. A bucket with Object Lock takes none without. */
-  async #checked(Body: Bytes) {
+  /** Adds the checksum to a part. A bucket with Object Lock requires it. */
+  async #withChecksum(Body: Bytes) {
     this.#hashes.set(Body, (await digestOf('sha256', Body)).toString('hex'));
     const checksum = (await this.#sdkChecksum()) ?? {
       ContentMD5: (await digestOf('md5', Body)).toString('base64'),
@@ -168,8 +168,8 @@ export class Bucket implements Destination {
     return { Body, ...checksum };
   }
 
-  /** Throws Fault. The SDK does not end a pause between two attempts early, so this does not wait for it. */
-  async #ask<T>(bytes: number, send: (sending: Sending) => Promise<T>): Promise<T> {
+  /** Sends a request under a deadline, and throws Fault. The SDK cannot cut a backoff short, so this does not wait for it. */
+  async #request<T>(bytes: number, send: (sending: Sending) => Promise<T>): Promise<T> {
     const msMax = bytes > SMALL_BYTES_MAX ? LARGE_MS_MAX : SMALL_MS_MAX;
     const ending = new AbortController();
     const end = () => ending.abort();
@@ -197,7 +197,7 @@ export class Bucket implements Destination {
   }
 }
 
-/** All parts but the last have one size, which some servers ask for. */
+/** Splits content into parts. All but the last have the same size, which some servers require. */
 async function* partsOf({ length, bytes }: Content): AsyncGenerator<Bytes> {
   const size = Math.min(length, Math.max(PART_BYTES, Math.ceil(length / PARTS_MAX)));
   let part = Buffer.allocUnsafe(size);

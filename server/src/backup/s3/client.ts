@@ -1,4 +1,4 @@
-/** AWS's client for the settings of a backup, and its errors in words for the operator. */
+/** Creates the AWS SDK's client from the settings of a backup, and describes its errors for the operator. */
 import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { messageOf } from '@holdfast/api/values';
@@ -12,7 +12,7 @@ import { sdkTransport } from './transport.ts';
 const ATTEMPTS_MAX = 9;
 const REASON_CHARACTERS_MAX = 300;
 
-/** Throws Fault when the server's own credentials would cross the network in the clear. */
+/** Creates the client. Throws Fault when the server's own credentials would cross the network in the clear. */
 export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3Client {
   const {
     aws_access_key_id: accessKeyId,
@@ -59,14 +59,14 @@ export function encryptionOf(settings: Settings) {
   return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: settings.aws_s3_kms_key || undefined } as const;
 }
 
-/** The status of the answer that `error` stands for; undefined when there was none. */
+/** The HTTP status of the response behind `error`. Undefined if there was no response. */
 export function statusOf(error: unknown): number | undefined {
   // The SDK adds this to whatever it throws.
   return (error as { readonly $metadata?: { readonly httpStatusCode?: number } } | undefined)?.$metadata
     ?.httpStatusCode;
 }
 
-/** With S3's own words, and without the body of an answer that is not S3's. */
+/** Describes an error with S3's own message, but without the body of a response that is not from S3. */
 export function reasonOf(error: unknown): string {
   const status = statusOf(error);
   if (status === undefined || !(error instanceof Error)) return messageOf(error);
@@ -74,7 +74,7 @@ export function reasonOf(error: unknown): string {
   return `S3 answers ${`${error.Code}: ${error.message}`.slice(0, REASON_CHARACTERS_MAX)}`;
 }
 
-/** Undefined leaves it to the SDK. */
+/** The configured endpoint. Undefined lets the SDK choose. */
 export function endpointOf({
   aws_s3_endpoint,
   aws_s3_region,

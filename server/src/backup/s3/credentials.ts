@@ -1,9 +1,9 @@
 /**
- * The server's own AWS credentials, for a backup or `auto_join` without keys: the SDK's chain of environment, profile, web identity,
- * container and instance role.
+ * The server's own AWS credentials, for a backup or `auto_join` without keys: the SDK's chain of environment, profile, web
+ * identity, container and instance role.
  *
- * Only the server's environment steers the chain. No setting of a backup reaches it: its endpoint, region or CA could
- * otherwise lead the web identity token to somebody else.
+ * Only the server's environment controls the chain. No setting of a backup reaches it: its endpoint, region or CA could otherwise
+ * send the web identity token to another party.
  */
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { messageOf } from '@holdfast/api/values';
@@ -17,7 +17,7 @@ type Chain = ReturnType<typeof defaultProvider>;
 /** It keeps its credentials until shortly before they expire. */
 let chain: Chain | undefined;
 
-/** Those of this process. `login -method=aws` uses them too. */
+/** The AWS credentials of this process. `login -method=aws` uses them too. */
 export function defaultCredentials(): ReturnType<Chain> {
   chain ??= defaultProvider({
     ignoreCache: true,
@@ -27,7 +27,7 @@ export function defaultCredentials(): ReturnType<Chain> {
   return chain();
 }
 
-/** `keySetting` is the setting that would have given keys, for the error. */
+/** Resolves the server's credentials. `keySetting` is the setting that would have given keys, for the error. */
 export async function serverCredentials(keySetting = 'aws_access_key_id'): ReturnType<Chain> {
   try {
     return await defaultCredentials();
@@ -41,7 +41,7 @@ export async function serverCredentials(keySetting = 'aws_access_key_id'): Retur
   }
 }
 
-/** After AWS has refused them: a file with keys may have been replaced since. */
+/** Drops the cached credentials after AWS has refused them, because a key file may have been replaced since. */
 export function forgetServerCredentials(): void {
   chain = undefined;
 }

@@ -1,4 +1,4 @@
-/** Carries the requests of AWS's SDK, so that they have the proxy rules, CAs and address checks of every other call. */
+/** The HTTP transport for AWS's SDK, so that its requests get the proxy rules, CAs and address checks of every other call. */
 import { Readable } from 'node:stream';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { HttpReply } from '@holdfast/core/base/outside';
@@ -8,15 +8,15 @@ import { ATTEMPT_MS_MAX } from '../../outside/configured.ts';
 import { exchange, userAgent } from '../../outside/exchange.ts';
 import { FIRST_PAUSE_MS } from '../../outside/retries.ts';
 
-/** Of one upload or download. S3 takes parts from 5 MiB on. */
+/** The size of one upload or download request. S3 requires parts of at least 5 MiB. */
 export const PART_BYTES: number = 8 * 1024 * 1024;
-/** A request with more takes the limits of a large one. */
+/** A request with more bytes gets the time limits of a large one. */
 export const SMALL_BYTES_MAX: number = 64 * 1024;
 
 /** The SDK would ask the instance metadata service for credentials only once. */
 export const METADATA_RETRIES_MAX = 3;
 
-/** Of one attempt. */
+/** The deadline of one attempt, ms. */
 const SMALL_MS_MAX = 15_000;
 const LARGE_MS_MAX = 300_000;
 
@@ -25,14 +25,14 @@ type SdkRequest = {
   readonly protocol: string;
   readonly hostname: string;
   readonly port?: number;
-  /** Escaped. */
+  /** Percent-encoded. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string | readonly string[] | null>>;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Bytes;
 };
 
-/** For the clients of KMS and STS, whose attempts must fit in the deadline of a call to a seal. */
+/** Client options for KMS and STS, whose attempts must fit within the deadline of a call to a seal. */
 export function shortCalls() {
   return {
     requestHandler: sdkTransport('', ATTEMPT_MS_MAX),
@@ -40,7 +40,7 @@ export function shortCalls() {
   };
 }
 
-/** A request handler for the SDK. It reads each answer to its end, so that the SDK also retries one that is cut. */
+/** A request handler for the SDK. It reads each response to its end, so that the SDK also retries one that is truncated. */
 export function sdkTransport(caPem: string, smallMsMax = SMALL_MS_MAX) {
   return {
     async handle(request: SdkRequest, { abortSignal }: { readonly abortSignal?: AbortSignal } = {}) {
@@ -58,7 +58,7 @@ export function sdkTransport(caPem: string, smallMsMax = SMALL_MS_MAX) {
         { method, url, headers, body, tls, replyBytesMax: PART_BYTES, msMax },
         abortSignal,
       );
-      mustBeOfS3(url, reply);
+      requireS3Response(url, reply);
       const stream = Readable.from([
         Buffer.from(reply.body.buffer, reply.body.byteOffset, reply.body.length),
       ]);
@@ -67,8 +67,8 @@ export function sdkTransport(caPem: string, smallMsMax = SMALL_MS_MAX) {
   };
 }
 
-/** The SDK reads any page as a listing without files, which would pass for an emptied bucket. */
-function mustBeOfS3(url: URL, { status, body }: HttpReply): void {
+/** Rejects a response that is not from S3. The SDK would read any page as an empty listing, which looks like an emptied bucket. */
+function requireS3Response(url: URL, { status, body }: HttpReply): void {
   if (status !== 200 || !url.searchParams.has('list-type')) return;
   if (!Buffer.from(body.subarray(0, 1024)).includes('ListBucket'))
     throw new Fault('the endpoint returned status 200 with a response that is not from S3');
@@ -83,7 +83,7 @@ function urlOf({ protocol, hostname, port, path, query = {} }: SdkRequest): URL 
   return url;
 }
 
-/** As Signature Version 4 wants it: everything but the unreserved characters of RFC 3986. */
+/** Percent-encodes as Signature Version 4 requires: everything but the unreserved characters of RFC 3986. */
 function escaped(part: string): string {
   return encodeURIComponent(part).replace(
     /[!'()*]/g,

@@ -25,7 +25,7 @@ export async function givenDeployment(
 
 /** Ends the command with exit code 1 if `work` finds mistakes in the description or its files. */
 export async function orRefused<T>(work: () => T | Promise<T>): Promise<T> {
-  const { ConfigError } = await import('@holdfast/server/config/place');
+  const { ConfigError } = await import('@holdfast/server/config/findings');
   try {
     return await work();
   } catch (error) {

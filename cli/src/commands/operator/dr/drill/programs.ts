@@ -29,7 +29,7 @@ export async function runPrograms(
   programs: Programs,
 ): Promise<readonly Result[]> {
   // Not a static import: clients start without loading any of the server.
-  const { openDoor } = await import('@holdfast/server/backup/door');
+  const { openDrillListener: openDoor } = await import('@holdfast/server/backup/drill-listener');
   using door = await openDoor((question) =>
     askDr(client, 'Error reaching the copy', 'drill/request', { id: programs.id, ...question }),
   );

@@ -1,4 +1,4 @@
-/** A listener on the loopback address for the programs of a drill. The command line carries its requests to the copy. */
+/** A loopback listener for the programs that run during a drill. The command line forwards its requests to the drill's copy. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -7,16 +7,18 @@ import { messageOf } from '@holdfast/api/values';
 import { continueWithList, restoreMethod } from '../http/list-method.ts';
 
 /** The fields of drill/request. */
-type Question = { method: string; target: string; headers: Record<string, string>; body: string };
+type DrillRequest = { method: string; target: string; headers: Record<string, string>; body: string };
 
-export type Door = Disposable & { readonly address: string };
+export type DrillListener = Disposable & { readonly address: string };
 
-export async function openDoor(carry: (question: Question) => Promise<DrillResponse>): Promise<Door> {
+export async function openDrillListener(
+  forward: (drillRequest: DrillRequest) => Promise<DrillResponse>,
+): Promise<DrillListener> {
   const server = createServer(async (request, response) => {
     restoreMethod(request);
     response.setHeader('content-type', 'application/json');
     try {
-      const { status, headers, body } = await carry(await questionOf(request));
+      const { status, headers, body } = await forward(await drillRequestOf(request));
       response.writeHead(status, headers).end(Buffer.from(body, 'base64'));
     } catch (error) {
       response.writeHead(502).end(JSON.stringify({ errors: [messageOf(error)] }));
@@ -34,7 +36,7 @@ export async function openDoor(carry: (question: Question) => Promise<DrillRespo
   };
 }
 
-async function questionOf(request: IncomingMessage): Promise<Question> {
+async function drillRequestOf(request: IncomingMessage): Promise<DrillRequest> {
   return {
     method: request.method ?? '',
     target: request.url ?? '',

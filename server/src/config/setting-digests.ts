@@ -1,11 +1,14 @@
-/** The settings as the files spell them, so that two readings can be compared by name, whichever settings there are. */
+/**
+ * Digests of the settings as the files spell them, so that two loads of a configuration can be compared by name, whichever
+ * settings there are.
+ */
 import { hash } from 'node:crypto';
 import type { HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { folded } from './block-reader.ts';
 import { resolveReference } from './references.ts';
 
 /** The digest of each value, by a name such as `storage.raft.path`. It must not leave the process, because a value may be a short secret. */
-export type Written = ReadonlyMap<string, string>;
+export type SettingDigests = ReadonlyMap<string, string>;
 
 /** A block, its label and a setting. Deeper keys are the operator's data. */
 const NAME_PARTS_MAX = 3;
@@ -14,7 +17,8 @@ const LEFT_OUT = ['listener', 'initialize'];
 /** The server reads the files of these references again by itself. */
 const REREAD = /^(?:seal|hsm|kms)\.|^hook\.http\.secret$/;
 
-export function writtenIn(roots: readonly HclObject[]): Written {
+/** Computes the digest of each setting in the parsed files. */
+export function settingDigests(roots: readonly HclObject[]): SettingDigests {
   const leaves = roots
     .flatMap((root) => leavesOf(root, []))
     .filter(({ keys }) => !LEFT_OUT.includes(folded(keys[0] ?? '')));
@@ -27,7 +31,10 @@ export function writtenIn(roots: readonly HclObject[]): Written {
   );
 }
 
-export function changedNames(before: Written = new Map(), after: Written = new Map()): readonly string[] {
+export function changedNames(
+  before: SettingDigests = new Map(),
+  after: SettingDigests = new Map(),
+): readonly string[] {
   const names = [...new Set([...before.keys(), ...after.keys()])];
   return names.filter((name) => before.get(name) !== after.get(name)).sort();
 }
@@ -37,12 +44,12 @@ export function isAmong(name: string, tops: readonly string[]): boolean {
   return tops.map(folded).includes(folded(name.replace(/\..*/s, '')));
 }
 
-/** `before`, with the settings and blocks `tops` of `after`. */
+/** Returns `before`, with the top-level settings and blocks `tops` taken from `after`. */
 export function withAdopted(
-  before: Written | undefined,
-  after: Written | undefined,
+  before: SettingDigests | undefined,
+  after: SettingDigests | undefined,
   tops: readonly string[],
-): Written {
+): SettingDigests {
   return new Map([
     ...[...(before ?? [])].filter(([name]) => !isAmong(name, tops)),
     ...[...(after ?? [])].filter(([name]) => isAmong(name, tops)),

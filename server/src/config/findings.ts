@@ -1,22 +1,22 @@
-/** Where a setting stands, and the mistakes found there. */
+/** Positions in configuration files, and the errors and warnings that are found while reading them. */
 import { withInvisibleNamed } from '@holdfast/api/invisible';
 import type { HclPosition } from '@holdfast/core/base/hcl/ast';
 
-export type Place = { readonly file: string; readonly line: number; readonly column: number };
+export type SourcePosition = { readonly file: string; readonly line: number; readonly column: number };
 
-/** A setting with the place it was written at. */
-export type Placed<T> = { readonly value: T; readonly place: Place };
+/** A setting's value, with the position at which it was written. */
+export type Positioned<T> = { readonly value: T; readonly place: SourcePosition };
 
-/** `config.hcl:3:7`. */
-export function placeText(place: Place): string {
+/** Formats a position as `config.hcl:3:7`. */
+export function positionText(place: SourcePosition): string {
   return `${place.file}:${place.line}:${place.column}`;
 }
 
-export function placeOf(file: string, position: HclPosition): Place {
+export function sourcePosition(file: string, position: HclPosition): SourcePosition {
   return { file, line: position.line, column: position.column };
 }
 
-/** Stops the start. `problems` are all mistakes that were found, each with its place. */
+/** Stops the start. `problems` are all mistakes that were found, each with its position. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly problems: readonly string[];
@@ -28,35 +28,35 @@ export class ConfigError extends Error {
 
 /** Collects while a configuration is read, so that the operator sees every mistake at once. */
 export class Findings {
-  readonly #problems: { readonly place: Place | undefined; readonly text: string }[] = [];
+  readonly #problems: { readonly place: SourcePosition | undefined; readonly text: string }[] = [];
   readonly #warnings: string[] = [];
   readonly #unobeyed: string[] = [];
   readonly #needless = new Set<string>();
 
-  problem(place: Place, message: string): void {
-    this.#problems.push({ place, text: `${placeText(place)}: ${message}` });
+  problem(place: SourcePosition, message: string): void {
+    this.#problems.push({ place, text: `${positionText(place)}: ${message}` });
   }
 
-  /** A mistake that is not at one place: something is missing, or a flag or environment variable is wrong. */
-  outsideProblem(message: string): void {
+  /** Records a mistake without a position: something is missing, or a flag or environment variable is wrong. */
+  generalProblem(message: string): void {
     this.#problems.push({ place: undefined, text: message });
   }
 
-  problemAt(place: Place | undefined, message: string): void {
-    if (place === undefined) this.outsideProblem(message);
+  problemAt(place: SourcePosition | undefined, message: string): void {
+    if (place === undefined) this.generalProblem(message);
     else this.problem(place, message);
   }
 
-  warning(place: Place, message: string): void {
-    this.#warnings.push(`${placeText(place)}: ${message}`);
+  warning(place: SourcePosition, message: string): void {
+    this.#warnings.push(`${positionText(place)}: ${message}`);
   }
 
   /**
-   * A restriction that this server cannot obey. A new node refuses to start with it. An initialized one may have run with it
-   * before, and warns.
+   * Records a restriction that this server cannot enforce. A new node refuses to start with it. An initialized one may have run
+   * with it before, and warns.
    */
-  restriction(place: Place | undefined, message: string): void {
-    const text = place === undefined ? message : `${placeText(place)}: ${message}`;
+  restriction(place: SourcePosition | undefined, message: string): void {
+    const text = place === undefined ? message : `${positionText(place)}: ${message}`;
     this.#warnings.push(text);
     this.#unobeyed.push(text);
   }
@@ -95,11 +95,11 @@ export class Findings {
     return this.#warnings.map(withInvisibleNamed);
   }
 
-  /** Throws ConfigError when there was any problem; they stand as in the files, file by file. */
+  /** Throws ConfigError if there was any problem. The problems are sorted by file and position. */
   stopOnProblems(): void {
     if (this.#problems.length === 0) return;
     const files = [...new Set(this.#problems.map(({ place }) => place?.file))];
-    const order = ({ place }: { readonly place: Place | undefined }): readonly number[] => [
+    const order = ({ place }: { readonly place: SourcePosition | undefined }): readonly number[] => [
       files.indexOf(place?.file),
       place?.line ?? 0,
       place?.column ?? 0,
