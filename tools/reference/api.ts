@@ -1,6 +1,6 @@
 /** The API reference, from the declarations that the router, OpenAPI and path help also use. */
 import type { Access, Endpoint, Field, NodeState, OperationDeclaration } from '@holdfast/api/endpoint';
-import { pathNames, shownDefault } from '@holdfast/core/model/logical/openapi';
+import { documentedDefault, pathNames } from '@holdfast/core/model/logical/openapi';
 import { type LackingField, lackingFields } from '../coverage/vault-fields.ts';
 import type { Page } from '../documents.ts';
 import { AREAS, type Area, areaOf } from './areas.ts';
@@ -266,7 +266,7 @@ function requestRows(endpoint: Endpoint, lacking: readonly LackingField[]): Rows
 }
 
 function fieldRow(name: string, field: Field): readonly string[] {
-  const preset = shownDefault(field) ?? '';
+  const preset = documentedDefault(field) ?? '';
   const choices = field.choices?.filter((choice) => choice !== '') ?? [];
   return [
     code(name),

@@ -9,7 +9,7 @@
 import { paceOf } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
 import type { Context } from '../model/logical/context.ts';
-import { nothingEnded } from '../model/logical/ended.ts';
+import { nothingEndedWarning } from '../model/logical/ended.ts';
 import { MARKS_FEATURE } from '../model/logical/ended-marks.ts';
 import { type Response, warned } from '../model/logical/request.ts';
 import type { MountEntry } from '../model/mounts/mount.ts';
@@ -52,7 +52,7 @@ export async function deleteUnknownItem(call: Deletion, kind: string, refusal: R
 }
 
 export function lostWarning(kind: string): string {
-  return `${nothingEnded(kind)} The request is accepted because a failover, restore or migration may have lost the ${kind}.`;
+  return `${nothingEndedWarning(kind)} The request is accepted because a failover, restore or migration may have lost the ${kind}.`;
 }
 
 /**

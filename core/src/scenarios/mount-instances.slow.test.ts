@@ -46,7 +46,7 @@ async function counterVault(step: (job: JobContext) => Promise<void> = async () 
     routes: [
       route(next, { read: async ({ instance }) => ({ data: { count: ++instance.memory(COUNTER).count } }) }),
     ],
-    jobs: [{ what: 'counting', intervalMs: INTERVAL_MS, step }],
+    jobs: [{ name: 'counting', intervalMs: INTERVAL_MS, step }],
   };
   const staged = await stage({ backends: [backend] });
   const { core } = staged.vault;
@@ -148,7 +148,7 @@ for (const how of ['seal', 'step-down'] as const) {
     old.pool(USERS).add(old.uuid);
     await count('a');
     const call = assert.rejects(
-      old.reach(({ signal }) => forever(signal)),
+      old.runExternal(({ signal }) => forever(signal)),
       { status: 503 },
     );
     await (how === 'seal' ? sealAndUnseal() : core.stepDown());
@@ -159,7 +159,7 @@ for (const how of ['seal', 'step-down'] as const) {
     );
     assert.ok(hasEnded(old));
     await assert.rejects(
-      old.reach(async () => assert.fail('ran after the role')),
+      old.runExternal(async () => assert.fail('ran after the role')),
       { status: 503 },
     );
     assert.equal((await instanceAt('a')).pool(USERS).size, 0);
@@ -213,7 +213,7 @@ test('a call in progress keeps the memory of a disabled mount until it returns',
   const instance = await instanceAt('a');
   await env.clock.advance(SWEEP_MS);
   const { promise, resolve } = Promise.withResolvers<string>();
-  const call = instance.reach(() => promise);
+  const call = instance.runExternal(() => promise);
   await must('delete', 'sys/mounts/a');
   await env.clock.advance(SWEEP_MS);
   assert.equal(core.mounts.at({ storage: instance.prefix, mountType: 'any' }), instance);
@@ -262,7 +262,7 @@ test('a step that hangs for one mount runs once, and the job goes on for the nex
 
 test('tasks that hang use up the share of their mount only', async () => {
   const rooms: number[] = [];
-  const { vault, env } = await counterVault(async ({ mount, spawn, spawnRoom }) => {
+  const { vault, env } = await counterVault(async ({ mount, spawn, spawnCapacity: spawnRoom }) => {
     rooms.push(spawnRoom());
     while (mount.path === 'a/' && spawnRoom() > 0) spawn(({ signal }) => forever(signal));
   });

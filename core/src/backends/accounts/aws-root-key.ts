@@ -6,8 +6,8 @@ import { type AwsAccess, type AwsClient, awsClient } from '../../model/logical/a
 import {
   copyRows,
   type LostRows,
-  type Mending,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   type Restrictions,
 } from '../../model/logical/lost-writes.ts';
@@ -107,7 +107,7 @@ export function rootKeyRows(settings: string, ofSettings: Restrictions): PutBack
 }
 
 /** Plans the put-back of a root key. This cluster's key stays in use until AWS has accepted the lost one. */
-async function planRoot(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planRoot(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { view, env } = at;
   const row = rows.get(ROOT_KEY);
   const lost = row && parseJsonEntry<RootKey>(row);

@@ -8,9 +8,9 @@ import { badRequest } from '../../base/refusal.ts';
 import {
   copyRows,
   type LostRows,
-  type Mending,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
 } from '../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
@@ -26,14 +26,14 @@ type Holder = {
   readonly path: (name: string) => string;
   readonly rotationPath: (name: string) => string;
   /** Prepares for the lost document, or deletes the current one. Returns true if it names a different user from the current one. */
-  readonly replace: (at: Mending, name: string, lost: Bytes | undefined) => Promise<boolean>;
+  readonly replace: (at: PutBackContext, name: string, lost: Bytes | undefined) => Promise<boolean>;
 };
 
 /**
  * Adopts the lost seed, from which lost users and passwords derive. A seed that this cluster has generated since is in use, and
  * is kept.
  */
-export async function adoptSeed({ view, env, related }: Mending): Promise<void> {
+export async function adoptSeed({ view, env, related }: PutBackContext): Promise<void> {
   const seed = related.get(SEED);
   if (seed !== undefined && (await view.get(SEED)) === undefined) view.put(SEED, seed);
   await ensureSeed(view, env.entropy);
@@ -63,7 +63,7 @@ export function withPassword(holder: Holder): PutBack {
 }
 
 async function planOf(
-  at: Mending,
+  at: PutBackContext,
   rows: LostRows,
   holder: Holder,
   name: string,

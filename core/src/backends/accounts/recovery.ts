@@ -10,11 +10,11 @@ import type { LostRule } from '../../model/logical/lost-writes.ts';
 import {
   asInSnapshot,
   asLastStored,
-  type Carry,
   lastStored,
   mustBeInPlace,
   planByRule,
   type Recoverable,
+  type RecoverKey,
   type Recovery,
 } from '../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
@@ -24,25 +24,25 @@ import { ensureSeed } from './seed.ts';
 const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
 
-export const recoverPassword: Carry = (at, key, value) =>
+export const recoverPassword: RecoverKey = (at, key, value) =>
   at.later.isKnown && !at.later.elsewhere.has(key)
     ? asLastStored(at, key, value)
     : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
 
 /** Recovers the seed. Passwords derive from it, so a namespace and its copy must not share one: they could compute each other's. */
-export const recoverSeed: Carry = (at, key, value) =>
+export const recoverSeed: RecoverKey = (at, key, value) =>
   namespacePath(at.mount.namespace) === namespacePath(at.past.mount.namespace)
     ? asInSnapshot(at, key, value)
     : ensureSeed(at.view, at.env.entropy);
 
 /** Recovers the last version of a document that belongs with a password. One that was created after the snapshot is not recovered. */
-export const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
+export const asLastConfigured: RecoverKey = (at, key, value) => value && asLastStored(at, key, value);
 
 /**
  * Recovers the settings that accompany a password. The last password must not be sent to a former address or user, so the last
  * settings are kept if `accountOf` has changed.
  */
-export function withLastAccount<T>(accountOf: (settings: T) => unknown): Carry {
+export function withLastAccount<T>(accountOf: (settings: T) => unknown): RecoverKey {
   return ({ view, later }, key, value) => {
     if (value === undefined) return;
     const last = lastStored(later, key, undefined) ?? value;

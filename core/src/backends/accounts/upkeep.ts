@@ -59,10 +59,10 @@ const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after:
 
 export function upkeepJob(upkeep: Upkeep): BackendJob {
   return {
-    what: `${upkeep.engine} maintenance`,
+    name: `${upkeep.engine} maintenance`,
     intervalMs: IDLE_INTERVAL_MS,
     runs: 'everywhere',
-    async step({ instance, reach, spawn, spawnRoom, isWritable }) {
+    async step({ instance, runExternal: reach, spawn, spawnCapacity: spawnRoom, isWritable }) {
       const running = instance.memory(RUNNING);
       const due = await reach(async (external) => {
         await upkeep.before?.(external);
@@ -164,7 +164,7 @@ async function planEverything(
 
 async function runTask(
   { engine, duties }: Upkeep,
-  { reach, mount, isWritable }: JobContext,
+  { runExternal: reach, mount, isWritable }: JobContext,
   run: Run,
 ): Promise<void> {
   const { task } = run;

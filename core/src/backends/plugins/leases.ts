@@ -97,7 +97,9 @@ export async function abandonStored(
   const { env, store } = instance.hosting;
   try {
     await instance
-      .reach(({ signal }) => sendSecret(instance, signal, 'revoke', internal, { issuedAt: env.clock.now() }))
+      .runExternal(({ signal }) =>
+        sendSecret(instance, signal, 'revoke', internal, { issuedAt: env.clock.now() }),
+      )
       .catch((failure: unknown) => {
         if (mount.table === 'auth') throw failure;
         return store.transact(async (tx) => {
@@ -135,7 +137,7 @@ async function sendSecret(
   };
   if (operation === 'revoke' && (await revokesOnPrimary(instance, isOfPrimary))) {
     const { mount } = await instance.store.read((tx) => currentMount(tx, instance));
-    return responseIn(await orAborted(hostingOf(instance).askPrimary(instance, requestAt(mount)), signal));
+    return responseIn(await orAborted(hostingOf(instance).callPrimary(instance, requestAt(mount)), signal));
   }
   return inSession(instance, signal, async ({ backend }, mount) =>
     responseIn(await handleLease(instance, backend, requestAt(mount), signal, isOfPrimary)),

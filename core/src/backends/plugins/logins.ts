@@ -19,7 +19,7 @@ export const logins: Pick<Backend, 'renewalCheck' | 'renewedTimes' | 'roleOfToke
   async renewalCheck(_view, token, call) {
     if (!token.renewable) return undefined;
     const present = await call.presentGroups();
-    return () => call.instance.reach((external) => renew(token, present, call, external));
+    return () => call.instance.runExternal((external) => renew(token, present, call, external));
   },
   async renewedTimes(_view, _token, { checked }) {
     if (checked === undefined) throw badRequest(NOT_RENEWABLE);

@@ -20,11 +20,11 @@ const ROLLBACK_INTERVAL_MS = 60_000;
 const DUE: Slot<{ at?: number; isRunning?: boolean }> = { create: () => ({}) };
 
 export const periodicJob: BackendJob = {
-  what: 'periodic work of plugins',
+  name: 'periodic work of plugins',
   intervalMs: 5000,
   runs: 'everywhere',
   needsPlugins: true,
-  async step({ reach, env, mount, signal }) {
+  async step({ runExternal: reach, env, mount, signal }) {
     await reach(visit).catch((failure: unknown) => {
       // The supervisor and the readiness checks report a plugin that does not start.
       if (failure instanceof PluginUnavailable || signal.aborted) return;

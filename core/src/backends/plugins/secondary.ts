@@ -63,7 +63,7 @@ export async function handleLease(
   const reply = isOfPrimary ? undefined : await backend.handle(request, signal);
   if (reply !== undefined && !needsPrimary(instance, reply)) return reply;
   const connection = { ...request.connection, peerCertificates: undefined };
-  return orAborted(hosting.askPrimary(instance, { ...request, connection }), signal);
+  return orAborted(hosting.callPrimary(instance, { ...request, connection }), signal);
 }
 
 /**

@@ -8,7 +8,7 @@ import { Fault, Refusal } from '../../base/refusal.ts';
 import type { Hosting } from '../../model/logical/delegate.ts';
 import type { MountInstance } from '../../model/logical/instance.ts';
 import type { Json } from '../../model/logical/request.ts';
-import type { Opening, PluginUser } from '../../model/logical/supervision.ts';
+import type { OpenSessionContext, PluginUser } from '../../model/logical/supervision.ts';
 import { pluginOfMount } from '../../model/mounts/external-plugins.ts';
 import { type MountEntry, mountRequestPath, publicType } from '../../model/mounts/mount.ts';
 import { explained } from './errors.ts';
@@ -104,7 +104,7 @@ export async function initialize(
 async function open(
   instance: MountInstance,
   running: BackendProcess,
-  { entry, briefly, until }: Opening,
+  { entry, withTimeout: briefly, until }: OpenSessionContext,
 ): Promise<Session> {
   const hosting = hostingOf(instance);
   const { mount } = await instance.store.read((tx) => currentMount(tx, instance));

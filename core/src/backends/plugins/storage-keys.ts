@@ -1,7 +1,7 @@
 /** A plugin's entries are opaque: any may be a revocation, or depend on another. So they come back all together, or not at all. */
 import { badRequest } from '../../base/refusal.ts';
 import { type KeyRow, type KeyTable, keyTable } from '../../model/logical/key-table.ts';
-import { asLeft, type Recovery } from '../../model/logical/recovery.ts';
+import { asLastWritten, type Recovery } from '../../model/logical/recovery.ts';
 import { PIECES, RAW_ENTRIES } from './entries.ts';
 import { isBelow, LOCAL_ENTRIES, PATHS_KEY, storedPaths } from './storage-paths.ts';
 
@@ -15,9 +15,9 @@ const ENTRIES: KeyRow = {
   kind: 'entry',
   staysLost:
     'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the former primary, and repeat them.',
-  carry: asLeft,
+  carry: asLastWritten,
 };
-const BESIDE = { class: 'index', path: '', carry: asLeft } as const;
+const BESIDE = { class: 'index', path: '', carry: asLastWritten } as const;
 
 export const pluginKeys: KeyTable = keyTable([
   ENTRIES,

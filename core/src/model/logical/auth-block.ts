@@ -1,39 +1,42 @@
-/** A token as its `auth` block shows it. */
+/** Builds the `auth` block of a response from a token. */
 
 import { assert } from '../../base/assert.ts';
 import { unionOfPolicies } from '../tokens/policies.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { AuthBlock } from './request.ts';
 
-/** What audit lines tell of a block beyond what clients get. It is a hidden property, which no JSON and no copy has. */
-type AuditFacts = { readonly token: TokenEntry; isFirstLogin: boolean };
+/**
+ * What audit entries record about a block beyond what clients get. It is a hidden property, so it is neither serialized nor
+ * copied.
+ */
+type AuditInfo = { readonly token: TokenEntry; isFirstLogin: boolean };
 
-const AUDIT_FACTS = Symbol('audit facts');
+const AUDIT_INFO = Symbol('audit facts');
 
-function factsOf(block: AuthBlock & { readonly [AUDIT_FACTS]?: AuditFacts }): AuditFacts | undefined {
-  return block[AUDIT_FACTS];
+function auditInfoOf(block: AuthBlock & { readonly [AUDIT_INFO]?: AuditInfo }): AuditInfo | undefined {
+  return block[AUDIT_INFO];
 }
 
-/** The token that a block shows. */
+/** The token that a block was built from. */
 export function tokenOfBlock(block: AuthBlock): TokenEntry | undefined {
-  return factsOf(block)?.token;
+  return auditInfoOf(block)?.token;
 }
 
 /** Records for audit lines that the login of this block created its entity. */
 export function noteFirstLogin(block: AuthBlock): void {
-  const facts = factsOf(block);
-  assert(facts !== undefined, 'the block comes from authBlock');
-  facts.isFirstLogin = true;
+  const info = auditInfoOf(block);
+  assert(info !== undefined, 'the block comes from authBlock');
+  info.isFirstLogin = true;
 }
 
 export function isFirstLogin(block: AuthBlock): boolean {
-  return factsOf(block)?.isFirstLogin === true;
+  return auditInfoOf(block)?.isFirstLogin === true;
 }
 
 /**
- * The `auth` member of an answer for a token. `text` is '' where the token itself must not be shown
- * (renew-accessor). `identityPolicies` come from the entity; `ttlMs` is what was granted, however long the request
- * took: clients take a shorter duration for the approach of the maximum TTL.
+ * Builds the `auth` field of a response. `text` is '' where the token itself must not be shown (renew-accessor).
+ * `identityPolicies` come from the entity. `ttlMs` is the granted TTL, however long the request took: clients take a shorter one
+ * as a sign that the maximum TTL is near.
  */
 export function authBlock(
   text: string,
@@ -57,6 +60,6 @@ export function authBlock(
     mfa_requirement: null,
     num_uses: entry.numUses,
   };
-  const facts: AuditFacts = { token: entry, isFirstLogin: false };
-  return Object.defineProperty(block, AUDIT_FACTS, { value: facts });
+  const info: AuditInfo = { token: entry, isFirstLogin: false };
+  return Object.defineProperty(block, AUDIT_INFO, { value: info });
 }

@@ -1,4 +1,4 @@
-/** How a mount calls AWS: with whose keys, in which region, and what may be repeated. */
+/** The AWS client of a mount: which credentials and region it uses, and which calls it may retry. */
 import {
   type AmbientAws,
   type AwsCall,
@@ -15,19 +15,20 @@ import type { ExternalContext } from './external-call.ts';
 
 export type AwsAccess = {
   readonly service: AwsService;
-  /** Undefined asks for the server's own credentials. */
+  /** Undefined selects the server's own credentials. */
   readonly keys: AwsKeys | undefined;
   /** Empty for the server's region, or else us-east-1. */
   readonly region: string;
-  /** Empty for AWS's. */
+  /** Empty for AWS's default endpoint. */
   readonly endpoint: string;
   /** Vault's `max_retries`: negative for the default. */
   readonly retriesMax: number;
 };
 
 /**
- * Rejects with AwsFailure, and with Refusal 503 for a change while the write lease has lapsed. The failure is `lost` if any
- * attempt may have changed the account. After such an attempt a Create action is repeated only with `prepare`, which runs first.
+ * Calls an AWS action. Rejects with AwsFailure, and with Refusal 503 for a change while the write lease has lapsed. The failure
+ * is `lost` if any attempt may have changed the account. After such an attempt a Create action is retried only if `prepare` is
+ * given, which runs first.
  */
 export type AwsClient = (
   action: string,
@@ -35,25 +36,28 @@ export type AwsClient = (
   prepare?: () => Promise<void>,
 ) => Promise<AwsResponse>;
 
-type Caller = Pick<ExternalContext, 'env' | 'outside' | 'signal' | 'instance'>;
+type CallContext = Pick<ExternalContext, 'env' | 'outside' | 'signal' | 'instance'>;
 
 const DEFAULT_REGION = 'us-east-1';
-/** Without `max_retries` no attempt begins later, so that a client hears of a silent endpoint before it gives up. */
+/**
+ * Without `max_retries`, no attempt starts later than this, so that a client learns of an unresponsive endpoint before it times
+ * out.
+ */
 const DEFAULT_RETRIES_MS_MAX = 30_000;
 
-export function awsClient(world: Caller, access: AwsAccess): AwsClient {
+export function awsClient(external: CallContext, access: AwsAccess): AwsClient {
   const { service, retriesMax } = access;
   return async (action, parameters = {}, prepare) => {
     let mayHaveChanged = false;
     const attempt = async (isRetry: boolean) => {
       if (mayHaveChanged) await prepare?.();
-      return callOnce(world, access, { action, parameters, isRetry });
+      return callOnce(external, access, { action, parameters, isRetry });
     };
     const mayRepeat = ({ kind }: AwsFailure) => {
       mayHaveChanged ||= kind === 'lost' && !isReadOnlyAction({ service, action });
       return !mayHaveChanged || prepare !== undefined || !action.startsWith('Create');
     };
-    return withAwsRetries(world, retriesMax, attempt, mayRepeat).catch((failure: unknown) => {
+    return withAwsRetries(external, retriesMax, attempt, mayRepeat).catch((failure: unknown) => {
       throw mayHaveChanged && failure instanceof AwsFailure
         ? new AwsFailure('lost', failure.message, failure.code)
         : failure;
@@ -63,7 +67,7 @@ export function awsClient(world: Caller, access: AwsAccess): AwsClient {
 
 /** Repeats `attempt` after an AwsFailure, when and as often as the SDK's retry strategy says. */
 export async function withAwsRetries<T>(
-  { env: { clock }, outside, signal }: Caller,
+  { env: { clock }, outside, signal }: CallContext,
   retriesMax: number,
   attempt: (isRetry: boolean) => Promise<T>,
   mayRepeat: (failure: AwsFailure) => boolean = () => true,
@@ -82,14 +86,14 @@ export async function withAwsRetries<T>(
 }
 
 async function callOnce(
-  world: Caller,
+  external: CallContext,
   access: AwsAccess,
   call: Pick<AwsCall, 'action' | 'parameters' | 'isRetry'>,
 ): Promise<AwsResponse> {
-  const { outside, signal } = world;
+  const { outside, signal } = external;
   const { service, endpoint } = access;
   if (outside.aws === undefined) throw new AwsFailure('refused', 'this server has no connection to AWS');
-  const ambient = ambientAwsOf(world);
+  const ambient = ambientAwsOf(external);
   const region = access.region || ambient?.region() || DEFAULT_REGION;
   const keys = access.keys ?? (await orAborted(ambientKeys(ambient, endpoint), signal));
   return outside.aws.call({ ...call, service, region, endpoint, keys }, signal).catch((failure: unknown) => {
@@ -99,7 +103,7 @@ async function callOnce(
 }
 
 /** The only way from a mount to the server's own AWS credentials and region. Undefined when the mount may not use them. */
-function ambientAwsOf({ outside }: Caller): AmbientAws | undefined {
+function ambientAwsOf({ outside }: CallContext): AmbientAws | undefined {
   return outside.aws?.ambient;
 }
 

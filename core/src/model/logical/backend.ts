@@ -15,41 +15,42 @@ import type { EventSource } from './mount-events.ts';
 import type { Recovery } from './recovery.ts';
 import type { Json, Response } from './request.ts';
 
-/** TTLs from a renewal on. 0: the user or role sets none. Absent: as when the token was created. */
+/** The TTLs of a token after a renewal. 0 means that the user or role sets none; an absent one stays as at the token's creation. */
 export type RenewedTimes = {
   readonly ttlMs?: number;
   readonly maxTtlMs?: number;
   readonly periodMs?: number;
   readonly explicitMaxTtlMs?: number;
-  /** What the provider says now, and never a copy from the token's login. Absent: the entity stays in its groups. */
+  /** The groups that the provider reports now, never a copy from the token's login. If absent, the entity stays in its groups. */
   readonly groupAliases?: readonly string[];
-  /** Replaces what the token keeps for its auth method. */
+  /** Replaces the data that the token stores for its auth method. */
   readonly internal?: Json;
 };
 
-/** A renewal as an engine has decided it. TTLs of 0 leave them to the mount. */
-export type Extension = NonNullable<Response['lease']> & {
+/** The result of a lease renewal that an engine has decided. A TTL of 0 selects the mount's. */
+export type LeaseExtension = NonNullable<Response['lease']> & {
   readonly data: Json | undefined;
   readonly warnings: readonly string[];
 };
 
 /** The API path of the data at a storage key. */
-export type StoredPlace = {
-  /** Of the request, with the mount: `secret/data/app`. */
+export type SecretLocation = {
+  /** The request path, including the mount: `secret/data/app`. */
   readonly path: string;
-  /** Of a version 2 secret; null for everything else. */
+  /** The version of a KV v2 secret; null for everything else. */
   readonly version: number | null;
 };
 
 /** Background work that runs for each mount of a type while this node is active. */
 export type BackendJob = {
-  /** Names it in the log. */
-  readonly what: string;
+  /** The job's name in the log. */
+  readonly name: string;
   /** The longest pause between two rounds over the mounts, ms. */
   readonly intervalMs: number;
   /**
-   * Absent: it runs only for mounts whose data this cluster may write, so not for the shared mounts of a performance secondary.
-   * `everywhere`: for those too, and the step heeds `isWritable`. `in-set`: the same, but only in the split layout.
+   * Which mounts it runs for. By default only those whose data this cluster may write, so not the shared mounts of a performance
+   * secondary. `everywhere` includes those, and the step must check `isWritable`. `in-set` does the same, but only in the split
+   * layout.
    */
   readonly runs?: 'everywhere' | 'in-set';
   /** It runs only on a node with `plugin_directory`. */
@@ -65,35 +66,42 @@ export type MigrationStep = { readonly moved: number; readonly cursor: string | 
 export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'> & {
   /** The transaction of `view`, for `derive`. */
   readonly tx: ReadTx;
-  /** The aliases of the external groups that the token's entity is in by this mount. Call it in the transaction. */
+  /** Returns the aliases of the external groups that the token's entity belongs to through this mount. Call it in the transaction. */
   readonly presentGroups: () => Promise<readonly string[]>;
-  /** For `renewalCheck`: what the client asks for, or 0. */
+  /** For `renewalCheck`: the increment that the client requests, or 0. */
   readonly incrementMs?: number;
   /** For `renewedTimes`: what the `renewalCheck` of this renewal has returned. */
   readonly checked?: unknown;
 };
 
+/** A type of secrets engine or auth method: its routes, storage keys, jobs and hooks. */
 export type Backend = Plugin & {
-  /** Its handlers need the restores among `epochs`. */
+  /** Its handlers need `epochs` to include restores. */
   readonly tracksRestores?: true;
-  /** A request that waits has a call of its own to an external system, so few are admitted while that is silent (requests/kernel/bulkheads/stalls.ts). */
+  /**
+   * Each waiting request makes its own call to an external system, so few are admitted while that system is unresponsive
+   * (requests/kernel/bulkheads/stalls.ts).
+   */
   readonly callsPerRequest?: true;
   readonly routes: readonly Route[];
-  /** In place of routes. */
+  /** Hands requests to another process, in place of `routes`. */
   readonly delegate?: Delegate;
   readonly jobs?: readonly BackendJob[];
-  /** Every key that it stores. */
+  /** Declares every storage key that it writes. */
   readonly keys: KeyTable;
   /**
-   * One bounded step of a move of other entries, which this backend needs before its cluster can have performance secondaries.
-   * The first cursor is ''.
+   * Runs one bounded step of a data migration that this backend needs before its cluster can have performance secondaries. The
+   * first cursor is ''.
    */
   readonly migrate?: (tx: Tx, cursor: string) => Promise<MigrationStep>;
-  /** Stores what a job of any cluster has sent with `tellWriter`. A message may arrive twice. Refusal 400 for a malformed one. */
-  readonly receive?: (place: Pick<Context, 'view' | 'env'>, message: Json) => Promise<void>;
   /**
-   * Auth methods: the TTLs for renewing a token that they issued. `view` is the storage of the issuing mount. Refusal 400
-   * when it may not be renewed. Absent: as when the token was created.
+   * Stores a message that a job of any cluster has sent with `sendToWriter`. A message may arrive twice. Throws Refusal 400 for a
+   * malformed one.
+   */
+  readonly receive?: (context: Pick<Context, 'view' | 'env'>, message: Json) => Promise<void>;
+  /**
+   * Auth methods: returns the TTLs for renewing a token that they issued. `view` is the storage of the issuing mount. Throws
+   * Refusal 400 if it may not be renewed. If absent, the TTLs stay as at the token's creation.
    */
   readonly renewedTimes?: (view: Tx, token: TokenEntry, call: RenewalCall) => Promise<RenewedTimes>;
   /**
@@ -104,18 +112,18 @@ export type Backend = Plugin & {
     view: Tx,
     token: TokenEntry,
     call: RenewalCall,
-  ) => Promise<((world: ExternalContext) => Promise<unknown>) | undefined>;
-  /** Auth methods with roles: the one that a token of theirs was issued for. Their logins need `withRole`. */
+  ) => Promise<((external: ExternalContext) => Promise<unknown>) | undefined>;
+  /** Auth methods with roles: returns the role that a token was issued for. Their logins need `withRole`. */
   readonly roleOfToken?: (token: Pick<TokenEntry, 'metadata' | 'internal'>) => string | undefined;
-  /** Engines with dynamic secrets: without it no secret gets a lease. */
+  /** Engines with dynamic secrets: the hooks for their leases. Without them no secret gets a lease. */
   readonly secrets?: {
     /**
-     * Revokes the secret of a lease in the external system. Runs again after a failure or a crash, and also for a secret that
-     * was never finished: what is gone already, or never was, counts as revoked. Throws when it could not.
+     * Revokes the secret of a lease in the external system, and throws on failure. It must be idempotent: it runs again after a
+     * failure or a crash, and also for a secret whose creation never finished. A secret that does not exist counts as revoked.
      */
     readonly revoke: (
       internal: Json,
-      world: ExternalContext,
+      external: ExternalContext,
       lease: { readonly id: string; readonly issueTime: number },
     ) => Promise<void>;
     /** A move of the mount drops the leases, and leaves their secrets valid. The engine can still revoke those at its new path. */
@@ -124,48 +132,51 @@ export type Backend = Plugin & {
      * In place of `revoke` when the mount has moved from the root into a namespace, whose rights may not suffice. Work with
      * `asServer` uses no address or statement that the tenant could have chosen.
      */
-    readonly revokeMoved?: (internal: Json, reach: RunExternal) => Promise<void>;
-    /** Tells the external system that a secret will live until `expireTime`, ms since 1970. Throws when it may not. */
-    readonly renew?: (internal: Json, expireTime: number, world: ExternalContext) => Promise<void>;
-    /** In place of `times` and `renew`, where one call decides on a renewal and carries it out. */
+    readonly revokeMoved?: (internal: Json, runExternal: RunExternal) => Promise<void>;
+    /** Extends a secret in the external system until `expireTime`, ms since 1970. Throws if that is not allowed. */
+    readonly renew?: (internal: Json, expireTime: number, external: ExternalContext) => Promise<void>;
+    /** Replaces `times` and `renew` where one call both decides and performs a renewal. */
     readonly extend?: (
       lease: { readonly internal: Json; readonly issueTime: number },
       incrementMs: number,
-      world: ExternalContext,
-    ) => Promise<Extension>;
-    /** For secrets that no search finds after a failover. `revived` lists them, and revokes them by their stranded leases. */
+      external: ExternalContext,
+    ) => Promise<LeaseExtension>;
+    /**
+     * For secrets that the search after a failover cannot find. The `revived` command lists them, and revokes them by their
+     * stranded leases.
+     */
     readonly stranded?: {
       readonly isUntraceable: (internal: Json) => boolean;
-      /** Refusal 400 where `revoke` would succeed without ending the secret. */
+      /** Throws Refusal 400 if `revoke` would succeed without invalidating the secret. */
       readonly mustBeRevocable?: (internal: Json, view: Tx) => Promise<void>;
     };
-    /** The serial number of the dynamic user of a lease, which the search after a failover may have given another one. */
+    /** Returns the serial number of a lease's dynamic user. The search after a failover may have given that user another lease. */
     readonly serialOf?: (
       internal: Json,
     ) => { readonly connection: string; readonly epoch: string; readonly serial: number } | undefined;
-    /** The times of a renewal, as the role has them now. Absent: as long as the last time. */
+    /** Returns the TTLs for a renewal from the current role. If absent, the previous TTL is used. */
     readonly times?: (
       internal: Json,
       view: Tx,
     ) => Promise<{ readonly ttlMs: number; readonly maxTtlMs: number }>;
     /**
-     * Asked when a lease runs out: the end that a former primary promised in a record that was lost, ms since 1970. The lease
-     * then lasts that long.
+     * Called when a lease expires. Returns the expiry that a former primary granted in a lost write, ms since 1970. The lease is
+     * then extended to it.
      */
     readonly promisedUntil?: (
       internal: Json,
       expireTime: number,
-      world: ExternalContext,
+      external: ExternalContext,
     ) => Promise<number | undefined>;
   };
-  /** Engines of static secrets: the API path of a key below the mount's storage, undefined for others. */
-  readonly placeOf?: (mount: MountEntry, key: string) => StoredPlace | undefined;
+  /** Engines of static secrets: returns the API path for a key in the mount's storage, or undefined if the key holds no secret. */
+  readonly apiPathOf?: (mount: MountEntry, key: string) => SecretLocation | undefined;
   /** Engines that send event notifications. */
   readonly events?: EventSource;
-  /** Credentials that a lost write ended, beside the restrictions of its put-back rules. */
+  /** Finds credentials that a lost write revoked, in addition to the restrictions of its put-back rules. */
   readonly revived?: FindRevived;
-  /** From a snapshot. Absent: nothing of it is recovered. */
+  /** How its data is recovered from a snapshot. If absent, none of it is. */
   readonly recovery?: Recovery;
-  /** The external plugin of each entry in a mount that can name one. */
+  /** Yields the external plugin of each entry in a mount that can name one. */
   readonly pluginsIn?: (view: ReadTx) => AsyncIterable<PluginId | undefined>;
 };

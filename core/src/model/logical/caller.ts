@@ -1,8 +1,8 @@
 /**
- * From a token to who calls with it.
+ * Resolves a token to its caller: identity, policies and ACL.
  *
- * An alias holds the metadata of its latest login, and several logins can share an alias: all secret IDs of a role, all
- * JWTs of a user. Templates see the metadata of the token's own login instead. Tokens of every version hold it already.
+ * An alias holds the metadata of its latest login, and several logins can share an alias: all secret IDs of a role, all JWTs of a
+ * user. Templates see the metadata of the token's own login instead. Tokens of every version hold it already.
  */
 
 import { dataBytes, textsBytes } from '../../base/footprint.ts';
@@ -32,18 +32,21 @@ import { tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Caller } from './context.ts';
 
-/** All of a token that its identity depends on. */
+/** The fields of a token that its identity depends on. */
 type Login = Pick<TokenEntry, 'namespace' | 'entityId' | 'parent' | 'mountPath' | 'metadata' | 'internal'>;
 
 type Timing = Parameters<typeof paceOf>[0];
 
-/** How to find the identity of a token. `read` depends only on `facts`, which are JSON, and on what it reads. */
+/** How to load the identity of a token. `read` must depend only on `facts`, which are JSON, and on the entries that it reads. */
 export type IdentitySource<Facts> = {
   readonly facts: Facts;
   readonly read: (tx: ReadTx, facts: Facts) => Promise<IdentityOfToken>;
 };
 
-/** Tokens of the same entity, login and policies share it. `policies` is undefined when the identity adds none. */
+/**
+ * The cached rights that tokens with the same entity, login and policies share. `policies` is undefined if the identity adds
+ * none.
+ */
 type Rights = {
   readonly policies: readonly string[] | undefined;
   readonly memberships: readonly Membership[];
@@ -57,9 +60,9 @@ const RIGHTS: DerivedKind<Rights> = {
 };
 
 /**
- * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
- * namespace, and the Acl answers for paths in that of `tx`. They grant nothing outside the token's namespace and its descendants.
- * The policies of the entity's groups in other namespaces join them (identity/request-groups.ts).
+ * Builds the caller of a valid token: its policies, those of its entity, and their compiled Acl. Policies are read in the token's
+ * namespace, and the Acl takes paths in the namespace of `tx`. They grant nothing outside the token's namespace and its
+ * descendants. The policies of the entity's groups in other namespaces are added (identity/request-groups.ts).
  */
 export async function callerOf(
   tx: ReadTx,
@@ -80,7 +83,10 @@ export async function callerOf(
   return await callerWith(tx, memory, { token: entry, tokenText }, identity, env);
 }
 
-/** A child in another namespace cannot inherit its parent's entity. Like any child, it is refused while that is disabled or gone. */
+/**
+ * Returns the state of the entity that created a child token in another namespace. Such a child cannot inherit the entity, but
+ * like any child it is refused while that entity is disabled or deleted.
+ */
 export async function creatorEntityState(
   tx: ReadTx,
   entry: TokenEntry,
@@ -92,7 +98,7 @@ export async function creatorEntityState(
   return entity === undefined || entity.disabled ? 'refused' : 'enabled';
 }
 
-/** `callerOf` with any source of the identity. A token without an entity does not use it. */
+/** Like `callerOf`, with any source of the identity. A token without an entity does not use the source. */
 export function callerWith<Facts>(
   tx: ReadTx,
   memory: Memory,
@@ -104,7 +110,7 @@ export function callerWith<Facts>(
   return withoutExpired(env, (asOf) => callerAsOf(tx, memory, holder, identity, pace, asOf));
 }
 
-/** Loads rights with all their rules, and again as of the last expiry if one has passed. */
+/** Loads rights with all their rules. If a rule has expired, it loads them again as of the last expiry. */
 export async function withoutExpired<Loaded extends { readonly acl: Acl }>(
   { clock }: Timing,
   load: (asOf: number | undefined) => Promise<Loaded>,
@@ -149,7 +155,10 @@ async function callerAsOf<Facts>(
   return { token, tokenText, policies, acl, ...(memberships.length > 0 && { memberships }) };
 }
 
-/** A token's policies and those of its `memberships` as one Acl, for paths in the namespace of `tx`. `asOf` is a `lastExpiry`. */
+/**
+ * Compiles a token's policies and those of its `memberships` into one Acl, for paths in the namespace of `tx`. `asOf` is a
+ * `lastExpiry`.
+ */
 export async function aclWith(
   tx: ReadTx,
   memory: Memory,
@@ -172,7 +181,7 @@ export async function aclWith(
     const acl = await loadAcl(inNamespace(tx, namespace), memory, policies, template, pace, ofGroups, asOf);
     return aclBelow(acl, relativeTo(namespace, namespacePath(tx.namespace)));
   }
-  // Some groups are above or beside the token, so all paths count from the root.
+  // Some groups are in ancestor or sibling namespaces of the token, so all paths are relative to the root.
   const ofToken =
     isInside && template ? [{ namespace, names: policyNames(policies), identity: template }] : [];
   const acl = await loadAcl(
@@ -187,7 +196,7 @@ export async function aclWith(
   return aclBelow(acl, namespacePath(tx.namespace));
 }
 
-/** What the templates of an engine in the namespace of `tx` see of the caller. Undefined without an entity. */
+/** Returns the caller's identity for the templates of an engine in the namespace of `tx`. Undefined without an entity. */
 export async function templateOfCaller(
   tx: ReadTx,
   caller: Caller | undefined,
@@ -197,7 +206,10 @@ export async function templateOfCaller(
   return templateIn(tx.namespace, { namespace: caller.token.namespace, template }, caller.memberships ?? []);
 }
 
-/** An identity as `namespace` sees it. Groups further down are left out, so a tenant cannot fill its parent's templates. */
+/**
+ * Returns an identity as `namespace` sees it. Groups of descendant namespaces are omitted, so a tenant cannot fill its parent's
+ * templates.
+ */
 function templateIn(
   namespace: Person['namespace'],
   { namespace: home, template }: Pick<Person, 'namespace' | 'template'>,
@@ -210,7 +222,7 @@ function templateIn(
   return { entity: template.entity, groups: [...groupsOf(true), ...foreign] };
 }
 
-/** The identity of a token that has an entity. Refusal 403 when that is disabled or gone. */
+/** Loads the identity of a token that has an entity. Throws Refusal 403 if that is disabled or deleted. */
 export async function identityOfLogin(tx: ReadTx, entry: Login): Promise<IdentityOfToken> {
   const identity = await identityOfToken(inNamespace(tx, entry.namespace), entry.entityId);
   const { template } = identity;
@@ -220,14 +232,17 @@ export async function identityOfLogin(tx: ReadTx, entry: Login): Promise<Identit
   const mount = (await findMountInCluster(tx, login.mountPath))?.mount;
   const own = entity.aliases.find(({ mountAccessor }) => mountAccessor === mount?.accessor);
   const aliases = entity.aliases.map((alias) => {
-    // The login is gone, as after revoke-orphan: any alias may hold the metadata of somebody else.
+    // The login token no longer exists, as after revoke-orphan: any alias may hold another user's metadata.
     if (own === undefined) return { ...alias, metadata: {} };
     return alias === own ? { ...alias, metadata: loginMetadata(mount?.type ?? '', alias, login) } : alias;
   });
   return { ...identity, template: { ...template, entity: { ...entity, aliases } } };
 }
 
-/** The token that a child got its entity from. A child's own metadata is whatever its creator asked for. */
+/**
+ * Returns the ancestor from which a token inherited its entity, or the token itself. A child's own metadata is whatever its
+ * creator asked for.
+ */
 export async function loginToken<T extends Login>(tx: ReadTx, entry: T): Promise<T | TokenEntry> {
   let token: T | TokenEntry = entry;
   for (let depth = 0; token.parent !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
@@ -238,7 +253,7 @@ export async function loginToken<T extends Login>(tx: ReadTx, entry: T): Promise
   return token;
 }
 
-/** As a plugin returned it for this login (docs/formats/plugins.md). A batch token has none. */
+/** The alias that a plugin returned for this login (docs/formats/plugins.md). A batch token has none. */
 function pluginAlias({ internal }: Login) {
   return fieldOf(internal, 'auth', 'alias') as { readonly metadata?: StringMap | null } | null | undefined;
 }
@@ -250,7 +265,7 @@ function loginMetadata(type: string, { metadata }: TemplateAlias, login: Login):
     const alias = pluginAlias(login);
     return alias ? (alias.metadata ?? {}) : metadata;
   }
-  // Its token has only `username`. One entity may log in under several names.
+  // An LDAP token has only `username`. One entity may log in under several names.
   const { username: name = '' } = login.metadata;
   if (type === 'ldap') return { ...metadata, name, rawUsername: name };
   // Annotations belong to the service account, whoever logs in with it, and are not in the token.

@@ -1,4 +1,4 @@
-/** What a handler gets, and how a handler is tied to its declaration. */
+/** The context that a handler receives, and the binding of handlers to endpoint declarations. */
 
 import type { Endpoint, Fields, OperationName } from '@holdfast/api';
 import type { Env } from '../../base/env.ts';
@@ -12,20 +12,20 @@ import type { MountEntry } from '../mounts/mount.ts';
 import type { Acl } from '../policy/acl.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Backend } from './backend.ts';
-import type { Ended } from './ended.ts';
+import type { EndedItem } from './ended.ts';
 import type { ExternalSteps } from './external-call.ts';
 import type { MountInstance, Mounts } from './instance.ts';
 import type { Request, Response } from './request.ts';
 import type { Serving } from './serving.ts';
 import type { Subject } from './subject.ts';
 
-/** For engines a restore counts as one too. */
+/** The start of an epoch. For engines, a restore also starts one. */
 export type EpochStart = Pick<Epoch, 'id' | 'time'> & {
   /** It began with a switchover or a planned cut-over. */
   readonly isPlanned?: true;
 };
 
-/** Proof that the pipeline authenticated the caller; only the kernel makes one. */
+/** An authenticated caller. Only the kernel creates one, so it proves that the request was authenticated. */
 export type Caller = {
   readonly token: TokenEntry;
   /** The token text as it was presented. Secret. */
@@ -33,20 +33,20 @@ export type Caller = {
   readonly acl: Acl;
   /** Token policies and identity policies together. */
   readonly policies: readonly string[];
-  /** Its groups in other namespaces that count for the request. Absent when it has none. */
+  /** Its groups in other namespaces that apply to the request. Absent if it has none. */
   readonly memberships?: readonly Membership[];
 };
 
 export type Context<E extends Endpoint = Endpoint> = {
   readonly request: Request;
   readonly fields: Fields<E>;
-  /** Names of fields that the request really gave (defaults are not in it). */
+  /** The names of the fields that the request set explicitly, without defaults. */
   readonly given: ReadonlySet<string>;
   /** The whole store, in the request's namespace. Engines use `view` only. */
   readonly tx: Tx;
-  /** The mount's own storage (class by its `local` flag). */
+  /** The mount's own storage, which is local or shared according to its `local` flag. */
   readonly view: Tx;
-  /** `mount.path` is where the request came in. For `sys` too. */
+  /** The mount that serves the request, also for `sys/`. */
   readonly mount: MountEntry;
   /** The storage, memory and jobs of `mount`. */
   readonly instance: MountInstance;
@@ -56,14 +56,14 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly caller: Caller | undefined;
   /** For a delegate: its probe found no entry, so the write was authorized as `create`. */
   readonly creates?: boolean | undefined;
-  /** On a performance secondary, when the handler runs again after an IdentityWrite. */
+  /** Set on a performance secondary when the handler runs again after an IdentityWrite. */
   readonly identityChanged?: IdentityChanged | undefined;
   readonly env: Env;
   readonly cipher: BarrierCipher;
   /** System defaults in ms (config `default_lease_ttl`, `max_lease_ttl`); a mount's tune may narrow them. */
   readonly defaultLeaseTtlMs: number;
   readonly maxLeaseTtlMs: number;
-  /** Where clients reach this cluster (config `api_addr`), '' when nobody said it. */
+  /** Where clients reach this cluster (config `api_addr`), or '' if it is not configured. */
   readonly apiAddress: string;
   /** Config `vault_api_level`, for `laterFields`. */
   readonly apiLevel?: string;
@@ -71,26 +71,35 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly sharesCredentials?: boolean | undefined;
   /** The write stores an item of Vault or OpenBao during a conversion. */
   readonly isConversion?: boolean | undefined;
-  /** Whether the token is of the root namespace, whose policies alone allow the request. Those that a tenant's group gives do not count. */
+  /**
+   * Whether the token belongs to the root namespace, and the policies there allow the request by themselves. Policies from a
+   * tenant's group do not count.
+   */
   readonly isGrantedByRoot: () => Promise<boolean>;
   /** Names this node among all that may ever serve this data, those of other clusters included: `<cluster ID>/<node ID>`. */
   readonly node: string;
-  /** Oldest first. The last records of each but the current one may be lost, while their effects outside remain. */
+  /** The start of each epoch, oldest first. The last writes of each former epoch may be lost, while their external effects remain. */
   readonly epochs: () => readonly EpochStart[];
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
   /** Passes the version gate in this transaction. Refusal 400 while a node or secondary lacks the feature. */
   readonly useFeature: (feature: Feature) => Promise<void>;
-  /** Keeps put-back from reviving `item`. The kernel does it for the path of a DELETE. `tx` replaces the request's transaction. */
-  readonly markEnded: (item: Ended, tx?: Tx) => Promise<void>;
+  /**
+   * Records that `item` was revoked or deleted, so that put-back does not revive it. The kernel does this for the path of a
+   * DELETE. `tx` replaces the request's transaction.
+   */
+  readonly markEnded: (item: EndedItem, tx?: Tx) => Promise<void>;
 };
 
-/** `reaching` makes one that asks outside of this cluster before its transaction. */
-export type Handler<E extends Endpoint> = ((context: Context<E>, finding?: unknown) => Promise<Response>) & {
+/**
+ * Handles one operation. `withExternalCall` builds a handler that calls an external service before its transaction; `ahead` then
+ * holds those steps.
+ */
+export type Handler<E extends Endpoint> = ((context: Context<E>, result?: unknown) => Promise<Response>) & {
   readonly ahead?: ExternalSteps;
 };
 
-/** What is known of a login before it is authenticated. */
+/** The context for finding the role of a login before it is authenticated. */
 export type RoleCall<E extends Endpoint = Endpoint> = Pick<
   Context<E>,
   'request' | 'fields' | 'instance' | 'env'
@@ -104,21 +113,24 @@ export type Route = {
   readonly endpoint: Endpoint;
   readonly handlers: { readonly [operation in OperationName]?: Handler<Endpoint> };
   /**
-   * Says whether the entry is there, so that a write asks for `create` or `update` (Vault's existence check).
-   * Absent: writes ask for `update`.
+   * Vault's existence check: whether the entry exists, which decides if a write needs `create` or `update`. If absent, writes
+   * need `update`.
    */
   readonly exists?: (context: Context) => Promise<boolean>;
-  /** Asked for operations that a performance secondary forwards. Absent: they are about shared data and name no mount. */
+  /**
+   * Finds the subject of an operation that a performance secondary would forward. If absent, it concerns shared data and names no
+   * mount.
+   */
   readonly subject?: (context: Context) => Promise<Subject>;
-  /** The role that a login would get, for quotas. Undefined when only an external system can tell. */
+  /** Finds the role that a login would use, for quotas. Undefined if only an external system knows. */
   readonly roleOf?: (call: RoleCall) => Promise<string | undefined>;
-  /** As its backend declares it. */
+  /** Where the handlers may run, as their backend declares it. */
   readonly serving?: Serving | undefined;
-  /** On one route of `sys/`: answers a recovery at any path, in place of the endpoint there. */
+  /** Set on one route of `sys/`: handles a recovery at any path, in place of the endpoint there. */
   readonly recoverPath?: Handler<Endpoint>;
 };
 
-/** Ties handlers to a declaration. There must be one for each declared operation; a test checks it. */
+/** Binds handlers to a declaration. There must be one for each declared operation; a test checks it. */
 export function route<E extends Endpoint>(
   endpoint: E,
   handlers: { readonly [operation in keyof E['operations'] & OperationName]: Handler<E> },
@@ -132,19 +144,19 @@ export function route<E extends Endpoint>(
   };
 }
 
-/** `base`, whose requests are about what `subject` finds in their context. */
+/** Returns `base` with a `subject` hook. */
 export function withSubject(base: Route, subject: (context: never) => Promise<Subject>): Route {
   // As in `route`.
   return { ...base, subject: subject as unknown as NonNullable<Route['subject']> };
 }
 
-/** `base`, a login whose role `roleOf` finds. That may refuse as the login would. */
+/** Returns the login route `base` with a `roleOf` hook, which may refuse as the login would. */
 export function withRole(base: Route, roleOf: (call: never) => Promise<string | undefined>): Route {
   // As in `route`.
   return { ...base, roleOf: roleOf as unknown as NonNullable<Route['roleOf']> };
 }
 
-/** `route` for an endpoint with several paths. `handlersAt` gets each path as it is declared. */
+/** Like `route`, for an endpoint with several paths. `handlersAt` gets each path as it is declared. */
 export function routes<E extends Endpoint>(
   endpoints: readonly E[],
   handlersAt: (path: string) => Parameters<typeof route<E>>[1],

@@ -23,7 +23,7 @@ function asText(value: unknown): string {
   throw badRequest(`${FAILED}: '' expected type 'string', got unconvertible type '${kind}'`);
 }
 
-function faults(key: string, value: string): readonly string[] {
+function problemsOf(key: string, value: string): readonly string[] {
   const found: string[] = [];
   const name = JSON.stringify(key);
   const keyLength = utf8(key).length;
@@ -38,12 +38,12 @@ function faults(key: string, value: string): readonly string[] {
   }
   if (!PRINTABLE.test(key)) found.push(`key ${name} (${key}) contains unprintable characters`);
   if (!PRINTABLE.test(value)) found.push(`value for key ${name} contains unprintable characters`);
-  return found.map((fault) => `${FAILED}: ${fault}`);
+  return found.map((problem) => `${FAILED}: ${problem}`);
 }
 
 /**
- * The pairs of `given` as texts. Refusal 400 that names every fault, in Go's multi-error form. With
- * `dropNulls` members that are null are left out: a patch uses them to remove.
+ * Validates `given` and converts its values to strings. Throws Refusal 400 with every problem, in Go's multi-error form. With
+ * `dropNulls`, null fields are omitted: a patch uses them to remove keys.
  */
 export function parseCustomMetadata(given: Json, dropNulls: boolean): Readonly<Record<string, string>> {
   const pairs: Record<string, string> = Object.create(null);
@@ -54,7 +54,7 @@ export function parseCustomMetadata(given: Json, dropNulls: boolean): Readonly<R
   const found =
     count > KEYS_MAX
       ? [`${FAILED}: payload must contain at most ${KEYS_MAX} keys, provided ${count}`]
-      : Object.entries(pairs).flatMap(([key, value]) => faults(key, value));
+      : Object.entries(pairs).flatMap(([key, value]) => problemsOf(key, value));
   if (found.length > 0) throw badRequest(errorList(found));
   return pairs;
 }

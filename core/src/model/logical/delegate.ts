@@ -1,6 +1,6 @@
 /**
  * A backend whose mounts hand their requests to another process. That process knows the paths, and commits its own writes. So the
- * kernel authorizes a request and spends its token use before the handler's `reach`, and does neither again afterwards.
+ * kernel authorizes a request and spends its token use before the handler's `call`, and does neither again afterwards.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import type { PluginReply, PluginRequest } from '../../base/plugins.ts';
@@ -13,46 +13,52 @@ import type { ForwardedClient } from './forwarded.ts';
 import type { MountInstance } from './instance.ts';
 import type { Json, Request } from './request.ts';
 
-/** What the kernel must know before it lets a write or a login act. */
+/** What the kernel must know before it lets a write or a login run. */
 export type Probe = {
   /** The write needs `create` instead of `update`. */
   readonly creates: boolean;
-  /** Whom wrong credentials lock out. */
+  /** The user whom invalid credentials would lock out. */
   readonly user: string | undefined;
 };
 
 export type Delegate = {
-  /** Undefined while the process is not running, for only it can tell who may call. */
+  /**
+   * Returns the route of a request. Undefined while the process is not running, because only it knows which paths need which
+   * access.
+   */
   routeOf(instance: MountInstance, mount: MountEntry, request: Request): Route | undefined;
-  /** Stands in until `resolve` has answered. It has no handlers. */
+  /** The placeholder route until `resolve` has returned. It has no handlers. */
   readonly unresolved: Route;
-  /** Starts the process. If that fails, the route refuses with the reason. */
-  resolve(world: ExternalContext, mount: MountEntry, request: Request): Promise<Route>;
-  /** It changes nothing. `question` is from the handler's `ask`. */
-  probe(world: ExternalContext, question: unknown, wantsUser: boolean): Promise<Probe>;
-  /** `finding` is from the handler's `reach`. */
-  mayHaveWritten(finding: unknown): boolean;
+  /** Starts the process and returns the route. If the start fails, the route refuses with the reason. */
+  resolve(external: ExternalContext, mount: MountEntry, request: Request): Promise<Route>;
+  /** Asks the process about a request, without side effects. `input` is from the handler's `prepare`. */
+  probe(external: ExternalContext, input: unknown, wantsUser: boolean): Promise<Probe>;
+  /** Whether the call may have written to storage. `result` is from the handler's `call`. */
+  mayHaveWritten(result: unknown): boolean;
   /** Revokes a secret that got no lease. It never rejects. */
-  abandon(instance: MountInstance, finding: unknown): Promise<void>;
-  /** The same for one that the performance primary has issued. */
+  abandon(instance: MountInstance, result: unknown): Promise<void>;
+  /** Like `abandon`, for a secret that the performance primary has issued. */
   abandonIssued(instance: MountInstance, mount: MountEntry, request: Request, internal: Json): Promise<void>;
-  /** As in a route. It waits briefly, and starts no process. */
+  /** Like `Route.roleOf`. It waits only briefly, and starts no process. */
   roleOf(instance: MountInstance, mount: MountEntry, request: Request): Promise<string | undefined>;
-  /** For a request that a performance secondary forwards. */
+  /** Describes the client of a request that a performance secondary forwards. */
   describeClient(context: Context): Promise<ForwardedClient>;
-  /** A call that comes from no client. */
+  /** Sends the process a request that comes from no client. */
   send(instance: MountInstance, signal: Signal, request: PluginRequest): Promise<PluginReply>;
-  help(world: ExternalContext, mount: MountEntry, request: Request): Promise<Json>;
-  /** With paths from the mount. Undefined while the process is unavailable. */
+  help(external: ExternalContext, mount: MountEntry, request: Request): Promise<Json>;
+  /** The process's OpenAPI document, with paths relative to the mount. Undefined while the process is unavailable. */
   openApi(instance: MountInstance): Promise<Json | undefined>;
 };
 
-/** What the active node lends to the callbacks of such a process, which come at any time and belong to no request. */
+/**
+ * The services that the active node provides to the callbacks of such a process, which arrive at any time and belong to no
+ * request.
+ */
 export type Hosting = {
   readonly env: Env;
-  /** As in `reach`, a write of key material returns when the secondaries have it. */
+  /** As in an external call, a write of key material returns when the secondaries have it. */
   readonly store: Store;
-  /** The same, but it refuses no write for a lack of secondaries. After the commit it may still reject with status 504. */
+  /** Like `store`, but it refuses no write for a lack of secondaries. After the commit it may still reject with status 504. */
   readonly admittedStore: Store;
   /** False while the write lease has lapsed. */
   mayWrite(): boolean;
@@ -61,7 +67,10 @@ export type Hosting = {
   admits(mount: MountEntry): Promise<boolean>;
   /** Reports that a call may have changed an external system without storing the result. */
   interrupted(instance: MountInstance): void;
-  /** Before the use of these keys of the mount. Refusal 503 if one is key material that the secondaries must have, and lack. */
+  /**
+   * Call it before these keys of the mount are used. Throws Refusal 503 if one is key material that the secondaries must have,
+   * and lack.
+   */
   awaitKeys(instance: MountInstance, keys: readonly string[]): Promise<void>;
   readonly performance: {
     mode(): 'disabled' | 'primary' | 'secondary' | 'bootstrapping';
@@ -69,9 +78,9 @@ export type Hosting = {
   };
   /** The bits of `REPLICATION_STATE`. */
   replicationState(): number;
-  /** Has the plugin on the performance primary renew or revoke. */
-  askPrimary(instance: MountInstance, request: PluginRequest): Promise<PluginReply>;
-  /** `changed` gets the storage keys of each commit. */
+  /** Sends a renewal or revocation to the plugin on the performance primary. */
+  callPrimary(instance: MountInstance, request: PluginRequest): Promise<PluginReply>;
+  /** Calls `changed` with the storage keys of each commit, until `until` is aborted. */
   watch(until: Signal, changed: (keys: readonly string[]) => void): void;
   tokens(): TokenDeps;
   ttlsOf(mount: MountEntry): Pick<Context, 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>;

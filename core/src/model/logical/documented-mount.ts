@@ -14,7 +14,7 @@ function tagOf(mount: MountEntry): string {
   return mount.type === 'identity' ? 'identity' : 'secrets';
 }
 
-/** The endpoints that answer below `mount`, in the order of their paths. A catch-all comes last. */
+/** The endpoints that `mount` serves, sorted by path. A catch-all comes last. */
 export function endpointsOf(routes: readonly Route[], mount: MountEntry): readonly Endpoint[] {
   const backend = backendOf(mount);
   return routes
@@ -23,7 +23,7 @@ export function endpointsOf(routes: readonly Route[], mount: MountEntry): readon
     .sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** `mount` for the OpenAPI document; with `generic` its path becomes a parameter, as code generators want it. */
+/** Describes `mount` for the OpenAPI document. With `generic` its path becomes a parameter, as code generators expect. */
 export function documentedMount(
   routes: readonly Route[],
   mount: MountEntry,

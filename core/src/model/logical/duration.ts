@@ -1,4 +1,4 @@
-/** Durations of a request that Vault takes from 0 on. Clients look for the words of its refusal. */
+/** Throws Refusal 400 for a negative duration. The message is Vault's, because clients match it. */
 import { badRequest } from '../../base/refusal.ts';
 
 export function checkDuration(field: string, ms: number): void {

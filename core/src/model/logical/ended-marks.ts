@@ -1,8 +1,9 @@
 /**
- * Marks of what clients have revoked or deleted. Put-back needs them, because an absent item looks the same before and after that.
+ * Tombstones ("marks") for items that clients have revoked or deleted. Put-back needs them, because an absent item looks the same
+ * before and after that.
  *
- * A client can invent names, so a scope has 4,096 buckets, each with only its newest marks. Invariant: `wasEnded` says `no` only if
- * no mark since the fork can have been displaced.
+ * A client can invent names, so a scope has 4,096 buckets, each with only its newest marks. Invariant: `wasEnded` returns `no`
+ * only if no mark since the fork can have been evicted.
  */
 
 import { toHex, utf8 } from '../../base/bytes.ts';
@@ -12,27 +13,31 @@ import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
-import type { Ended, Fork } from './ended.ts';
+import type { EndedItem, Fork } from './ended.ts';
 
-/** With the head of the WAL before it. Clocks of two clusters cannot order it against a lost write. */
+/** A mark has the WAL head that preceded it, because the clocks of two clusters cannot order it against a lost write. */
 type Mark = Fork & { readonly hash: string };
 
 export const MARKS_FEATURE: Feature = 'local-ended-items';
 
-/** Beside the other marks that put-back reads. */
+/** The storage prefix, next to the other marks that put-back reads. */
 const ENDED = 'local/core/mended/ended/';
 const BUCKET_MARKS_MAX = 16;
 
-export async function putEnded(tx: Tx, env: Env, item: Ended, { epoch, index }: Position): Promise<void> {
+/** Stores the mark for `item` at this WAL position. */
+export async function putEnded(tx: Tx, env: Env, item: EndedItem, { epoch, index }: Position): Promise<void> {
   const { key, hash, marks } = await bucketOf(tx, env, item);
   const all = [...marks.filter((mark) => mark.hash !== hash), { hash, epoch: epoch.counter, index }];
   putJson(inNamespace(tx, undefined), key, all.slice(-BUCKET_MARKS_MAX));
 }
 
-/** Without a fork, marks of any age count. */
+/**
+ * Whether `item` was revoked or deleted since the fork; `perhaps` if its mark may have been evicted. Without a fork, marks of any
+ * age count.
+ */
 export async function wasEnded(
   { tx, env, fork }: { readonly tx: ReadTx; readonly env: Env; readonly fork?: Fork | undefined },
-  item: Ended,
+  item: EndedItem,
 ): Promise<'yes' | 'no' | 'perhaps'> {
   const { hash, marks } = await bucketOf(tx, env, item);
   const since = marks.filter(({ epoch, index }) => !fork || epoch > fork.epoch || index >= fork.index);
@@ -44,7 +49,7 @@ export async function hasEndedMarks(tx: ReadTx): Promise<boolean> {
   return (await tx.scan(ENDED, 1)).length > 0;
 }
 
-async function bucketOf(tx: ReadTx, { crypto }: Env, { scope, name }: Ended) {
+async function bucketOf(tx: ReadTx, { crypto }: Env, { scope, name }: EndedItem) {
   const digest = (text: string) => toHex(crypto.sha256(utf8(text)).subarray(0, 16));
   const hash = digest(name);
   const key = `${ENDED}${digest(scope)}/${hash.slice(0, 3)}`;

@@ -1,15 +1,15 @@
-/** Names what a client has revoked or deleted, the same way for its request and for put-back. */
+/** Identifies an item that a client has ended (revoked or deleted), in the same way for its request and for put-back. */
 
 import { firstUuid, type MountEntry } from '../mounts/mount.ts';
 import { backendOf } from '../mounts/table.ts';
 
-/** Each `scope`, such as a mount, has its own room for marks. */
-export type Ended = { readonly scope: string; readonly name: string };
+/** A revoked or deleted item. Each `scope`, such as a mount, has its own capacity for marks. */
+export type EndedItem = { readonly scope: string; readonly name: string };
 
 /** The index of the last WAL entry that a stranded set shares with this cluster, and the counter of the set's epoch. */
 export type Fork = { readonly index: number; readonly epoch: number };
 
-/** By backend: other paths of the same item. */
+/** The aliases of an item's path, by backend. */
 const SYNONYMS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>> = {
   sys: [
     [/^policy\//, 'policies/acl/'],
@@ -23,8 +23,11 @@ const SYNONYMS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>>
   ],
 };
 
-/** `path` counts from the mount. Most backends ignore case, and for the others that costs at worst a needless conflict. */
-export function endedItem(mount: MountEntry, path: string): Ended {
+/**
+ * Identifies the item at `path`, which is relative to the mount. Most backends ignore case; for the others, folding it causes at
+ * worst a needless conflict.
+ */
+export function endedItem(mount: MountEntry, path: string): EndedItem {
   const backend = mount.type === 'system' ? 'sys' : backendOf(mount);
   let name = backend.startsWith('kv')
     ? path
@@ -35,17 +38,23 @@ export function endedItem(mount: MountEntry, path: string): Ended {
         .filter(Boolean)
         .join('/');
   for (const [synonym, usual] of SYNONYMS[backend] ?? []) name = name.replace(synonym, usual);
-  // Requests reach `sys/` through a stand-in for its entry in the mount table.
+  // Requests reach `sys/` through a placeholder for its entry in the mount table.
   const scope = backend === 'sys' ? `sys/${mount.namespace?.id ?? ''}` : firstUuid(mount);
   return { scope, name: `path/${name}` };
 }
 
-/** The warning of a request that Vault accepts although it ends nothing. It repeats nothing of the request, which may hold a secret. */
-export function nothingEnded(kind: string): string {
+/**
+ * The warning for a revocation or deletion that Vault accepts although nothing matched. It quotes nothing of the request, which
+ * may hold a secret.
+ */
+export function nothingEndedWarning(kind: string): string {
   return `No such ${kind} was found, so nothing was revoked or deleted. If you typed the request, check it for a typo, and check the mount and the namespace.`;
 }
 
-/** A lease ID or prefix, as a client gave it in the namespace with that path. Only a prefix needs `sudo`, so their names differ. */
-export function endedLease(namespace: string, by: 'id' | 'prefix', given: string): Ended {
+/**
+ * Identifies a lease ID or prefix, as a client gave it in the namespace with that path. Only a prefix needs `sudo`, so their
+ * names differ.
+ */
+export function endedLease(namespace: string, by: 'id' | 'prefix', given: string): EndedItem {
   return { scope: `leases/${namespace}`, name: `${by}/${given.replace(/\/$/, '')}` };
 }

@@ -5,11 +5,11 @@ import type { IdentityChange } from '../identity/change.ts';
 import type { MountSet } from '../mounts/mount-set.ts';
 import type { TemplateAlias } from '../policy/template.ts';
 
-/** What the secondary vouches for. It holds nothing by which the token could be used or found. */
+/** The caller as the secondary has authenticated it. It holds nothing by which the token could be used or found. */
 export type ForwardedCaller = {
   readonly type: 'service' | 'batch';
   readonly namespace?: Namespace | undefined;
-  /** Of the token itself. The primary adds those of the entity. */
+  /** The token's own policies. The primary adds those of the entity. */
   readonly policies: readonly string[];
   readonly entityId: string;
   readonly noIdentityPolicies: boolean;
@@ -21,11 +21,11 @@ export type ForwardedCaller = {
   readonly expireTime: number | undefined;
 };
 
-/** What a plugin learns of the client beside that. */
+/** Further details of the client, for a plugin. */
 export type ForwardedClient = {
-  /** Those that the mount passes through. */
+  /** The headers that the mount passes through. */
   readonly headers: PluginHeaders;
-  /** Salted for this mount. */
+  /** The token's hash, salted for this mount. */
   readonly tokenHash: string | undefined;
   /** DER in base64. */
   readonly certificates: readonly string[] | undefined;
@@ -33,7 +33,7 @@ export type ForwardedClient = {
 
 export type Forwarded = {
   readonly secondaryId: string;
-  /** The shared mounts that are replicated to it. */
+  /** The shared mounts that are replicated to the secondary. */
   readonly mounts: MountSet;
 } & (
   | {
@@ -42,6 +42,6 @@ export type Forwarded = {
       readonly caller: ForwardedCaller | undefined;
       readonly client?: ForwardedClient | undefined;
     }
-  /** The secondary serves a login or a token operation itself, and needs only this written. */
+  /** The secondary serves a login or a token operation itself, and needs only this identity change written. */
   | { readonly kind: 'identity'; readonly change: IdentityChange }
 );

@@ -1,4 +1,4 @@
-/** From what an auth method grants to the token the kernel makes of it. */
+/** Turns the grant of an auth method into the specification of the token that the kernel creates. */
 
 import { inRanges } from '../../base/cidr.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
@@ -17,14 +17,14 @@ export type GrantContext = {
   /** Limits of the mount (its tune, else the system's). */
   readonly limits: TtlLimits;
   readonly entityId: string;
-  /** Of the entity, for the check that no root or internal policy comes in by identity. */
+  /** The entity's policies, for the check that identity adds no root or internal policy. */
   readonly identityPolicies: readonly string[];
-  /** Those of the grant that an external group has; undefined when the auth method knows no groups. */
+  /** The grant's group aliases that match an external group; undefined if the auth method has no groups. */
   readonly groupAliases?: readonly string[] | undefined;
   readonly now: number;
 };
 
-/** Undefined for a grant that gets no entity. */
+/** Returns the identity login for a grant, or undefined if it gets no entity. */
 export function loginOf(
   { alias, aliasCustomMetadata, groupAliases }: Grant,
   mount: MountEntry,
@@ -40,7 +40,10 @@ export function loginOf(
   );
 }
 
-/** Refusal 403 for a client without an IP address, or outside the ranges of its AppRole secret ID. */
+/**
+ * Binds an IP-bound grant to the client's address. Throws Refusal 403 for a client without an IP address, or outside the ranges
+ * of its AppRole secret ID.
+ */
 export function boundToAddress(grant: Grant, address: string): Grant {
   if (!grant.isIpBound) return grant;
   if (!inRanges(address, grant.boundCidrs.length > 0 ? grant.boundCidrs : [address]))
@@ -48,7 +51,7 @@ export function boundToAddress(grant: Grant, address: string): Grant {
   return { ...grant, boundCidrs: [address] };
 }
 
-/** Refusal 400 when the grant holds a policy no login may give. */
+/** Returns the token specification for a grant. Throws Refusal 400 if it has a policy that no login may assign. */
 export function grantToSpec(
   grant: Grant,
   context: GrantContext,

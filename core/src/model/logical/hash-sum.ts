@@ -1,4 +1,4 @@
-/** Hashes of given bytes, as `sys/tools/hash` and the transit engine answer with them. */
+/** The hash operation that `sys/tools/hash` and the transit engine share. */
 import { toBase64, toHex } from '../../base/bytes.ts';
 import type { DigestAlgorithm } from '../../base/crypto.ts';
 import type { Env } from '../../base/env.ts';
@@ -21,7 +21,7 @@ const ALGORITHMS: ReadonlyMap<string, DigestAlgorithm> = new Map(
   ).map((name) => [name, name]),
 );
 
-/** Refusal 400 for input that is no base64 and for unknown names. */
+/** Hashes base64 `input`. Throws Refusal 400 for invalid base64, and for an unknown algorithm or format. */
 export function hashSum(env: Env, name: string, input: string, format: string): Response {
   const bytes = strictBase64(input);
   if (typeof bytes === 'number') {

@@ -24,7 +24,7 @@ import type { MountEvent } from './mount-events.ts';
 import type { Json } from './request.ts';
 import type { MountPlugins, Supervision } from './supervision.ts';
 
-/** One value for all mounts, so that one limit covers them together. Use it for what clients can make grow. */
+/** A slot with one value for all mounts, so that one limit covers them together. Use it for state that clients can grow. */
 export type PoolSlot<T> = Slot<T> & {
   /** Removes the entries of an instance that has ended. */
   evict(pool: T, uuid: string): void;
@@ -36,7 +36,7 @@ export interface MountInstance {
   readonly namespace: Namespace | undefined;
   /** The store that holds the mount's data, in its namespace. */
   readonly store: Store;
-  /** Of the mount's keys in that store. */
+  /** The prefix of the mount's keys in that store. */
   readonly prefix: string;
   /** `tx` narrowed to the mount's keys, its local paths included. */
   view(tx: Tx): Promise<Tx>;
@@ -45,12 +45,12 @@ export interface MountInstance {
   memory<T>(slot: Slot<T>): T;
   pool<T>(slot: PoolSlot<T>): T;
   /** Runs work outside of a transaction. A disable lets it finish; the end of the role aborts it. */
-  readonly reach: RunExternal;
+  readonly runExternal: RunExternal;
   /** Its sessions in external plugins. */
   readonly plugins: MountPlugins;
-  /** Only on the main thread of the active node. */
+  /** The services for plugin callbacks. Present only on the main thread of the active node. */
   readonly hosting?: Hosting | undefined;
-  /** Sends an event that no stored entry shows, to the subscribers of this cluster. A handler calls it in `afterCommit`. */
+  /** Sends the subscribers of this cluster an event that no stored entry implies. A handler calls it in `afterCommit`. */
   notify(event: MountEvent): void;
 }
 
@@ -58,7 +58,7 @@ export interface MountInstance {
 export interface Mounts {
   readonly plugins: Supervision;
   of(mount: MountEntry): MountInstance;
-  /** As a lease names its mount. A disabled mount keeps its storage until its leases are revoked. */
+  /** The instance of the mount that a lease names. A disabled mount keeps its storage until its leases are revoked. */
   at(lease: {
     readonly storage: string;
     readonly mountType: string;
@@ -81,17 +81,20 @@ export type JobContext = {
   /** Whether this cluster could write the mount's shared data when the step began. */
   readonly isWritable: boolean;
   readonly clusterId: string;
-  /** Has the cluster that writes the mount's shared data run the backend's `receive`. False when it could not be reached. */
-  readonly tellWriter: (message: Json) => Promise<boolean>;
+  /**
+   * Sends a message to the backend's `receive` on the cluster that writes the mount's shared data. Returns false if that could
+   * not be reached.
+   */
+  readonly sendToWriter: (message: Json) => Promise<boolean>;
   /** When this node became active, ms since 1970. */
   readonly activeSince: number;
   readonly arrivals: Arrivals;
-  /** Like `instance.reach`, but aborted with `signal`. */
-  readonly reach: RunExternal;
+  /** Like `instance.runExternal`, but aborted with `signal`. */
+  readonly runExternal: RunExternal;
   /** Starts a task of this mount that the other mounts do not wait for. */
   readonly spawn: (task: (job: JobContext) => Promise<void>) => void;
-  /** How many more of them the mount's share allows. */
-  readonly spawnRoom: () => number;
+  /** How many more such tasks the mount's share allows. */
+  readonly spawnCapacity: () => number;
 };
 
 export function ownerOfMount(

@@ -18,12 +18,20 @@ import {
   unlessDeleted,
   unlessWidened,
 } from './lost-writes.ts';
-import { asInSnapshot, asLastReplaced, asLastStored, asLeft, type Carry, ifKnown } from './recovery.ts';
+import {
+  asInSnapshot,
+  asLastReplaced,
+  asLastStored,
+  asLastWritten,
+  ifKnown,
+  type RecoverKey,
+} from './recovery.ts';
 
+/** What a family of keys holds. The class decides its default rules for put-back and recovery. */
 export type KeyClass =
-  /** What clients store, such as a secret. It gives nobody access. */
+  /** Data that clients store, such as a secret. It grants no access. */
   | 'data'
-  /** Configuration. One that embeds a credential needs a `carry` that keeps the later credential. */
+  /** Configuration. If it embeds a credential, it needs a `carry` rule that keeps the later credential. */
   | 'setting'
   /** Says who may do what: a role, a policy, a group. */
   | 'grant'
@@ -33,34 +41,37 @@ export type KeyClass =
   | 'key-material'
   /** Records that a credential was revoked or spent. */
   | 'revocation'
-  /** Follows from other entries: an index, a counter, a salt. */
+  /** Derived from other entries: an index, a counter, a salt. */
   | 'index'
   /** Ends with a lease, a login or a job, and is never recovered. */
   | 'ephemeral'
   /** State of the cluster itself, such as the keyring or the mount table. Recovery neither compares nor copies it. */
   | 'cluster';
 
-/** An API path below the mount. A trailing slash stands for the name, which is what follows the family's prefix in the key. */
+/**
+ * An API path relative to the mount. After a trailing slash the name is appended, which is the rest of the key after the family's
+ * prefix.
+ */
 type Path = string | ((name: string) => string);
 
-/** The put-back rule follows from the class. */
+/** The options of a put-back rule that is derived from the class. */
 type DerivedRule = Pick<PutBack, 'withMount'> & {
   readonly path: Path;
   /** Finds the access that a lost write took away. `none` is for entries that govern no access. */
   readonly restrictions?: Restrictions | 'none';
-  /** What operators call the thing at that path. */
+  /** What operators call the item at that path. */
   readonly kind?: string;
-  /** Why a lost write is not put back, and what the operator does instead. Empty for entries that return with another write. */
+  /** Why a lost write is not put back, and what the operator does instead. Empty for entries that are put back with another write. */
   readonly staysLost?: string;
 };
 
-/** A special merge. `kernel` is for built-in mounts, whose merges need the running node (put-back/rules.ts). */
+/** Custom put-back rules. `kernel` is for built-in mounts, whose rules need the running node (put-back/rules.ts). */
 type SpecialRule = { readonly putBack: readonly LostRule[] | 'kernel' };
 
 type Material = {
   /** The API path by which operators know the key. */
   readonly keyPath: Path;
-  /** Where only some of the family are key material, and the mount's own storage says which. */
+  /** Whether this entry is key material, for a family in which only some are. The mount's own storage decides. */
   readonly isKey?: (view: ReadTx, name: string) => Promise<boolean>;
   /** Endpoints whose `read` loads the key only to show its settings or its public half. They never wait for a secondary. */
   readonly describedAt?: readonly string[];
@@ -69,18 +80,18 @@ type Material = {
 type Keys = {
   /** One key, or with a trailing slash all keys below it. */
   readonly keys: string;
-  /** Narrows the family to the names that match. The first row that fits a key counts. */
+  /** Narrows the family to the names that match. The first row that matches a key applies. */
   readonly names?: RegExp;
   /** In a shared mount, each cluster of a performance replication set has its own entries (mounts/layout.ts). */
   readonly isLocal?: true;
 };
 
-/** A row as a backend writes it. */
+/** A row of the table, as a backend declares it. */
 export type KeyRow = Keys &
   (({ readonly class: 'key-material' } & Material) | { readonly class: Exclude<KeyClass, 'key-material'> }) &
   (DerivedRule | SpecialRule) & {
-    /** Replaces the default of the class in a recovery. `omit` is for entries that are rebuilt from others. */
-    readonly carry?: Carry | 'omit';
+    /** The recovery rule, in place of the default of the class. `omit` is for entries that are rebuilt from others. */
+    readonly carry?: RecoverKey | 'omit';
     /** Some writes to it revoke or spend a credential, although its class is not `revocation`. */
     readonly revokes?: true;
   };
@@ -90,11 +101,11 @@ export type KeyFamily = Keys &
   SpecialRule & {
     readonly class: KeyClass;
     readonly material: Material | undefined;
-    /** Stores what a recovered mount has for a key. Undefined when it lacks these keys. */
-    readonly carry: Carry | undefined;
-    /** `carry` needs the writes that followed the snapshot. */
-    readonly isFollowed: boolean;
-    /** It also needs the writes that a failover or a restore has stranded. */
+    /** The recovery rule, which writes a key into the recovered mount. Undefined if these keys are not recovered. */
+    readonly carry: RecoverKey | undefined;
+    /** The recovery rule needs the writes that followed the snapshot. */
+    readonly needsLaterWrites: boolean;
+    /** The recovery rule also needs the writes that a failover or a restore has stranded. */
     readonly revokes: boolean;
   };
 
@@ -102,14 +113,14 @@ export type KeyTable = {
   readonly families: readonly KeyFamily[];
   /** Undefined when all keys are shared. */
   readonly localPaths: readonly string[] | undefined;
-  /** The families of that class. The keys that a request reads are checked against them. */
+  /** The families of class `key-material`. The keys that a request reads are checked against them. */
   readonly keyMaterial: readonly KeyFamily[];
 };
 
 type Defaults = {
-  /** Absent: a lost write is not put back by itself. */
+  /** If absent, a lost write is not put back by itself. */
   readonly putBack?: Pick<PutBack, 'kind' | 'withMount' | 'restrictions'>;
-  readonly carry: Carry | 'omit';
+  readonly carry: RecoverKey | 'omit';
 };
 
 const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
@@ -118,9 +129,9 @@ const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
   grant: { putBack: { kind: 'role', restrictions: unlessWidened }, carry: asInSnapshot },
   credential: {
     putBack: { kind: 'credential', withMount: true, restrictions: ifPresent },
-    carry: ifKnown(asLeft),
+    carry: ifKnown(asLastWritten),
   },
-  // Copying a lost key could overwrite one that is in use, so only a special merge puts it back.
+  // Copying a lost key could overwrite one that is in use, so only a custom rule puts it back.
   'key-material': { carry: asLastReplaced },
   revocation: {
     putBack: { kind: 'revocation', withMount: true, restrictions: unlessDeleted },
@@ -146,13 +157,16 @@ export function familyOf(table: KeyTable | undefined, key: string): KeyFamily | 
   return table?.families.find((family) => includes(family, key));
 }
 
-/** Refusal 400 for an undeclared key, which might be a credential that was revoked since. Its name may be secret, so only its folder is shown. */
+/**
+ * Like `familyOf`, but throws Refusal 400 for an undeclared key, which might be a credential that was revoked since. Its name may
+ * be secret, so only its folder is shown.
+ */
 export function familyToRecover(table: KeyTable | undefined, key: string): KeyFamily {
   const family = familyOf(table, key);
   if (family !== undefined) return family;
-  const place = key.slice(0, key.lastIndexOf('/') + 1) || key;
+  const folder = key.slice(0, key.lastIndexOf('/') + 1) || key;
   throw badRequest(
-    `the snapshot has a storage entry at "${place}" that this version does not know: upgrade if a newer version wrote it, or else recover single items`,
+    `the snapshot has a storage entry at "${folder}" that this version does not know: upgrade if a newer version wrote it, or else recover single items`,
   );
 }
 
@@ -162,7 +176,7 @@ export function keyMaterialPath({ keyMaterial }: KeyTable, key: string): string 
   return family?.material && pathFor(family.material.keyPath, key.slice(family.keys.length));
 }
 
-/** For a key that has a `keyMaterialPath`. `view` is the storage of its mount. */
+/** Whether a key that has a `keyMaterialPath` really holds key material. `view` is the storage of its mount. */
 export async function isKeyInMount({ keyMaterial }: KeyTable, view: ReadTx, key: string): Promise<boolean> {
   const family = keyMaterial.find((one) => includes(one, key));
   return family?.material?.isKey?.(view, key.slice(family.keys.length)) ?? true;
@@ -188,7 +202,7 @@ function withDefaults(row: KeyRow): KeyFamily {
     material: row.class === 'key-material' ? row : undefined,
     putBack: 'putBack' in row ? row.putBack : [derivedRule(row)],
     carry: carry === 'omit' ? undefined : carry,
-    isFollowed: carry !== 'omit' && carry !== asInSnapshot,
+    needsLaterWrites: carry !== 'omit' && carry !== asInSnapshot,
     revokes: row.revokes ?? row.class === 'revocation',
   };
 }

@@ -3,9 +3,12 @@ import { isFirstLevel } from '@holdfast/api/api-level';
 import type { Context } from './context.ts';
 import type { Json } from './request.ts';
 
-export type Leveled = Pick<Context, 'apiLevel'>;
+export type ApiLevelContext = Pick<Context, 'apiLevel'>;
 
-/** `isInUse`: the item has a setting that 0.3.0 lacked. It then shows all of `fields`, or a client that writes it back would drop the setting. */
-export function laterFields({ apiLevel }: Leveled, fields: Json, isInUse = false): Json {
+/**
+ * Returns `fields`, or none on a pinned server. `isInUse` means that the item has a setting that 0.3.0 lacked. All of `fields`
+ * are then shown, or a client that writes the item back would drop the setting.
+ */
+export function laterFields({ apiLevel }: ApiLevelContext, fields: Json, isInUse = false): Json {
   return isInUse || apiLevel === undefined || !isFirstLevel(apiLevel) ? fields : {};
 }

@@ -1,6 +1,6 @@
 /**
- * What a type of mount says about writes that a failover lost. Each of its storage keys has one rule, which gives the API
- * path and either a way back or the reason why there is none.
+ * The put-back rules of a backend, for writes that a failover lost. Each of its storage keys has one rule, which gives the API
+ * path, and either a plan to put the write back or the reason why it stays lost.
  */
 
 import { type Bytes, sameValue } from '../../base/bytes.ts';
@@ -11,24 +11,24 @@ import { roleOnlyWidens } from '../policy/widening.ts';
 import type { Context } from './context.ts';
 import type { Fork } from './ended.ts';
 
-/** Rows as the former primary left them, by key below the mount; undefined for a deleted one. */
+/** Rows as the former primary left them, by key relative to the mount; undefined for a deleted one. */
 export type LostRows = ReadonlyMap<string, Bytes | undefined>;
 
-/** A mount on the serving cluster, and what is known of one lost write to it. */
-export type Mending = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
-  /** The rows in question are here as they were before the lost writes. */
+/** The context of a put-back rule: a mount on the serving cluster, and what is known about one lost write to it. */
+export type PutBackContext = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
+  /** This cluster has not changed the affected rows: they are as before the lost writes. */
   readonly untouched: boolean;
-  /** Those of them that are not. */
+  /** The keys of the affected rows that this cluster has changed. */
   readonly touched: ReadonlySet<string>;
-  /** None of them existed before the lost writes. */
+  /** None of the affected rows existed before the lost writes. */
   readonly isNew: boolean;
   /** An operator has put this write back before. */
   readonly wasPutBack: boolean;
-  /** The small rows of the write as their first lost change left them. Counters need that. */
-  readonly firsts: LostRows;
+  /** The small rows of the write, as their first lost change left them. Counters need that. */
+  readonly firstVersions: LostRows;
   /** The lost rows of the mount that its rules name in `needs`. */
   readonly related: RelatedRows;
-  /** Absent when it is unknown. */
+  /** Where the stranded set diverged from this cluster. Absent if that is unknown. */
   readonly fork?: Fork | undefined;
 };
 
@@ -37,110 +37,122 @@ export class RelatedRows extends Map<string, Bytes | undefined> {
   readonly memory: Memory = new Memory();
 }
 
+/** What putting back one lost write would do, and whether it conflicts with this cluster's state. */
 export type PutBackPlan = {
   readonly action: 'write' | 'delete' | 'undelete' | 'destroy';
   readonly state: 'ready' | 'conflict' | 'same';
-  /** What people call the thing, where its path has only an id. */
+  /** A display name, where the path has only an ID. */
   readonly name?: string | undefined;
   /** Why it is a conflict, when there is more to say than that this cluster has changed the rows. */
   readonly danger?: string;
-  /** Keys beside those of the lost rows whose state `apply` replaces. */
+  /** Further keys that `apply` overwrites, besides those of the lost rows. */
   readonly replaces?: readonly string[];
   /** Other paths below the mount at which a client deletes it, or a part of it. */
   readonly deletedAt?: readonly string[];
-  /** Tells subscribers that it has ended. Put-back calls it whatever the state. */
+  /** Notifies subscribers that the item was revoked or deleted. Put-back calls it in every state. */
   readonly announce?: () => Promise<void>;
   /** For a change of the mount table: the mount that it changes, as this cluster has it. */
   readonly mount?: Context['mount'];
-  /** A first step: the next plan has the rest. */
+  /** The plan is only a first step, and the next plan has the rest. */
   readonly isPartial?: boolean;
-  /** Writes into the transaction that the plan was made in. Refusal when a conflict must not be overwritten. */
+  /** Writes into the transaction in which the plan was created. Throws Refusal if a conflict must not be overwritten. */
   readonly apply: () => Promise<void> | void;
 };
 
-/** Access that a lost write took away, or may have, and that this cluster still grants. `revived` lists it. */
+/** Access that a lost write took away, or may have, and that this cluster still grants. The `revived` command lists it. */
 export type Restriction = {
-  /** Absent: the kind of the rule. */
+  /** The default is the kind of the rule. */
   readonly kind?: string;
   readonly name?: string;
-  /** Applies only this part of the write, and keeps what this cluster has changed. Absent: the whole plan. */
+  /** Applies only this part of the write, and keeps this cluster's changes. The default is the whole plan. */
   readonly apply?: () => Promise<void> | void;
-  /** `apply` is right whatever this cluster has changed, so it needs no decision of the operator. */
+  /** `apply` is correct whatever this cluster has changed, so the operator need not decide. */
   readonly isCertain?: boolean;
-  /** Why it needs one, in place of the reason of the plan. */
+  /** Why the operator must decide, in place of the reason of the plan. */
   readonly danger?: string;
 };
 
+/** Finds the access that a lost write took away. */
 export type Restrictions = (
-  at: Mending,
+  at: PutBackContext,
   rows: LostRows,
   plan: PutBackPlan,
 ) => Promise<readonly Restriction[]>;
 
-type Named = {
-  /** What operators call the thing at a path: "secret", "key". */
+type RuleBase = {
+  /** What operators call the item at a path: "secret", "key". */
   readonly kind: string;
   /** Prefixes of other rows of the mount that the rule reads in `related`. */
   readonly needs?: readonly string[];
 };
 
 /**
- * Paths count from the mount, or from the root of the API when they begin with a slash. `value` opens what was written, which
- * only the paths of rows that stay lost may depend on.
+ * Maps a storage key to an API path, relative to the mount, or to the root of the API if it begins with a slash. `value` decrypts
+ * what was written; only the paths of rows that stay lost may depend on it.
  */
-type PathOf = (key: string, mount: Mending['mount'], value: () => Bytes | undefined) => string | undefined;
+type PathOf = (
+  key: string,
+  mount: PutBackContext['mount'],
+  value: () => Bytes | undefined,
+) => string | undefined;
 
-export type PutBack = Named & {
-  /** The path that a key belongs to; undefined for a key of another rule. Keys of one path make one write. */
+/** The rule for rows that can be put back. */
+export type PutBack = RuleBase & {
+  /** The path that a key belongs to; undefined for a key of another rule. Keys with the same path form one write. */
   readonly pathOf: PathOf;
-  /** The API path, where the key lacks it and `pathOf` only tells the writes apart. Several writes may share one. */
-  readonly locate?: (at: Mending, rows: LostRows) => Promise<string>;
-  /** Undefined when the rows hold nothing to put back. */
-  readonly plan: (at: Mending, rows: LostRows) => Promise<PutBackPlan | undefined>;
+  /**
+   * Returns the API path, where the key does not give it and `pathOf` only distinguishes the writes. Several writes may share a
+   * path.
+   */
+  readonly locate?: (at: PutBackContext, rows: LostRows) => Promise<string>;
+  /** Plans the put-back. Returns undefined if the rows hold nothing to put back. */
+  readonly plan: (at: PutBackContext, rows: LostRows) => Promise<PutBackPlan | undefined>;
   /** The reason that operators get when there is no plan. */
   readonly otherwise?: string;
-  /** Absent for what governs no access. Asked only while this cluster lacks the write. */
+  /** Absent for rows that govern no access. It is called only while this cluster lacks the write. */
   readonly restrictions?: Restrictions;
-  /** A lost mount never comes back without these rows. */
+  /** These rows are always put back together with a lost mount. */
   readonly withMount?: boolean;
 };
 
-/** Many things in one entry, such as the audit devices. Each changed item is a write of its own. */
-export type Collection<T = unknown> = Named & {
-  /** Of the whole. */
+/** The rule for an entry that holds many items, such as the audit devices. Each changed item is a write of its own. */
+export type Collection<T = unknown> = RuleBase & {
+  /** The API path of the whole collection. */
   readonly path: string;
   /** Names the collection that a key holds all or a part of; undefined for a key of another rule. */
   collectionOf(key: string): string | undefined;
-  /** By id. */
+  /** Parses a stored entry into its items, by ID. */
   items(stored: Bytes | undefined, key: string): ReadonlyMap<string, T>;
-  find(at: Pick<Mending, 'tx' | 'view'>, id: string): Promise<T | undefined>;
-  /** What tells two states of an item apart. Absent: all of it. */
+  find(at: Pick<PutBackContext, 'tx' | 'view'>, id: string): Promise<T | undefined>;
+  /** The part of an item that is compared to detect a change. The default is all of it. */
   compared?(item: T): unknown;
-  /** Undefined for a change that another collection covers. */
+  /** The API path of a changed item. Undefined for a change that another collection covers. */
   itemPath(id: string, lost: T | undefined, before: T | undefined): string | undefined;
   /**
-   * A set has only the hash of the entry from before its first change. When this cluster has changed the entry too, an item
-   * that differs may be the work of either side: false rules out the former primary. `keys` are those of that first change.
+   * Whether the former primary may have made this change. A stranded set has only the hash of the entry from before its first
+   * change, so if this cluster has changed the entry too, either side may have caused a difference. `keys` are those of that
+   * first change.
    */
   mayBeLost?(difference: ItemChange<T> & { readonly isLast: boolean }, keys: readonly string[]): boolean;
-  change(at: Mending, item: ItemChange<T>): Promise<ItemPlan | undefined> | ItemPlan | undefined;
+  change(at: PutBackContext, item: ItemChange<T>): Promise<ItemPlan | undefined> | ItemPlan | undefined;
   restricts?(item: ItemChange<T>): boolean;
 };
 
+/** An item of a collection as the former primary left it (`lost`), and as this cluster has it (`here`). */
 export type ItemChange<T> = {
   readonly id: string;
   readonly lost: T | undefined;
   readonly here: T | undefined;
 };
 
-/** With a `danger` it is a conflict, also for an untouched item. */
+/** The plan for one item. With a `danger` it is a conflict, even for an untouched item. */
 export type ItemPlan = Pick<PutBackPlan, 'apply'> & Partial<PutBackPlan>;
 
-/** Rows that are not put back. */
+/** The rule for rows that are not put back. */
 export type StaysLost = {
   readonly kind: string;
   readonly pathOf: PathOf;
-  /** Why, and what the operator does instead. Empty for rows that follow from other writes. */
+  /** Why, and what the operator does instead. Empty for rows that are derived from other writes. */
   readonly reason: string;
 };
 
@@ -148,26 +160,27 @@ export type LostRule = PutBack | Collection | StaysLost;
 
 export type RevivedCredential = {
   readonly kind: string;
-  /** Never the credential itself. */
+  /** A display name, never the credential itself. */
   readonly name: string;
-  /** Where it was issued; the mount when absent. */
+  /** The path at which it was issued. The default is the mount. */
   readonly path?: string;
   readonly revoke: () => unknown;
 };
 
-/** The credential that works here, although the former primary ended it by leaving `lost` at `key`. */
+/** Returns the credential that still works on this cluster, although the former primary revoked it by writing `lost` at `key`. */
 export type FindRevived = (
-  at: Mending,
+  at: PutBackContext,
   key: string,
   lost: Bytes | undefined,
 ) => Promise<RevivedCredential | undefined>;
 
+/** The kind of rows that are internal to a backend. */
 export const BOOKKEEPING = 'bookkeeping';
 export const DESTROYS_KEY = 'it deletes what this cluster may have signed with since the failover';
 
-/** The plan for rows that mean the same on either cluster. */
+/** Plans a plain copy, for rows that mean the same on either cluster. */
 export async function copyRows(
-  { view, untouched }: Pick<Mending, 'view' | 'untouched'>,
+  { view, untouched }: Pick<PutBackContext, 'view' | 'untouched'>,
   rows: LostRows,
 ): Promise<PutBackPlan> {
   return {
@@ -182,7 +195,7 @@ export async function copyRows(
   };
 }
 
-/** For things that are one row each, `<stored><name>`, and that clients write at `<path><name>`. */
+/** The rule for items that are one row each, `<stored><name>`, and that clients write at `<path><name>`. */
 export function namedRows(kind: string, stored: string, path: string): PutBack {
   return {
     kind,
@@ -191,12 +204,12 @@ export function namedRows(kind: string, stored: string, path: string): PutBack {
   };
 }
 
-/** The same for things that grant access, such as roles. */
+/** Like `namedRows`, for items that grant access, such as roles. */
 export function grantingRows(kind: string, stored: string, path: string): PutBack {
   return { ...namedRows(kind, stored, path), restrictions: unlessWidened };
 }
 
-/** One row of settings. */
+/** The rule for a single row of settings. */
 export function settingRow(stored: string, path: string, restrictions?: Restrictions): PutBack {
   return {
     kind: 'config',
@@ -207,23 +220,26 @@ export function settingRow(stored: string, path: string, restrictions?: Restrict
   };
 }
 
-/** For settings of which every change may restrict, a first write and a deletion too. */
-export const always: Restrictions = async () => [{}];
+/** Counts every change as a restriction, including a creation and a deletion. */
+export const alwaysRestricts: Restrictions = async () => [{}];
 
-/** For what grants: every change of an existing one may narrow it, and a new one takes nothing away. */
+/**
+ * Counts a change as a restriction if the row exists on this cluster. It is for grants: any change may narrow one, but a new one
+ * takes nothing away.
+ */
 export const ifPresent: Restrictions = async ({ view }, rows) => {
   for (const key of rows.keys()) if ((await view.get(key)) !== undefined) return [{}];
   return [];
 };
 
-/** The same for one JSON document, without a change that only grants more: "revived -revoke" must not grant. */
+/** Like `ifPresent` for one JSON document, but ignores a change that only grants more: "revived -revoke" must not grant. */
 export const unlessWidened: Restrictions = async ({ tx, view }, rows) => {
   const [key, lost] = onlyRow(rows);
   const here = await getJson<unknown>(view, key);
   return here === undefined || (lost && (await roleOnlyWidens(tx, here, parseJsonEntry(lost)))) ? [] : [{}];
 };
 
-/** For what forbids: a new one restricts too, and a deletion does not. */
+/** Counts every write but a deletion as a restriction. It is for rows that forbid something. */
 export const unlessDeleted: Restrictions = async (_at, _rows, { action }) => (action === 'write' ? [{}] : []);
 
 /** The key and the value of a write that has one row. */
@@ -233,8 +249,8 @@ export function onlyRow(rows: LostRows): readonly [key: string, value: Bytes | u
 }
 
 /**
- * The uses that a counted credential has left when those spent on both clusters count: 0 or less when it is used up. Each
- * lost change spent one, so the first tells how many there were at the failover.
+ * The remaining uses of a counted credential, after the uses on both clusters: 0 or less if it is used up. Each lost change spent
+ * one use, so the first shows how many there were at the failover.
  */
 export function usesLeft(here: number, first: number, last: number): number {
   return here - (first + 1 - last);

@@ -2,11 +2,11 @@
 import type { Store } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 
-/** Paths count from the mount. */
+/** An event of a mount. Paths are relative to the mount. */
 export type MountEvent = {
-  /** `kv-v2/data-write`: its last segment is the operation. */
+  /** The event type, such as `kv-v2/data-write`. Its last segment is the operation. */
   readonly type: string;
-  /** Of the request that does this. */
+  /** The path of the request that causes such an event. */
   readonly path: string;
   /** Where the changed data is read. */
   readonly dataPath?: string;
@@ -14,11 +14,11 @@ export type MountEvent = {
   readonly details?: Readonly<Record<string, string>>;
 };
 
-/** Keys count from the mount's storage. */
+/** One committed write. Keys are relative to the mount's storage. */
 export type CommittedWrite = {
   readonly key: string;
   readonly change: 'create' | 'update' | 'delete';
-  /** The new value, as a frozen JSON document. Not for a deletion. */
+  /** Returns the new value, as a frozen JSON document. Do not call it for a deletion. */
   document<T>(): T;
   /** Whether the same commit writes or deletes another key. */
   comesWith(key: string): boolean;
@@ -29,22 +29,28 @@ export type CatchUpKind = 'latest' | 'versions';
 
 /** The secrets of one mount, for catch-up events. */
 export type CacheableSecrets = {
-  /** What stands before a secret's name in its data path. */
+  /** The prefix of a secret's name in its data path. */
   readonly folder: string;
   /** Storage prefixes with one key for each name. */
   readonly areas: readonly string[];
-  /** It makes a cache read the secret again. */
+  /** Returns an event that makes a cache read the secret again. */
   eventOf(name: string, kind: CatchUpKind): Promise<MountEvent>;
 };
 
 export type EventSource = {
-  /** Including those of `MountInstance.notify`. */
+  /** All event types of the backend, including those of `MountInstance.notify`. */
   readonly types: readonly string[];
-  /** Called after the commit, whichever handler, job, thread or performance primary has written. */
+  /**
+   * Returns the events of a write. It is called after the commit, whichever handler, job, thread or performance primary has
+   * written.
+   */
   eventsOf(write: CommittedWrite, mount: MountEntry): readonly MountEvent[];
-  /** Only for subscribers that cache versions by number: the versions that the write has ended or may have replaced. */
+  /**
+   * Returns events for the versions that the write has deleted or may have replaced. Only subscribers that cache versions by
+   * number get them.
+   */
   versionEventsOf?(write: CommittedWrite, now: number): readonly MountEvent[];
-  /** `read` sees the mount's storage. */
+  /** Describes the mount's secrets for catch-up events. `read` sees the mount's storage. */
   secretsOf?(mount: MountEntry, read: Store['read']): CacheableSecrets;
 };
 
@@ -53,7 +59,10 @@ export type EventFamily<Operation extends string> = {
   event(operation: Operation, name?: string, details?: Readonly<Record<string, string>>): MountEvent;
 };
 
-/** `paths` has the `path` of each operation, and its `data_path` if it has one. `*` stands for the name of the item. */
+/**
+ * Declares the events `<family>/<operation>`. `paths` has the `path` of each operation, and its `data_path` if it has one. `*` is
+ * replaced by the name of the item.
+ */
 export function eventFamily<Operation extends string>(
   family: string,
   paths: Readonly<Record<Operation, readonly [string, string?]>>,
@@ -73,7 +82,10 @@ export function eventFamily<Operation extends string>(
   };
 }
 
-/** For keys that have one entry each below the storage prefix `prefix`, so that a rotation is a write. `path` is as in `eventFamily`. */
+/**
+ * The event source for keys that have one entry each below the storage prefix `prefix`, so that a rotation is a write. `path` is
+ * as in `eventFamily`.
+ */
 export function keyEvents(family: string, prefix: string, path: string): EventSource {
   const { types, event } = eventFamily(family, { 'key-write': [path, path], 'key-delete': [path, path] });
   return {

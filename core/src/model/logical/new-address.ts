@@ -1,6 +1,7 @@
 /**
- * A write that changes an address keeps the stored secret, which its author may not know and cannot read. That is allowed, as in
- * Vault, but never silent: the response and the server's log name the address.
+ * Warns when a stored secret is sent to a new address. A write that changes an address keeps the stored secret, which its author
+ * may not know and cannot read. That is allowed, as in Vault, but never silent: the response and the server's log name the
+ * address.
  */
 import type { Env } from '../../base/env.ts';
 import { redactedUrl } from '../../base/outside.ts';
@@ -9,7 +10,7 @@ import type { Context } from './context.ts';
 
 export type Destination = {
   readonly address: string;
-  /** In place of an address that may hold credentials. */
+  /** What to display in place of an address that may hold credentials. */
   readonly shown?: string;
   /** `optional` includes no TLS at all. */
   readonly tls: 'optional' | 'unverified' | 'verified';
@@ -18,13 +19,16 @@ export type Destination = {
 };
 
 export type AddressChange = {
-  /** What the write has not replaced, such as "the stored bindpass". */
+  /** The secrets that the write has not replaced, such as "the stored bindpass". */
   readonly secrets: readonly (string | false)[];
   readonly before: readonly Destination[];
   readonly after: readonly Destination[];
 };
 
-/** A known address counts as new when it loses TLS or its verification, or is verified against other CAs or another name. */
+/**
+ * Returns the warning for a change, if it needs one. A known address counts as new when it loses TLS or its verification, or is
+ * verified against other CAs or another name.
+ */
 export function newAddressWarnings({ secrets, before, after }: AddressChange): readonly string[] {
   const kept = secrets.filter(Boolean).join(' and ');
   const added = after.flatMap((destination) => {
@@ -42,7 +46,10 @@ export function newAddressWarnings({ secrets, before, after }: AddressChange): r
   return [`This write makes the server use ${kept} at a new address: ${[...new Set(added)].join(', ')}.`];
 }
 
-/** Of HTTP endpoints, where https is the default. An empty one stands for the service's own, and is left out. */
+/**
+ * The destinations of HTTP endpoints, where https is the default. An empty URL means the service's default endpoint, and is
+ * omitted.
+ */
 export function httpDestinations(urls: readonly string[], ca = ''): readonly Destination[] {
   return urls.filter(Boolean).map((url) => ({
     shown: redactedUrl(url.trim()),
@@ -52,7 +59,7 @@ export function httpDestinations(urls: readonly string[], ca = ''): readonly Des
   }));
 }
 
-/** For a write that only stores the address. */
+/** Returns the warnings of a write that only stores the address, and logs them after the commit. */
 export function announceAddress(
   { env, view, request }: Pick<Context, 'env' | 'view' | 'request'>,
   change: AddressChange,
@@ -62,7 +69,10 @@ export function announceAddress(
   return warnings;
 }
 
-/** For a write to `path` that tries the address first. The secret has gone there also when `attempt` fails. */
+/**
+ * Logs the warnings and runs `attempt`, for a write to `path` that tests the address first. The secret has been sent even if
+ * `attempt` fails.
+ */
 export async function tryAddress<T>(
   env: Pick<Env, 'log'>,
   path: string,

@@ -1,6 +1,6 @@
 /**
- * OpenAPI 3.0 (https://spec.openapis.org/oas/v3.0.3) made from the declarations. Extensions `x-vault-*` are those
- * that Vault's own document has, which code generators for Vault read.
+ * Generates OpenAPI 3.0 (https://spec.openapis.org/oas/v3.0.3) from the declarations. Extensions `x-vault-*` are those that
+ * Vault's own document has, which code generators for Vault read.
  */
 import type { Endpoint, Field, FieldType, OperationDeclaration, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
@@ -13,14 +13,14 @@ export type DocumentedMount = {
   readonly prefix: string;
   /** Vault's tag: `system`, `secrets`, `auth`, `identity`. */
   readonly tag: string;
-  /** Name of the parameter that stands for the mount's path, when it is not to be shown itself. */
+  /** The name of the parameter that replaces the mount's path, if the path itself is not shown. */
   readonly parameter: string | undefined;
   readonly endpoints: readonly Endpoint[];
-  /** A plugin's own OpenAPI document, with paths from the mount. Its shape is unchecked. */
+  /** A plugin's own OpenAPI document, with paths relative to the mount. Its shape is unchecked. */
   readonly document?: Json | undefined;
 };
 
-/** A mount with the words that its names begin with. */
+/** A mount with the words that prefix its operation IDs and schema names. */
 type NamedMount = DocumentedMount & { readonly words: readonly string[] };
 
 type Schema = Json;
@@ -36,15 +36,15 @@ const SCHEMA: { readonly [type in FieldType]: Schema } = {
   any: {},
 };
 
-/** In the type that the schema names: a duration may be declared as a number of seconds. */
-export function shownDefault({ type, default: value }: Field): Field['default'] {
+/** A field's default in the type of its schema: a duration may be declared as a number of seconds. */
+export function documentedDefault({ type, default: value }: Field): Field['default'] {
   return type === 'duration' && typeof value === 'number' ? `${value}s` : value;
 }
 
 function schemaOf(field: Field): Schema {
   return {
     ...SCHEMA[field.type],
-    ...(field.default !== undefined && { default: shownDefault(field) }),
+    ...(field.default !== undefined && { default: documentedDefault(field) }),
     ...(field.deprecated && { deprecated: true }),
     ...(field.sensitive && { 'x-vault-displayAttrs': { sensitive: true } }),
   };
@@ -80,7 +80,7 @@ const VERB: { readonly [operation in OperationName]: string } = {
 /** Paging parameters (api/src/endpoints/paging.ts). */
 const LIST_ONLY: ReadonlySet<string> = new Set(['after', 'limit', 'scan']);
 
-/** Paths of two mounts may have the same words (`team/kv/`, `team-kv/`); names must be of one only. */
+/** Gives each mount a unique name prefix. The paths of two mounts may have the same words (`team/kv/`, `team-kv/`). */
 function named(mounts: readonly DocumentedMount[]): readonly NamedMount[] {
   const taken = new Set<string>();
   return mounts.map((mount) => {
@@ -111,8 +111,8 @@ function operation(
   name: OperationName,
   declaration: OperationDeclaration,
 ): Json {
-  const asks = name === 'read' || name === 'list' ? Object.entries(endpoint.fields) : [];
-  const query = asks
+  const candidates = name === 'read' || name === 'list' ? Object.entries(endpoint.fields) : [];
+  const query = candidates
     .filter(([field, declared]) => declared.in === 'query' && LIST_ONLY.has(field) === (name === 'list'))
     .map(([field, declared]) => parameter(field, declared, 'query'));
   const list = { name: 'list', in: 'query', description: 'Must be "true".', required: true };
@@ -135,7 +135,7 @@ function operation(
   };
 }
 
-/** The item of a path, or of the same path as a folder, where only LIST answers. */
+/** The path item of an endpoint. With `folder` it is that of the path with a trailing slash, which has only LIST. */
 function pathItem(mount: NamedMount, endpoint: Endpoint, folder: boolean): Json {
   const { list, ...others } = endpoint.operations;
   const operations = folder ? { list } : others;
@@ -199,25 +199,25 @@ function mountParameter(name: string): Json {
   return parameter(name, { type: 'string', description: 'Path that the backend was mounted at' }, 'path');
 }
 
-/** A template as OpenAPI writes it: greedy parameters look like the others. */
-function shownPath(mount: DocumentedMount, endpoint: Pick<Endpoint, 'path'>): string {
+/** A path template as OpenAPI writes it: greedy parameters look like the others. */
+function documentedPath(mount: DocumentedMount, endpoint: Pick<Endpoint, 'path'>): string {
   const table = mount.prefix.startsWith('auth/') ? 'auth/' : '';
   const prefix = mount.parameter === undefined ? mount.prefix : `${table}{${mount.parameter}}/`;
   return `/${prefix}${endpoint.path.replaceAll('...}', '}')}`;
 }
 
-/** The document of the given mounts. `version` is the API level it claims. */
+/** Generates the document for the given mounts. `version` is the API level that it reports. */
 export function openApiDocument(mounts: readonly DocumentedMount[], version: string): Json {
   return runSync(openApiSteps(mounts, version));
 }
 
-/** The same for many mounts. */
+/** Like `openApiDocument`, but in steps, for many mounts. */
 export function* openApiSteps(mounts: readonly DocumentedMount[], version: string): Steps<Json> {
   const paths: Record<string, Json> = {};
   const schemas: Record<string, unknown> = {};
   for (const mount of named(mounts)) {
     for (const [path, item] of Object.entries(fieldsOf(mount.document?.['paths']))) {
-      paths[shownPath(mount, { path: path.replace(/^\//, '') })] = pluginPathItem(mount, fieldsOf(item));
+      paths[documentedPath(mount, { path: path.replace(/^\//, '') })] = pluginPathItem(mount, fieldsOf(item));
       yield;
     }
     for (const [name, schema] of Object.entries(
@@ -225,7 +225,7 @@ export function* openApiSteps(mounts: readonly DocumentedMount[], version: strin
     ))
       schemas[name] ??= schema;
     for (const endpoint of mount.endpoints) {
-      const path = shownPath(mount, endpoint);
+      const path = documentedPath(mount, endpoint);
       const { list, ...others } = endpoint.operations;
       if (Object.keys(others).length > 0) paths[path] = pathItem(mount, endpoint, false);
       // LIST is a GET of the folder, as Vault documents it: OpenAPI knows no LIST method.

@@ -1,19 +1,23 @@
 /**
- * Secrets that take rotated passwords out of the reach of an old root key, which opens the seed of their mount. Each derives from a
- * rotated root key, so all clusters of a set arrive at the same ones, and a restore of older data brings none back.
+ * Salts that protect rotated passwords from an old root key, which can decrypt the seed of their mount. Each is derived from a
+ * rotated root key, so all clusters of a replication set compute the same ones, and a restore of older data brings no old one
+ * back.
  */
 
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 export const PASSWORD_SALTS_KEY = 'own/core/password-salts';
-/** An active salt that is too old for the other clusters to try by themselves: of a performance secondary, and of a primary. */
+/**
+ * Where an active salt is stored that is too old for the other clusters to try by themselves: the local key on a performance
+ * secondary, the shared one on a primary.
+ */
 export const LOCAL_SALT_KEY = 'local/core/password-salt';
 export const SHARED_SALT_KEY = 'shared/core/password-salt';
 
 export type PasswordSalts = {
-  /** Those that any cluster of the set may have used, newest first. */
+  /** The salts that any cluster of the replication set may have used, newest first. */
   readonly known: readonly string[];
-  /** For new passwords. Every secondary has its root key, and so finds them after a failover. */
+  /** The salt for new passwords. Every secondary has its root key, and so can derive them after a failover. */
   readonly active?: string | undefined;
 };
 

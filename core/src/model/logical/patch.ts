@@ -9,17 +9,17 @@ const EMPTY: { readonly [type in FieldType]: unknown } = {
   duration: 0,
   list: [],
   kvpairs: {},
-  // The handler merges these itself, and an empty object would change nothing. It asks `isReset`.
+  // The handler merges these types itself, and an empty object would change nothing. It calls `isReset`.
   map: undefined,
   any: undefined,
 };
 
-/** For a handler whose default is not in the declaration. */
+/** Whether a PATCH resets this field. For a handler whose default is not in the declaration. */
 export function isReset({ operation, body }: Pick<Request, 'operation' | 'body'>, name: string): boolean {
   return operation === 'patch' && Object.hasOwn(body, name) && body[name] === null;
 }
 
-/** As a request would give it. */
+/** The value of a field that is reset, in the form that a request would give. */
 export function resetValue(field: Field): unknown {
   return field.default ?? EMPTY[field.type];
 }

@@ -1,4 +1,4 @@
-/** What `vault path-help` and `?help=1` show: text for people and OpenAPI for programs. */
+/** What `vault path-help` and `?help=1` show: text for users and OpenAPI for programs. */
 import type { Endpoint, FieldType } from '@holdfast/api';
 import { type MountEntry, pathInNamespace } from '../mounts/mount.ts';
 import type { Route } from './context.ts';
@@ -17,7 +17,7 @@ const TYPE_NAMES: { readonly [type in FieldType]: string } = {
   any: 'any',
 };
 
-/** The template as the regular expression clients of path-help know. */
+/** Converts a path template to the regular expression that clients of path-help expect. */
 function pattern(path: string): string {
   const shown = path.replace(/\{(\w+)\.\.\.\}/g, '(?P<$1>.*)').replace(/\{(\w+)\}/g, '(?P<$1>[^/]+)');
   return `^${shown}$`;

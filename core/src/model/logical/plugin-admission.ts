@@ -1,6 +1,7 @@
 /**
- * Whoever configures a plugin can have it use the server's files and its pod or cloud identity. So the root namespace decides which
- * plugins a namespace gets. The check is made where one enters: what a namespace already has keeps working.
+ * Decides which plugins a namespace may use. A user who configures a plugin can make it use the server's files and its pod or
+ * cloud identity, so the root namespace decides. The check runs when a plugin is added: those that a namespace already has keep
+ * working.
  */
 import { badRequest } from '../../base/refusal.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -11,11 +12,14 @@ import type { Backend } from './backend.ts';
 import type { Context } from './context.ts';
 
 /** `mount` is the one that gets the plugins. */
-type Entering = Pick<Context, 'tx' | 'mount' | 'isGrantedByRoot' | 'sharesCredentials'>;
+type AdmissionContext = Pick<Context, 'tx' | 'mount' | 'isGrantedByRoot' | 'sharesCredentials'>;
 
-/** Refusal 400 for a tenant, wherever it logged in. A caller whom the root namespace has authorized gets warnings instead. */
+/**
+ * Checks plugins that are added to a mount in a namespace. Throws Refusal 400 for a tenant, wherever it logged in. A caller whom
+ * the root namespace has authorized gets warnings instead.
+ */
 export async function admitPlugins(
-  { tx, mount, isGrantedByRoot, sharesCredentials }: Entering,
+  { tx, mount, isGrantedByRoot, sharesCredentials }: AdmissionContext,
   plugins: Iterable<PluginId | undefined> | AsyncIterable<PluginId | undefined>,
 ): Promise<readonly string[]> {
   if (mount.namespace === undefined || sharesCredentials) return [];

@@ -1,4 +1,4 @@
-/** Random bytes, as `sys/tools/random` and the transit engine answer with them. */
+/** The random-bytes operation that `sys/tools/random` and the transit engine share. */
 import { toBase64, toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -6,10 +6,10 @@ import type { Response } from './request.ts';
 
 const BYTES_MAX = 128 * 1024;
 
-/** Where the bytes come from; here all are the same. */
+/** The entropy sources that Vault accepts. Here they are all the same. */
 const SOURCES: readonly string[] = ['', 'platform', 'seal', 'all'];
 
-/** A number that stands in a path. Refusal 400 in Go's words. */
+/** Parses a byte count from a path. Throws Refusal 400 with Go's message. */
 export function byteCount(text: string): number {
   if (!/^[+-]?\d+$/.test(text)) {
     throw badRequest(
@@ -39,7 +39,7 @@ export function randomBytes(env: Env, bytes: number, source: string, format: str
   };
 }
 
-/** A path names the source or the number. */
+/** Like `randomBytes`, for a path segment that is either the source or the byte count. */
 export function randomBytesBy(env: Env, sourceOrBytes: string, bytes: number, format: string): Response {
   return SOURCES.includes(sourceOrBytes)
     ? randomBytes(env, bytes, sourceOrBytes, format)

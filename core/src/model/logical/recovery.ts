@@ -1,6 +1,6 @@
 /**
- * What a type of mount says about recovery from a snapshot. A snapshot knows nothing of what was revoked, used up or rotated
- * after it, so the rules also get the later writes.
+ * The rules by which a backend's data is recovered from a snapshot. A snapshot knows nothing of what was revoked, used up or
+ * rotated after it, so the rules also get the later writes.
  */
 
 import type { LeftOut } from '@holdfast/api/recovery';
@@ -23,15 +23,15 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
-  type Mending,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   RelatedRows,
 } from './lost-writes.ts';
 import { type CredentialFields, REPLACEMENTS_UNKNOWN, withReplacements } from './replaced-credentials.ts';
 
-/** `index` is that of its WAL entry. Undefined deletes. */
+/** A write after the snapshot. `index` is that of its WAL entry. An undefined value is a deletion. */
 export type LaterWrite = { readonly index: number; readonly value: Bytes | undefined };
 
 /** The writes to a mount since the snapshot, oldest first, without the purge that follows a disable. */
@@ -39,19 +39,23 @@ export type Later = {
   /** False when a part of the WAL is gone. `writes` is empty then, and rules must assume the worst. */
   readonly isKnown: boolean;
   readonly writes: ReadonlyMap<string, readonly LaterWrite[]>;
-  /** Those to its copies in other namespaces, and stranded ones. A rule takes nothing but revocations from them. */
+  /** The writes to the mount's copies in other namespaces, and stranded writes. A rule takes only revocations from them. */
   readonly elsewhere: Later['writes'];
-  /** What the operator has to know about `elsewhere`. */
+  /** Notes for the operator about `elsewhere`. */
   readonly notes: readonly string[];
 };
 
-export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount' | 'caller' | 'sharesCredentials'> & {
-  /** The mount in the snapshot, whose view cannot write. */
+/** The context of a recovery rule: the live mount, its state in the snapshot, and the writes in between. */
+export type RecoveryContext = Pick<
+  Context,
+  'env' | 'tx' | 'view' | 'mount' | 'caller' | 'sharesCredentials'
+> & {
+  /** The mount in the snapshot, with a read-only view. */
   readonly past: Pick<Context, 'view' | 'mount'> & { readonly time: number };
   readonly later: Later;
   /** As in `Context`, for the recovery of the whole mount, or of the item at this path below it. */
   readonly isGrantedByRoot: (path?: string) => Promise<boolean>;
-  /** Tells the operator what does not come back. */
+  /** Reports to the operator what is not recovered. */
   readonly note: (text: string) => void;
   /** Whether the same recovery also writes the item at this path below the mount. */
   readonly isPlanned: (path: string) => boolean;
@@ -61,7 +65,10 @@ export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount' | 'caller
   >;
 };
 
-/** Names what regains access, or a difference from the snapshot that stays. Without a path below the mount it is about the item itself. */
+/**
+ * A note on a plan: what regains access, or a difference from the snapshot that remains. Without `path` it is about the item
+ * itself.
+ */
 export type Remark = {
   readonly effect: 'regains' | LeftOut['cause'];
   readonly reason: string;
@@ -69,105 +76,118 @@ export type Remark = {
   readonly kind?: string;
 };
 
-/** With `isCopy` the original mount still serves. */
-export type RecoveringMount = Recovering & { readonly isCopy: boolean };
+/** The context for recovering a whole mount. With `isCopy` the original mount still serves. */
+export type MountRecoveryContext = RecoveryContext & { readonly isCopy: boolean };
 
 export type RecoveryPlan = Pick<PutBackPlan, 'apply'> & {
-  /** The state that it replaces; undefined when the item does not exist now. */
+  /** The current state, which the plan replaces; undefined if the item does not exist now. */
   readonly here: Bytes | undefined;
   readonly isSame: boolean;
-  /** The document of the snapshot, if it gets a later credential. */
+  /** The document as the snapshot has it, if the plan gives it a later credential. */
   readonly withLaterCredential?: Bytes | undefined;
   /** The IDs of the identity groups that get a member back. */
   readonly rejoinedGroups?: readonly string[];
   readonly remarks?: readonly Remark[];
 };
 
-/** A kind of thing that is recovered by itself. */
+/** A kind of item that can be recovered individually. */
 export type Recoverable = {
   readonly kind: string;
-  /** The API path below the mount is this and a name. */
+  /** The item's API path, relative to the mount, is this prefix and a name. */
   readonly folder: string;
-  /** It reads `later`. */
+  /** Its plan reads `later`. */
   readonly needsLater?: true;
-  /** A copy can do what no reader of the original can, so it needs `sudo` there. */
+  /** The item is a key. A copy can do what no reader of the original can, so copying needs `sudo` on the original. */
   readonly isKey?: true;
-  /** Stands in for what its write computes outside of the transaction, so that the write can be tried against parameter constraints. */
-  readonly trialFinding?: unknown;
-  /** Where a deleted one still has rows. */
-  readonly exists?: (place: Recovering['past'], name: string) => Promise<boolean>;
-  /** For one that no longer `exists`. */
-  readonly deletion?: (place: Recovering['past'], name: string) => Promise<DeletionTrace>;
-  /** Undefined when the snapshot lacks `from`. It never deletes. */
-  readonly plan: (at: Recovering, from: string, to: string) => Promise<RecoveryPlan | undefined>;
+  /**
+   * A placeholder for the result of the external call of the item's write, so that the write can be tested against parameter
+   * constraints.
+   */
+  readonly trialResult?: unknown;
+  /** Whether the item exists, for a kind whose deleted items still have rows. */
+  readonly exists?: (past: RecoveryContext['past'], name: string) => Promise<boolean>;
+  /** Returns the trace of the deletion of an item that no longer `exists`. */
+  readonly deletion?: (past: RecoveryContext['past'], name: string) => Promise<DeletionTrace>;
+  /** Plans the recovery of `from` as `to`. Returns undefined if the snapshot lacks `from`. It never deletes. */
+  readonly plan: (at: RecoveryContext, from: string, to: string) => Promise<RecoveryPlan | undefined>;
 };
 
 /** What dates a deletion: a stored time, or the key that it removed. */
 export type DeletionTrace = { readonly time: number } | { readonly key: string };
 
-/** Stores what a recovered mount has for `key`. `value` is that of the snapshot. */
-export type Carry = (at: RecoveringMount, key: string, value: Bytes | undefined) => Promise<void> | void;
+/** The recovery rule of a key family: writes `key` into the recovered mount. `value` is that of the snapshot. */
+export type RecoverKey = (
+  at: MountRecoveryContext,
+  key: string,
+  value: Bytes | undefined,
+) => Promise<void> | void;
 
+/** How a backend's items, and whole mounts of it, are recovered. */
 export type Recovery = {
   readonly items: (mount: MountEntry) => readonly Recoverable[];
-  /** The path of the item or folder that an operator means, where it has several. */
+  /** Returns the canonical path of an item or folder that has several. */
   readonly canonical?: (mount: MountEntry, path: string) => string;
-  /** Prefixes of the keys that show every change below a canonical path. Absent: all keys. */
+  /** Prefixes of the keys that show every change below a canonical path. The default is all keys. */
   readonly compared?: (mount: MountEntry, path: string) => readonly string[];
-  /** What the operator has to know before the whole mount is recovered. */
-  readonly caveat?: (at: RecoveringMount) => Promise<string | undefined> | string | undefined;
-  /** In the commit that mounts it. */
-  readonly finish?: (at: RecoveringMount) => Promise<void> | void;
-  /** The mount rotates credentials in another system, so it is never copied. Names the accounts that need a single keeper. */
+  /** Returns a warning for the operator before the whole mount is recovered. */
+  readonly caveat?: (at: MountRecoveryContext) => Promise<string | undefined> | string | undefined;
+  /** Runs in the commit that mounts the recovered data. */
+  readonly finish?: (at: MountRecoveryContext) => Promise<void> | void;
+  /**
+   * Present if the mount rotates credentials in another system, so it is never copied. Returns the accounts that only one mount
+   * may manage.
+   */
   readonly accounts?: (view: ReadTx) => Promise<readonly string[]>;
 };
 
-/** What `key` held last, even if it was deleted afterwards. */
+/** The last value of `key`, even if it was deleted afterwards. */
 export function lastStored({ writes }: Later, key: string, value: Bytes | undefined): Bytes | undefined {
   return writes.get(key)?.findLast((write) => write.value !== undefined)?.value ?? value;
 }
 
-export const asInSnapshot: Carry = ({ view }, key, value) => {
+/** Recovers the value of the snapshot. */
+export const asInSnapshot: RecoverKey = ({ view }, key, value) => {
   if (value !== undefined) view.put(key, value);
 };
 
-/** For what must not be forgotten, such as a revocation. */
-export const asLastStored: Carry = (at, key, value) =>
+/** Recovers the last value, even if it was deleted afterwards. For what must not be forgotten, such as a revocation. */
+export const asLastStored: RecoverKey = (at, key, value) =>
   asInSnapshot(at, key, lastStored(at.later, key, value));
 
-/** For what a deletion ends for good. */
-export const asLeft: Carry = (at, key, value) =>
+/** Recovers the state after the last write, so a later deletion stays final. */
+export const asLastWritten: RecoverKey = (at, key, value) =>
   asInSnapshot(at, key, (at.later.writes.get(key)?.at(-1) ?? { value }).value);
 
-/** An entry of the snapshot gets its last value. One that was created later returns only if it was kept. */
-export const asLastReplaced: Carry = (at, key, value) => (value ? asLastStored : asLeft)(at, key, value);
+/** Recovers the last value of an entry of the snapshot. An entry that was created later is recovered only if it was not deleted. */
+export const asLastReplaced: RecoverKey = (at, key, value) =>
+  (value ? asLastStored : asLastWritten)(at, key, value);
 
-/** Stores nothing, but has the later writes collected for the `Carry` of another family. */
-export const readByOthers: Carry = () => undefined;
+/** Stores nothing, but causes the later writes to be collected for the rule of another family. */
+export const readByOthers: RecoverKey = () => undefined;
 
-/** For what is unsafe without the later writes. */
-export function ifKnown(carry: Carry): Carry {
-  return (at, key, value) => (at.later.isKnown ? carry(at, key, value) : undefined);
+/** Applies `rule` only if the later writes are known. For entries that are unsafe without them. */
+export function ifKnown(rule: RecoverKey): RecoverKey {
+  return (at, key, value) => (at.later.isKnown ? rule(at, key, value) : undefined);
 }
 
-/** Whether `writes` has all that was written to these keys, in any namespace. */
+/** Whether `writes` has every write to these keys, in any namespace. */
 export function hasAllWrites({ isKnown, elsewhere }: Later, keys: RegExp): boolean {
   return isKnown && ![...elsewhere.keys()].some((key) => keys.test(key));
 }
 
-/** As the put-back rules see a recovery: this cluster may have changed everything. */
-export function mendingFor(
-  at: Pick<Recovering, 'env' | 'tx' | 'view' | 'mount'>,
+/** Builds the put-back context for a recovery, in which this cluster may have changed every row. */
+export function putBackContextFor(
+  at: Pick<RecoveryContext, 'env' | 'tx' | 'view' | 'mount'>,
   rows: LostRows,
   related: RelatedRows = new RelatedRows(),
-): Mending {
+): PutBackContext {
   const touched = new Set(rows.keys());
-  return { ...at, untouched: false, touched, isNew: false, wasPutBack: false, firsts: rows, related };
+  return { ...at, untouched: false, touched, isNew: false, wasPutBack: false, firstVersions: rows, related };
 }
 
-/** Writes `rows` by the put-back rule of the first one, which keeps indexes and schedules in step. */
+/** Plans to write `rows` by the put-back rule of the first one, which keeps indexes and schedules consistent. */
 export async function planByRule(
-  at: Recovering,
+  at: RecoveryContext,
   rules: readonly LostRule[],
   rows: LostRows,
 ): Promise<RecoveryPlan | undefined> {
@@ -175,21 +195,21 @@ export async function planByRule(
   const rule = rules.find(
     (one): one is PutBack => 'plan' in one && one.pathOf(key, at.mount, () => value) !== undefined,
   );
-  const plan = await (rule?.plan ?? copyRows)(mendingFor(at, rows), rows);
+  const plan = await (rule?.plan ?? copyRows)(putBackContextFor(at, rows), rows);
   return plan && { here: await at.view.get(key), isSame: plan.state === 'same', apply: plan.apply };
 }
 
 type DocumentOptions<T> = {
-  /** Where storing the document is not all. */
+  /** The put-back rules, where storing the document is not enough. */
   readonly rules?: readonly LostRule[];
-  /** The fields that keep a later replacement. */
+  /** The embedded credentials, for which a later replacement is kept. */
   readonly embeds?: CredentialFields<T>;
-  /** The fields that differ from the snapshot. */
+  /** Returns the fields that must differ from the snapshot. */
   readonly changed?: (facts: { env: Env; here: T | undefined; isCopy: boolean }) => Partial<T> | undefined;
 };
 
-/** Things that are one JSON document each, at `<stored><name>`. */
-export function documents<T extends object>(
+/** Declares items that are one JSON document each, at `<stored><name>`. */
+export function recoverableDocuments<T extends object>(
   kind: string,
   stored: string,
   folder: string,
@@ -204,7 +224,7 @@ export function documents<T extends object>(
       if (original === undefined) return undefined;
       const value = embeds ? await withReplacements(at, stored + from, original, embeds) : original;
       const remarks = [
-        ...keptUnless(value === original, 'It keeps the credential that replaced the one of the snapshot.'),
+        ...keptRemarks(value === original, 'It keeps the credential that replaced the one of the snapshot.'),
       ];
       if (embeds && !at.later.isKnown && (await at.view.get(stored + from)) === undefined)
         remarks.push({ effect: 'regains', reason: REPLACEMENTS_UNKNOWN });
@@ -220,17 +240,18 @@ export function documents<T extends object>(
       // It was parsed, so this version knows its format.
       const format = formatOfEntry(value) as DocumentFormat;
       const plan = await planByRule(at, rules, new Map([[stored + to, jsonEntry(document, format)]]));
-      const isAsThen = isCopy || sameJson(document, parseJsonEntry(original));
-      return plan && { ...plan, remarks, withLaterCredential: isAsThen ? undefined : original };
+      const isUnchanged = isCopy || sameJson(document, parseJsonEntry(original));
+      return plan && { ...plan, remarks, withLaterCredential: isUnchanged ? undefined : original };
     },
   };
 }
 
+/** Throws Refusal 400 if an item would be recovered under a new name. */
 export function mustBeInPlace(from: string, to: string, why: string): void {
   if (from !== to) throw badRequest(`it cannot be recovered under a new name: ${why}`);
 }
 
 /** The remarks of a plan that keeps a later change, if there was one. */
-export function keptUnless(isAsInSnapshot: boolean, reason: string): readonly Remark[] {
+export function keptRemarks(isAsInSnapshot: boolean, reason: string): readonly Remark[] {
   return isAsInSnapshot ? [] : [{ effect: 'kept', reason }];
 }

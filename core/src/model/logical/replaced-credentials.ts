@@ -1,4 +1,7 @@
-/** Documents that embed a credential or a trust anchor. One that was replaced may have leaked, so a recovery keeps its replacement. */
+/**
+ * Recovers documents that embed a credential or a trust anchor. One that was replaced may have leaked, so a recovery keeps its
+ * replacement.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { sameJson } from '../../base/json.ts';
@@ -9,13 +12,13 @@ import {
   jsonEntry,
   parseJsonEntry,
 } from '../../storage/barrier/json-entry.ts';
-import type { Carry, Recovering } from './recovery.ts';
+import type { RecoverKey, RecoveryContext } from './recovery.ts';
 
 export type CredentialFields<T> = {
   readonly credentials: readonly (keyof T)[];
-  /** They stay with a replacement, because they say where it is sent or what it is trusted for. */
-  readonly companions?: readonly (keyof T)[];
-  /** Each reads a credential that is inside a companion. */
+  /** Fields that are kept together with a replacement, because they say where it is sent or what it is trusted for. */
+  readonly relatedFields?: readonly (keyof T)[];
+  /** Each reads a credential that is inside a related field. */
   readonly nested?: readonly ((document: T) => unknown)[];
 };
 
@@ -23,14 +26,14 @@ export const REPLACEMENTS_UNKNOWN =
   'Its credentials and trusted keys are those of the snapshot. If they were replaced later, replace them again.';
 
 /**
- * The snapshot's `value` with the last replacement of its credentials, also if the document was deleted afterwards. An emptied
- * field replaces nothing: clients that write a whole document drop the secrets that they cannot read.
+ * Returns the snapshot's `value` with the last replacement of its credentials, also if the document was deleted afterwards. An
+ * emptied field replaces nothing: clients that write a whole document drop the secrets that they cannot read.
  */
 export async function withReplacements<T extends object>(
-  { view, later, env }: Recovering,
+  { view, later, env }: RecoveryContext,
   key: string,
   value: Bytes,
-  { credentials, companions = [], nested = [] }: CredentialFields<T>,
+  { credentials, relatedFields = [], nested = [] }: CredentialFields<T>,
 ): Promise<Bytes> {
   const past = parseJsonEntry<T>(value);
   const versions = [...(later.writes.get(key) ?? []).map((write) => write.value), await view.get(key)];
@@ -49,7 +52,7 @@ export async function withReplacements<T extends object>(
     const version = parseJsonEntry<T>(stored);
     if (undecided.some((read) => isSet(read(version)) && !sameJson(read(version), read(past)))) {
       const kept = Object.fromEntries(
-        [...credentials, ...companions].map((field) => [field, version[field]]),
+        [...credentials, ...relatedFields].map((field) => [field, version[field]]),
       );
       // Both were parsed, so this version knows their formats.
       const format = Math.max(formatOfEntry(value), formatOfEntry(stored)) as DocumentFormat;
@@ -61,7 +64,8 @@ export async function withReplacements<T extends object>(
   return value;
 }
 
-export function keepingReplaced<T extends object>(fields: CredentialFields<T>): Carry {
+/** The recovery rule that applies `withReplacements`. */
+export function keepingReplaced<T extends object>(fields: CredentialFields<T>): RecoverKey {
   return async (at, key, value) => value && at.view.put(key, await withReplacements(at, key, value, fields));
 }
 

@@ -1,4 +1,4 @@
-/** A request and an answer between the kernel and the backends, free of HTTP. */
+/** Requests and responses between the kernel and the backends, independent of HTTP. */
 
 import type { Endpoint, OperationName } from '@holdfast/api';
 import type { MfaRequirement } from '@holdfast/api/mfa';
@@ -16,19 +16,19 @@ export type Json = Readonly<Record<string, unknown>>;
 
 /** What a request worker has done for a request before it handed it to the main thread. It has stored nothing. */
 export type HandedOver = {
-  /** The request keeps it. */
+  /** The request ID, which stays the same. */
   readonly id: string;
-  /** Its request line is written. */
+  /** The audit entry for the request is already written. */
   readonly isAudited: boolean;
-  /** Present when a rate limit has counted it. */
+  /** The rate limit headers, if a rate limit has already counted the request. */
   readonly rateHeaders: Readonly<Record<string, string>> | undefined;
 };
 
 export type Request = {
-  /** UUID that the answer and the audit lines carry. */
+  /** The UUID in the response and in the audit entries. */
   readonly id: string;
   readonly operation: OperationName;
-  /** What the client called the operation (`PUT`), for people who look at requests in flight. */
+  /** The HTTP method (`PUT`), for the list of requests in flight. */
   readonly method?: string;
   /** Canonical, without leading slash: `secret/data/a`. A trailing slash stays (LIST). */
   readonly path: string;
@@ -40,16 +40,16 @@ export type Request = {
   readonly ignoredNamespace?: string;
   /** Parsed JSON body, an empty object when there was none. */
   readonly body: Json;
-  /** Its size as it was sent. */
+  /** The size of the body as it was sent. */
   readonly bodyBytes?: number;
-  /** What the client should know of how its request was read; goes out with the answer's warnings. */
+  /** Warnings from parsing the request, which are added to those of the response. */
   readonly warnings?: readonly string[];
-  /** The body of a request that brings a snapshot: it is no JSON and may be of any size. */
+  /** The body of a snapshot upload. It is not JSON, and may have any size. */
   readonly upload?: ArchiveFile;
   readonly query: Readonly<Record<string, readonly string[]>>;
-  /** X-Vault-Token or the bearer token; undefined when none came. Secret. */
+  /** X-Vault-Token or the bearer token; undefined if there is none. Secret. */
   readonly token: string | undefined;
-  /** The values of X-Vault-MFA; undefined when none came. Secret. */
+  /** The values of X-Vault-MFA; undefined if there are none. Secret. */
   readonly mfa?: readonly string[] | undefined;
   /** What follows "Basic" in the Authorization header: the ID and secret of an OIDC client. Secret. */
   readonly basicCredentials?: string | undefined;
@@ -61,11 +61,11 @@ export type Request = {
   readonly remotePort: number;
   /** Age of the client's connection, ms. Absent where no edge could forward the request to another cluster. */
   readonly connectedMs?: number | undefined;
-  /** Decimal; of the certificate that the client showed and the listener verified. */
+  /** The serial number, in decimal, of the client certificate that the listener verified. */
   readonly clientCertificateSerial?: string | undefined;
   /**
-   * DER of the certificates that the client showed, its own first: it has the key of that one, and nobody said yet who is to
-   * be trusted. Empty when it showed none, absent without TLS.
+   * The certificates that the client presented, in DER, leaf first. The client has the leaf's key, but trust is not yet checked.
+   * Empty if it presented none, and absent without TLS.
    */
   readonly clientCertificates?: readonly Bytes[] | undefined;
   /**
@@ -75,30 +75,33 @@ export type Request = {
   readonly appendedCertificates?: readonly number[] | undefined;
   /** Headers in lower case, for audited headers and CORS. Without the token. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Those with credentials for others, which a mount may pass through to its plugin. Secret. */
+  /** Headers with credentials for other systems, which a mount may pass through to its plugin. Secret. */
   readonly secretHeaders?: Readonly<Record<string, readonly string[] | undefined>> | undefined;
   /** Present on a performance primary, for a request that a secondary has sent. It has no `token` then. */
   readonly forwarded?: Forwarded;
   readonly handedOver?: HandedOver | undefined;
-  /** The listener's switches. */
+  /** The listener's settings. */
   readonly listener: {
     readonly statusEndpointsDisabled: boolean;
     readonly unauthenticatedMetrics: boolean;
     /** Its own `max_request_duration`, ms. */
     readonly requestMsMax?: number | undefined;
-    /** Members that status answers leave empty here. */
+    /** The fields that status responses leave empty on this listener. */
     readonly redacted?: readonly string[];
-    /** `chroot_namespace`, with a trailing slash. Header and path count from there, and nothing outside it is served. */
+    /**
+     * `chroot_namespace`, with a trailing slash. The namespace header and the path are relative to it, and nothing outside it is
+     * served.
+     */
     readonly chroot?: string | undefined;
   };
 };
 
-/** What an auth method grants; the kernel makes a token and a lease of it. */
+/** The result of a login at an auth method. The kernel creates a token and a lease from it. */
 export type Grant = {
   readonly policies: readonly string[];
   readonly displayName: string;
   readonly metadata: Readonly<Record<string, string>>;
-  /** 0 asks for the mount's or system's default. */
+  /** 0 selects the default of the mount or the system. */
   readonly ttlMs: number;
   readonly maxTtlMs: number;
   readonly periodMs: number;
@@ -110,23 +113,23 @@ export type Grant = {
   /** The kernel narrows `boundCidrs` to the address of the login. */
   readonly isIpBound?: boolean;
   readonly noDefaultPolicy: boolean;
-  /** Who logged in, for identity; undefined makes no entity. */
+  /** Who logged in, for identity. If undefined, no entity is created. */
   readonly alias: { readonly name: string; readonly metadata?: Readonly<Record<string, string>> } | undefined;
   /** Custom metadata for `alias`, when this login creates it. Afterwards that belongs to operators. */
   readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
   /**
-   * The groups of `alias`, as its auth method names them: the entity joins the external groups with such an alias, and
-   * leaves the others of the same mount. Absent: it is in none.
+   * The groups of `alias`, as its auth method names them: the entity joins the external groups with such an alias, and leaves the
+   * others of the same mount. If absent, it is in none.
    */
   readonly groupAliases?: readonly string[];
   /** Kept with a service token for its renewals, and never shown. */
   readonly internal?: Json;
 };
 
-/** Where a grant was made, and for whom. In a response: MFA asks nothing more of it. */
+/** The mount, path and identity of a login. In a response it means that MFA requires nothing more. */
 export type AdmittedLogin = {
   readonly mount: MountEntry;
-  /** Of the login request. */
+  /** The path of the login request. */
   readonly path: string;
   readonly identity: LoginIdentity | undefined;
 };
@@ -159,18 +162,18 @@ export type WrapInfo = {
 };
 
 /**
- * Lines that a client is told as they come: begins to hand them to `take`, and calls `end` when no more will come. The
- * returned function stops it.
+ * A stream of lines for a client. It starts to pass them to `take`, and calls `end` after the last. The returned function stops
+ * it.
  */
 export type Feed = (take: (line: string) => void, end: () => void) => () => void;
 
 export type Response = {
-  /** 200 with content, 204 without, when absent. */
+  /** The default is 200 with content, and 204 without. */
   readonly status?: number;
   readonly data?: Json | null;
-  /** The members of `data` are repeated beside the envelope's, as Vault does for its oldest sys paths. */
+  /** The fields of `data` are repeated at the top level of the envelope, as Vault does for its oldest sys paths. */
   readonly topLevel?: true;
-  /** A login: the kernel makes the token. */
+  /** The result of a login, from which the kernel creates the token. */
   readonly grant?: Grant;
   /** Set by login MFA alone. */
   readonly admitted?: AdmittedLogin;
@@ -178,11 +181,11 @@ export type Response = {
   readonly mfaRequirement?: MfaRequirement;
   /** A login is refused with this after its transaction is committed. */
   readonly refusal?: Refusal;
-  /** A token that the handler made or renewed itself (auth/token/*). */
+  /** A token that the handler created or renewed itself (auth/token/*). */
   readonly auth?: AuthBlock;
-  /** That token, when it is new. */
+  /** The entry of that token, if it is new. */
   readonly created?: TokenEntry;
-  /** A secret with a lease; `leaseDurationSeconds` alone (KV v1) makes no lease. */
+  /** A secret with a lease; `leaseDurationSeconds` alone (KV v1) creates no lease. */
   readonly lease?: {
     readonly ttlMs: number;
     readonly maxTtlMs: number;
@@ -192,13 +195,13 @@ export type Response = {
   readonly leaseDurationSeconds?: number;
   readonly leaseId?: string;
   readonly renewable?: boolean;
-  /** They are not content, and never change the status. Those of a 204 go into a header. */
+  /** Warnings do not count as content, and never change the status. Those of a 204 go into a header. */
   readonly warnings?: readonly string[];
-  /** The answer must be wrapped whether the client asked or not. */
+  /** The response must be wrapped, whether or not the client asked for that. */
   readonly wrap?: { readonly ttlMs: number; readonly format: 'token' | 'jwt' };
-  /** What a wrapped answer tells of its content, so that it can be ended unseen. Of a token the kernel knows it. */
+  /** The accessor of a wrapped response's content, so that it can be revoked without unwrapping. For a token the kernel sets it. */
   readonly wrappedAccessor?: string;
-  /** Sent as they are instead of the envelope: bare JSON, or bytes with their type. */
+  /** Sent in place of the envelope: bare JSON, or bytes with their content type. */
   readonly bare?: Json | readonly unknown[];
   readonly raw?: {
     readonly contentType: string;
@@ -210,7 +213,7 @@ export type Response = {
   readonly headers?: Readonly<Record<string, string>>;
   /** The whole envelope: of an unwrapped response, or of a raw one that is to be wrapped. */
   readonly envelope?: Json;
-  /** The path of the request that made that answer. */
+  /** The path of the request that produced that response. */
   readonly wrappedAt?: string;
 };
 
@@ -221,19 +224,19 @@ export function isRead({ operation }: Request): boolean {
   return operation === 'read' || operation === 'list';
 }
 
-/** For clients that turn a path from the root into a header, such as the Web UI. */
+/** The `chroot_namespace` field, for clients that turn a path from the root into a header, such as the Web UI. */
 export function chrootField({ listener: { chroot } }: Request): Json {
   return chroot === undefined ? {} : { chroot_namespace: chroot };
 }
 
-/** The answer to a write that returns nothing: 204, with the warnings in a header and in the log. */
+/** The response to a write that returns nothing: 204, with the warnings in a header and in the log. */
 export function warned(warnings: readonly string[]): Response {
   return warnings.length > 0 ? { ...NO_CONTENT, warnings } : NO_CONTENT;
 }
 
 /**
- * As `warned`, but 200 with a body if there is one of the `released` warnings, for which a release has answered so.
- * Clients compare the status, so a new warning always belongs in `others`.
+ * Like `warned`, but 200 with a body if there are `released` warnings, for which a released version responded that way. Clients
+ * compare the status, so a new warning always belongs in `others`.
  */
 export function warnedWith200(released: readonly string[], others: readonly string[] = []): Response {
   return released.length > 0
@@ -241,7 +244,7 @@ export function warnedWith200(released: readonly string[], others: readonly stri
     : warned(others);
 }
 
-/** A recursive list. Policies and audit lines call it `scan`; for everything else it is a list. */
+/** Whether the request is a recursive list. Policies and audit entries call it `scan`; for everything else it is a list. */
 export function isScan({ operation, query }: Pick<Request, 'operation' | 'query'>): boolean {
   return operation === 'list' && query['scan']?.[0] === 'true';
 }

@@ -5,8 +5,8 @@ import type { Route } from './context.ts';
 /** The patterns match the declared paths of endpoints. */
 export type Serving = {
   /**
-   * Endpoints that answer from a loaded snapshot: those that show what was stored. One that creates a credential, exports a key or
-   * tells whether a credential is valid must not match, because an earlier state would allow what is forbidden today.
+   * Endpoints that may be served from a loaded snapshot: those that show what was stored. One that creates a credential, exports
+   * a key or reports whether a credential is valid must not match, because an earlier state would allow what is forbidden today.
    */
   readonly inSnapshots?: RegExp;
   /** Endpoints that request workers serve. Their handlers keep only caches in memory, wake no job and call no external system. */
@@ -21,6 +21,7 @@ export type Serving = {
 
 export const ALL_PATHS: RegExp = /^/;
 
+/** Attaches `serving` to each route. */
 export function served(serving: Serving, routes: readonly Route[]): readonly Route[] {
   return routes.map((route) => ({ ...route, serving }));
 }

@@ -1,4 +1,4 @@
-/** What a request wants of a loaded snapshot. */
+/** Parses how a request uses a loaded snapshot: to read from it, or to recover from it. */
 import {
   READ_SNAPSHOT_PARAMETER,
   RECOVER_SNAPSHOT_HEADER,
@@ -11,15 +11,15 @@ export type SnapshotUse =
   | { readonly kind: 'read'; readonly id: string }
   /** `sourcePath` is in the namespace of the request, and absent for a recovery in place. */
   | { readonly kind: 'recover'; readonly id: string; readonly sourcePath?: string }
-  /** Served as an ordinary request, it would read or overwrite the live data. */
+  /** An invalid use. It must be refused: as an ordinary request it would read or overwrite the live data. */
   | { readonly kind: 'malformed'; readonly problem: string };
 
-/** Stands for the header on the way to a performance primary, which gets no headers. */
+/** The query parameter that replaces the header in a request to a performance primary, which gets no headers. */
 const SOURCE_PARAMETER = 'recover_source_path';
 
 const PARAMETERS: readonly string[] = [READ_SNAPSHOT_PARAMETER, RECOVER_SNAPSHOT_PARAMETER, SOURCE_PARAMETER];
 
-/** Undefined for a request about the live data. An empty value counts as none, as in Vault. */
+/** Returns the request's use of a snapshot, or undefined if it is about the live data. An empty value counts as none, as in Vault. */
 export function snapshotUseOf(request: Request): SnapshotUse | undefined {
   const { query, headers, operation, method, path, namespace } = request;
   const read = query[READ_SNAPSHOT_PARAMETER]?.some(Boolean);
@@ -50,13 +50,13 @@ export function snapshotUseOf(request: Request): SnapshotUse | undefined {
   return { kind: 'recover', id, sourcePath };
 }
 
-/** The query as the endpoint gets it. */
+/** Removes the snapshot parameters from a query, before the endpoint gets it. */
 export function withoutSnapshot(query: Request['query']): Request['query'] {
   const others = Object.entries(query).filter(([name]) => !PARAMETERS.includes(name));
   return Object.assign(Object.create(null), Object.fromEntries(others));
 }
 
-/** The query for a performance primary. One that cannot recover refuses it. */
+/** The query to forward to a performance primary. A primary that does not support recovery refuses it. */
 export function forwardedQuery(request: Request): Request['query'] {
   const use = snapshotUseOf(request);
   if (use?.kind !== 'recover') return request.query;
@@ -67,7 +67,10 @@ export function forwardedQuery(request: Request): Request['query'] {
   };
 }
 
-/** A client that names the namespace in the path does so in the source too. Both are in one mount, so they begin alike. */
+/**
+ * Strips the namespace from a source path. A client that puts the namespace in the request path does so in the source too. Both
+ * are in one mount, so they have the same first segment.
+ */
 function withoutNamespace(source: string, namespace: string, path: string): string {
   const first = path.slice(0, path.indexOf('/') + 1);
   if (source.startsWith(first)) return source;

@@ -1,4 +1,4 @@
-/** What a request is about, where its path alone does not say whether that is shared or local: the mount that it tunes, say. */
+/** What a request acts on, such as the mount that it tunes, where its path alone does not say whether that is shared or local. */
 
 import { Refusal } from '../../base/refusal.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
@@ -6,7 +6,10 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 
 export type Subject = {
-  /** It exists on this cluster only. A performance secondary then serves the request, and a primary refuses it from one. */
+  /**
+   * The subject exists on this cluster only. A performance secondary then serves the request itself, and a primary refuses a
+   * forwarded one.
+   */
   readonly isLocal: boolean;
   /** The mounts that the request names. A secondary may name only those that are replicated to it. */
   readonly mounts: readonly MountEntry[];
@@ -20,7 +23,10 @@ export function subjectOfMounts(...named: readonly (MountEntry | undefined)[]): 
   return { isLocal: mounts.some(({ local }) => local), mounts };
 }
 
-/** Refusal 400 with `text` for a mount that this cluster lacks. In a performance replication set another may have it. */
+/**
+ * Returns Refusal 400 with `text` for a mount that this cluster lacks, with a hint if another cluster of a performance
+ * replication set may have it.
+ */
 export async function unknownMount(tx: ReadTx, text: string): Promise<Refusal> {
   const hint = 'for a local mount of another cluster, send the request to that cluster';
   return new Refusal(400, (await isInSet(tx)) ? [text, hint] : text);

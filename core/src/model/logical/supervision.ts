@@ -5,29 +5,30 @@ import type { BackendProcess, DatabaseProcess } from '../../base/plugins.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { CatalogEntry, PluginId } from '../mounts/external-plugins.ts';
 
-export type Opening = {
+/** The context for opening a session in a plugin's process. */
+export type OpenSessionContext = {
   readonly entry: CatalogEntry;
-  /** Bounds a call that should answer at once. An initialization takes as long as it needs. */
-  readonly briefly: <T>(call: (signal: Signal) => Promise<T>) => Promise<T>;
+  /** Runs a call that should return promptly, with a timeout. An initialization has none. */
+  readonly withTimeout: <T>(call: (signal: Signal) => Promise<T>) => Promise<T>;
   /** Aborted when the session is over, for whatever reason. */
   readonly until: Signal;
 };
 
 /** A mount or database connection, and how it sets up its session in a process. */
 export type PluginUser<Session> = {
-  /** Resolved in the catalog at each use. Another entry replaces the session. */
+  /** The plugin, which is resolved in the catalog at each use. If the entry changes, the session is replaced. */
   readonly plugin: PluginId;
-  /** Tells the users of one mount apart. Absent for the mount itself. */
+  /** Distinguishes the users of one mount. Absent for the mount itself. */
   readonly key?: string;
-  /** Another value replaces the session. */
+  /** If this value changes, the session is replaced. */
   readonly revision?: string;
-  /** The session serves one call, beside the one that is kept under `key`. */
+  /** The session serves one call, and does not replace the one that is kept under `key`. */
   readonly isTransient?: boolean;
-  /** Not called after a crash, or when the role ends without a drain. */
+  /** Closes the session. It is not called after a crash, or when the role ends without a drain. */
   close(session: Session, signal: Signal): Promise<void>;
 } & (
-  | { openBackend(process: BackendProcess, opening: Opening): Promise<Session> }
-  | { openDatabase(process: DatabaseProcess, opening: Opening): Promise<Session> }
+  | { openBackend(process: BackendProcess, context: OpenSessionContext): Promise<Session> }
+  | { openDatabase(process: DatabaseProcess, context: OpenSessionContext): Promise<Session> }
 );
 
 export interface MountPlugins {
@@ -47,7 +48,7 @@ export interface MountPlugins {
 }
 
 export type PluginStatus = {
-  /** Of the mount. */
+  /** The UUID of the mount. */
   readonly uuid: string;
   /** '' is the root namespace. */
   readonly namespaceId: string;
@@ -66,13 +67,13 @@ export interface Supervision {
   status(uuid?: string): readonly PluginStatus[];
   /** Reopens these sessions without backoff. A process that served only them is replaced. Rejects with the first failure. */
   reload(selects: (user: PluginStatus) => boolean): Promise<void>;
-  /** Waits until this node has carried out a global reload. Undefined for one that is not stored here. */
+  /** Waits until this node has performed a global reload. Returns undefined if that reload is not stored here. */
   reloaded(id: string): Promise<ReloadResult | undefined>;
-  /** For a planned stop, by the monotonic time `end`. The next use opens a session again. */
+  /** Closes all sessions for a planned stop, by the monotonic time `end`. The next use opens a session again. */
   closeSessions(end: number): Promise<void>;
 }
 
-/** Nothing of the call has reached the plugin. */
+/** The plugin is not running, and received nothing of the call. */
 export class PluginUnavailable extends Refusal {
   constructor({ name }: PluginId, reason: string) {
     super(OUTAGE_STATUS, `plugin "${name}" is unavailable: ${reason}`);

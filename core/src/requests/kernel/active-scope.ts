@@ -146,7 +146,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
         if (wakeup.isPending) await env.timers.sleep(0, signal);
         return pauseMs;
       };
-      leasedJob(backendJob.what, round, wakeup);
+      leasedJob(backendJob.name, round, wakeup);
     }
   }
   const gauges = new LabelledGauges(env.metrics);

@@ -6,7 +6,7 @@ import { isUuid, lowerUuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
@@ -70,7 +70,7 @@ export const BY_SECRET_ID: Selector = {
     for (const one of new Set([text, lowerUuid(text)]))
       await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
     // Vault and every release return 204.
-    return warned([nothingEnded('secret ID of this role')]);
+    return warned([nothingEndedWarning('secret ID of this role')]);
   },
 };
 

@@ -24,7 +24,7 @@ import {
 const SECRET_IDS_PER_BATCH_MAX = 200;
 
 export const secretIdExpiry: BackendJob = {
-  what: 'secret ID cleanup',
+  name: 'secret ID cleanup',
   intervalMs: 1000,
   runs: 'everywhere',
   async step({ mount, instance, env, signal, arrivals, isWritable }) {
@@ -61,7 +61,7 @@ export const secretIdExpiry: BackendJob = {
  * role that is merely absent keeps them.
  */
 export const orphanedSecretIds: BackendJob = {
-  what: 'cleanup of the local secret IDs of deleted roles',
+  name: 'cleanup of the local secret IDs of deleted roles',
   intervalMs: 60_000,
   runs: 'in-set',
   async step({ mount, instance, env }) {

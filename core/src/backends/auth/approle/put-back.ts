@@ -11,9 +11,9 @@ import {
   copyRows,
   grantingRows,
   type LostRows,
-  type Mending,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   usesLeft,
 } from '../../../model/logical/lost-writes.ts';
@@ -63,7 +63,11 @@ export const secretIdPutBack: PutBack = {
     (await at.view.get(onlyRow(rows)[0])) === undefined ? [] : [{ isCertain: true }],
 };
 
-async function replaceRole(at: Mending, here: Role | undefined, lost: Role | undefined): Promise<void> {
+async function replaceRole(
+  at: PutBackContext,
+  here: Role | undefined,
+  lost: Role | undefined,
+): Promise<void> {
   // The secret IDs that are not yet cleared would become valid again.
   if (lost !== undefined && (await isClearingSecretIdsOf(secretIdsOf(at, lost), lost)))
     throw badRequest('this cluster is still removing the secret IDs of the deleted role; try again');
@@ -73,7 +77,7 @@ async function replaceRole(at: Mending, here: Role | undefined, lost: Role | und
 }
 
 /** Plans the put-back of a secret ID. Logins on both clusters count against its uses. */
-async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+async function planSecretId(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { view, env, untouched } = at;
   const [key, stored] = onlyRow(rows);
   const [, uuid = '', hash = ''] = SECRET_ID.exec(key) ?? [];
@@ -113,7 +117,7 @@ async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | 
   }
   if (here?.accessor !== lost.accessor)
     return { action: 'write', state: untouched ? 'ready' : 'conflict', name, apply: () => store(lost) };
-  const first = at.firsts.get(key);
+  const first = at.firstVersions.get(key);
   const numUses = usesLeft(
     here.numUses,
     (first ? parseJsonEntry<SecretId>(first) : lost).numUses,
@@ -129,17 +133,17 @@ async function planSecretId(at: Mending, rows: LostRows): Promise<PutBackPlan | 
 }
 
 /** Local secret IDs are stored separately from their role. */
-function rolesOf({ tx, mount }: Mending) {
+function rolesOf({ tx, mount }: PutBackContext) {
   return viewOf(tx, mountPrefix(mount));
 }
 
-async function roleNameOf(at: Mending, rows: LostRows): Promise<string | undefined> {
+async function roleNameOf(at: PutBackContext, rows: LostRows): Promise<string | undefined> {
   const known = at.related.memory.of(ROLE_NAMES);
   known.names ??= readRoleNames(at);
   return (await known.names).get(SECRET_ID.exec(onlyRow(rows)[0])?.[1] ?? '');
 }
 
-async function readRoleNames(at: Mending): Promise<ReadonlyMap<string, string>> {
+async function readRoleNames(at: PutBackContext): Promise<ReadonlyMap<string, string>> {
   const view = rolesOf(at);
   const pace = paceOf(at.env);
   const names = new Map<string, string>();

@@ -4,7 +4,12 @@
  */
 
 import { uuid } from '../../../base/ids.ts';
-import { type Carry, documents, lastStored, type Recovery } from '../../../model/logical/recovery.ts';
+import {
+  lastStored,
+  type RecoverKey,
+  type Recovery,
+  recoverableDocuments,
+} from '../../../model/logical/recovery.ts';
 import { type CredentialFields, withReplacements } from '../../../model/logical/replaced-credentials.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { formatOf } from '../token-parameters.ts';
@@ -16,7 +21,7 @@ const NO_SECRET_IDS = 'Its secret IDs are left out: generate new ones.';
 
 const ROLE_ID: CredentialFields<Role> = { credentials: ['roleId'] };
 
-const ROLE = documents<Role>('role', ROLES, 'role/', {
+const ROLE = recoverableDocuments<Role>('role', ROLES, 'role/', {
   embeds: ROLE_ID,
   rules: [rolePutBack],
   changed({ env, here, isCopy }) {
@@ -27,7 +32,7 @@ const ROLE = documents<Role>('role', ROLES, 'role/', {
 });
 
 /** Recovers a role and indexes its role ID. A role ID that passed to another role after this one was deleted stays with that role. */
-export const recoverRole: Carry = async (at, key, value) => {
+export const recoverRole: RecoverKey = async (at, key, value) => {
   const { view, env, past, later } = at;
   const salt = await getJson<string>(past.view, SALT);
   if (value === undefined || salt === undefined) return;
@@ -41,7 +46,7 @@ export const recoverRole: Carry = async (at, key, value) => {
   putJson(view, indexKey(roleId), role.name);
 };
 
-export const recoverSecretId: Carry = async ({ view, env, past, later, isCopy }, key, value) => {
+export const recoverSecretId: RecoverKey = async ({ view, env, past, later, isCopy }, key, value) => {
   const [, role = '', hash = ''] = SECRET_ID.exec(key) ?? [];
   const removal = REMOVED_ROLES + role;
   const last = value && lastStored(later, key, value);

@@ -16,7 +16,7 @@ import type { Env } from '../../../base/env.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import { refuseSingleUseInCopy } from '../../../base/single-use.ts';
 import { nowFor } from '../../../base/steady-clock.ts';
-import type { Ended } from '../../../model/logical/ended.ts';
+import type { EndedItem } from '../../../model/logical/ended.ts';
 import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../../model/logical/subject.ts';
 import { firstUuid, localPrefix, type MountEntry } from '../../../model/mounts/mount.ts';
 import { addTombstone } from '../../../model/mounts/tombstones.ts';
@@ -157,7 +157,7 @@ export function removeSecretId(ids: Tx, role: Pick<Role, 'uuid'>, { hash, secret
 }
 
 /** Identifies a secret ID that a client destroyed while it was lost, by what the request said about it. */
-export function endedName(mount: MountEntry, by: 'hash' | 'accessor' | 'role', value: string): Ended {
+export function endedName(mount: MountEntry, by: 'hash' | 'accessor' | 'role', value: string): EndedItem {
   return { scope: firstUuid(mount), name: `${by}/${value.toLowerCase()}` };
 }
 

@@ -1,13 +1,13 @@
 /** Put-back rules of the AWS auth method. A lost nonce or denied tag would admit clients that the former primary refused. */
 
 import {
-  always,
+  alwaysRestricts,
   copyRows,
   type LostRows,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   unlessDeleted,
 } from '../../../model/logical/lost-writes.ts';
@@ -20,7 +20,7 @@ const OTHER_NONCE =
   'the instance has logged in to this cluster with another nonce: one of the two logins may not have been its own';
 
 /** Even a first configuration counts as a restriction, because it may set the server ID. */
-export const clientPutBack: PutBack = rootKeyRows(CLIENT_CONFIG, always);
+export const clientPutBack: PutBack = rootKeyRows(CLIENT_CONFIG, alwaysRestricts);
 
 export const accessListPutBack: PutBack = {
   ...namedRows('instance-nonce', ACCESS_LIST, ACCESS_LIST),
@@ -30,7 +30,7 @@ export const accessListPutBack: PutBack = {
 };
 
 /** Logins and renewals on both clusters change the times of an entry, which is no conflict. */
-async function planAccessEntry(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planAccessEntry(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const plan = await copyRows(at, rows);
   const [key, stored] = onlyRow(rows);
   const here = await getAccessEntry(at.view, key.slice(ACCESS_LIST.length));

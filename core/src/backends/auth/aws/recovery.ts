@@ -3,10 +3,10 @@
 import { uuid } from '../../../base/ids.ts';
 import {
   asLastStored,
-  type Carry,
-  documents,
   hasAllWrites,
+  type RecoverKey,
   type Recovery,
+  recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
 import { ACCOUNT_RECOVERY, withLastAccount } from '../../accounts/recovery.ts';
@@ -17,9 +17,9 @@ import type { StsRole } from './sts-roles.ts';
 const DENIALS = /^(?:roletag-denylist|identity-accesslist)\//;
 
 /** Recreating a role revokes all of its role tags. */
-const TAG_KEY: CredentialFields<Role> = { credentials: ['hmacKey'], companions: ['id'] };
+const TAG_KEY: CredentialFields<Role> = { credentials: ['hmacKey'], relatedFields: ['id'] };
 
-const ROLE = documents<Role>('role', ROLES, ROLES, {
+const ROLE = recoverableDocuments<Role>('role', ROLES, ROLES, {
   embeds: TAG_KEY,
   // A copy shares neither the entity nor the role tags of its original.
   changed({ env, here, isCopy }) {
@@ -28,7 +28,7 @@ const ROLE = documents<Role>('role', ROLES, ROLES, {
   },
 });
 
-export const recoverRole: Carry = (at, key, value) =>
+export const recoverRole: RecoverKey = (at, key, value) =>
   hasAllWrites(at.later, DENIALS) ? keepingReplaced(TAG_KEY)(at, key, value) : undefined;
 
 const recoverKnownClient = withLastAccount<ClientConfig>(
@@ -36,12 +36,12 @@ const recoverKnownClient = withLastAccount<ClientConfig>(
 );
 
 /** Recovers the client configuration, even one created after the snapshot: it may require a server ID. */
-export const recoverClient: Carry = (at, key, value) =>
+export const recoverClient: RecoverKey = (at, key, value) =>
   (value ? recoverKnownClient : asLastStored)(at, key, value);
 
-export const recoverStsRole: Carry = keepingReplaced<StsRole>({
+export const recoverStsRole: RecoverKey = keepingReplaced<StsRole>({
   credentials: ['externalId'],
-  companions: ['arn'],
+  relatedFields: ['arn'],
 });
 
 export const awsAuthRecovery: Recovery = {

@@ -1,7 +1,7 @@
 /** The storage keys of an AWS auth method. */
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
-import { asLeft } from '../../../model/logical/recovery.ts';
+import { asLastWritten } from '../../../model/logical/recovery.ts';
 import { asLastConfigured } from '../../accounts/recovery.ts';
 import { agendaRows, rootKeyRow } from '../../accounts/storage-keys.ts';
 import { ACCESS_LIST } from './access-list.ts';
@@ -25,6 +25,12 @@ export const awsAuthKeys: KeyTable = keyTable([
   { keys: CERTIFICATES, class: 'grant', kind: 'certificate', path: CERTIFICATES, carry: asLastConfigured },
   { keys: STS_ROLES, class: 'grant', kind: 'sts-role', path: STS_ROLES, carry: recoverStsRole },
   { keys: DENY_LIST, class: 'revocation', kind: 'denied-role-tag', path: (name) => DENY_LIST + tagIn(name) },
-  { keys: ACCESS_LIST, class: 'revocation', isLocal: true, putBack: [accessListPutBack], carry: asLeft },
+  {
+    keys: ACCESS_LIST,
+    class: 'revocation',
+    isLocal: true,
+    putBack: [accessListPutBack],
+    carry: asLastWritten,
+  },
   ...agendaRows('config/rotate-root'),
 ]);

@@ -47,7 +47,7 @@ export const tidyRoutes: readonly Route[] = [
 ];
 
 export const tidyJob: BackendJob = {
-  what: 'tidy of the AWS access list and deny list',
+  name: 'tidy of the AWS access list and deny list',
   intervalMs: HOUR_MS,
   runs: 'everywhere',
   async step(job) {

@@ -16,10 +16,10 @@ const FETCHING: Slot<Set<string>> = { create: () => new Set() };
 
 /** Each list is fetched in a task of its own: a server that does not respond delays only its own list. */
 export const crlRefreshJob: BackendJob = {
-  what: 'CRL refresh',
+  name: 'CRL refresh',
   // As in Vault.
   intervalMs: 60_000,
-  async step({ instance, env, spawn, spawnRoom }) {
+  async step({ instance, env, spawn, spawnCapacity: spawnRoom }) {
     const outdated = await instance.store.read(async (tx) =>
       outdatedLists(await instance.view(tx), env.clock.now()),
     );

@@ -2,11 +2,11 @@
 
 import {
   asLastStored,
-  type Carry,
-  documents,
   hasAllWrites,
   lastStored,
+  type RecoverKey,
   type Recovery,
+  recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -18,22 +18,22 @@ const DENIALS = /^(?:crl|serials)\//;
 /** Under the former certificate's constraints, a new CA might admit every certificate that it has signed. */
 const TRUSTED: CredentialFields<Role> = {
   credentials: ['certificate'],
-  companions: ['allowed', 'requiredExtensions', 'ocsp'],
+  relatedFields: ['allowed', 'requiredExtensions', 'ocsp'],
 };
 
 /** Recovers a group of serial numbers, unless its CRL no longer names it: such a group could never be deleted. */
-export const recoverGroup: Carry = async (at, key, value) => {
+export const recoverGroup: RecoverKey = async (at, key, value) => {
   const [, group = '', ...name] = key.split('/');
   const list = LISTS + name.join('/');
   const origin = lastStored(at.later, list, await at.past.view.get(list));
   if (origin && parseJsonEntry<Origin>(origin).groups.includes(group)) await asLastStored(at, key, value);
 };
 
-export const recoverRole: Carry = (at, key, value) =>
+export const recoverRole: RecoverKey = (at, key, value) =>
   hasAllWrites(at.later, DENIALS) ? keepingReplaced(TRUSTED)(at, key, value) : undefined;
 
 export const certRecovery: Recovery = {
-  items: () => [documents('role', ROLES, 'certs/', { embeds: TRUSTED })],
+  items: () => [recoverableDocuments('role', ROLES, 'certs/', { embeds: TRUSTED })],
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined

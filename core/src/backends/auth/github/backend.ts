@@ -1,7 +1,7 @@
 /** Logins of the members of a GitHub organization. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { documents } from '../../../model/logical/recovery.ts';
+import { recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { TEAMS, USERS } from './mappings.ts';
@@ -21,6 +21,9 @@ export const githubBackend: Backend = {
   renewalCheck: githubRenewalCheck,
   renewedTimes: githubRenewal,
   recovery: {
-    items: () => [documents('team mapping', TEAMS, TEAMS), documents('user mapping', USERS, USERS)],
+    items: () => [
+      recoverableDocuments('team mapping', TEAMS, TEAMS),
+      recoverableDocuments('user mapping', USERS, USERS),
+    ],
   },
 };

@@ -1,7 +1,7 @@
 /** The JWT auth method. Vault offers it under two names: `jwt`, and `oidc` for browser logins. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { documents } from '../../../model/logical/recovery.ts';
+import { recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
@@ -21,7 +21,7 @@ export const jwtBackend: Backend = {
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: renewalByRole(getRole),
   recovery: {
-    items: () => [documents('role', ROLES, 'role/')],
+    items: () => [recoverableDocuments('role', ROLES, 'role/')],
     caveat: ({ later }) => (later.isKnown ? undefined : REPLACEMENTS_UNKNOWN),
   },
 };

@@ -17,7 +17,7 @@ const recoverConfig = keepingReplaced<Config>({
     'jwksCaPem',
     'jwksPairs',
   ],
-  companions: ['clientId', 'boundIssuer', 'algorithms', 'providerConfig', 'usesDirectory'],
+  relatedFields: ['clientId', 'boundIssuer', 'algorithms', 'providerConfig', 'usesDirectory'],
   nested: [({ providerConfig }) => serviceAccountIn(providerConfig)],
 });
 

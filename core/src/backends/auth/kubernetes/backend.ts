@@ -1,7 +1,7 @@
 /** Logins of service accounts of Kubernetes. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { documents } from '../../../model/logical/recovery.ts';
+import { recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
@@ -30,7 +30,7 @@ export const kubernetesBackend: Backend = {
     return { ...(await timesByRole(view, token, call)), groupAliases };
   },
   recovery: {
-    items: () => [documents('role', ROLES, 'role/')],
+    items: () => [recoverableDocuments('role', ROLES, 'role/')],
     caveat: ({ later }) => (later.isKnown ? undefined : REPLACEMENTS_UNKNOWN),
   },
 };

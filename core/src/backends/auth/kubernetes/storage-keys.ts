@@ -8,7 +8,7 @@ import { ROLES } from './role.ts';
 
 const recoverConfig = keepingReplaced<Config>({
   credentials: ['reviewerJwt', 'caCert', 'pemKeys'],
-  companions: ['host', 'issuer', 'disableIssuerValidation', 'disableLocal'],
+  relatedFields: ['host', 'issuer', 'disableIssuerValidation', 'disableLocal'],
 });
 
 export const kubernetesKeys: KeyTable = keyTable([

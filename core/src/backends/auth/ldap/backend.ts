@@ -1,7 +1,7 @@
 /** Logins with the name and password of an account in an LDAP directory. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { documents } from '../../../model/logical/recovery.ts';
+import { recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
@@ -32,6 +32,9 @@ export const ldapAuthBackend: Backend = {
     typeof username === 'string' ? folded(username.slice(0, NAME_LENGTH_MAX)) : undefined,
   recovery: {
     ...ACCOUNT_RECOVERY,
-    items: () => [documents('user', USERS, 'users/'), documents('ldap-group', GROUPS, 'groups/')],
+    items: () => [
+      recoverableDocuments('user', USERS, 'users/'),
+      recoverableDocuments('ldap-group', GROUPS, 'groups/'),
+    ],
   },
 };

@@ -20,7 +20,9 @@ export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (vie
     throw badRequest('failed to renew entry: url has changed since the login, not renewing');
   // The request's own external context is that of auth/token.
   return () =>
-    instance.reach((external) => authenticateUser(external, root, { ...login, urls }), { onlyLooks: true });
+    instance.runExternal((external) => authenticateUser(external, root, { ...login, urls }), {
+      onlyLooks: true,
+    });
 };
 
 export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { checked }) => {

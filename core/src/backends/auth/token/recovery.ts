@@ -1,8 +1,8 @@
 /** Token roles from a snapshot. Tokens are never recovered. */
-import { documents, type Recovery } from '../../../model/logical/recovery.ts';
+import { type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { rolesIn } from './role.ts';
 
-const ROLE = documents('role', '', 'roles/');
+const ROLE = recoverableDocuments('role', '', 'roles/');
 
 export const tokenRecovery: Recovery = {
   items: () => [

@@ -8,7 +8,7 @@ import {
 } from '@holdfast/api/endpoints/auth-token';
 import { badRequest, permissionDenied } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import {
   lookupByAccessor,
@@ -27,7 +27,7 @@ async function revoke(call: Context<typeof tokenRevoke>): Promise<Response> {
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
   const entry = await byText(call, text);
-  return entry === undefined ? warned([nothingEnded('token')]) : revoked(call, entry);
+  return entry === undefined ? warned([nothingEndedWarning('token')]) : revoked(call, entry);
 }
 
 function revokeSelf(call: Context<typeof tokenRevokeSelf>): Promise<Response> {

@@ -1,13 +1,18 @@
 /** Recovery of users from a snapshot. A password that has since been replaced may have leaked, so the latest one is kept. */
 
-import { type Carry, documents, type Recoverable, type Recovery } from '../../../model/logical/recovery.ts';
+import {
+  type Recoverable,
+  type RecoverKey,
+  type Recovery,
+  recoverableDocuments,
+} from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
 import { USERS, type User } from './user.ts';
 
 const PASSWORD: CredentialFields<User> = { credentials: ['passwordHash'] };
 const OLD_PASSWORDS = 'A deleted user has the password of the snapshot, even if it was changed later.';
 
-const DOCUMENT = documents<User>('user', USERS, 'users/', {
+const DOCUMENT = recoverableDocuments<User>('user', USERS, 'users/', {
   embeds: PASSWORD,
   // A user who is overwritten by a copy keeps their own password.
   changed: ({ here }) => here && { passwordHash: here.passwordHash },
@@ -15,14 +20,14 @@ const DOCUMENT = documents<User>('user', USERS, 'users/', {
 
 const USER: Recoverable = {
   ...DOCUMENT,
-  trialFinding: 'the hash of no password',
+  trialResult: 'the hash of no password',
   plan(at, from, to) {
     if (!at.later.isKnown) at.note(OLD_PASSWORDS);
     return DOCUMENT.plan(at, from, to);
   },
 };
 
-export const recoverUser: Carry = keepingReplaced(PASSWORD);
+export const recoverUser: RecoverKey = keepingReplaced(PASSWORD);
 
 export const userpassRecovery: Recovery = {
   items: () => [USER],

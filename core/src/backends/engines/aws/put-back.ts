@@ -5,9 +5,9 @@ import {
   grantingRows,
   ifPresent,
   type LostRows,
-  type Mending,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -50,7 +50,7 @@ export const staticRolePutBack: PutBack = {
 };
 
 /** The first role for IAM users brings the seed of their names. One that this cluster has made since is in use. */
-async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { view, related, env } = at;
   const copy = await copyRows(at, rows);
   return {
@@ -67,7 +67,7 @@ async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
 }
 
 /** Of two keys the newer one stays: the other cluster's rotation may have deleted the older one. */
-async function planStatic(at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+async function planStatic(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { view } = at;
   const name = staticName(onlyRow(rows)[0]) ?? '';
   const roleRows = new Map([...rows].filter(([key]) => key === STATIC_ROLES + name));

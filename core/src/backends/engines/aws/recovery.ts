@@ -1,6 +1,6 @@
 /** Roles, static roles and mounts from a snapshot. A deleted static role has lost its access key, and the job creates one. */
 
-import { documents, type Recovery } from '../../../model/logical/recovery.ts';
+import { type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
 import { rolePutBack, staticRolePutBack } from './put-back.ts';
 import { ROLES } from './role.ts';
@@ -9,7 +9,7 @@ import { getStaticRole, STATIC_ROLES } from './static-role.ts';
 export const awsRecovery: Recovery = {
   ...ACCOUNT_RECOVERY,
   items: () => [
-    documents('role', ROLES, 'roles/', { rules: [rolePutBack] }),
+    recoverableDocuments('role', ROLES, 'roles/', { rules: [rolePutBack] }),
     accountHolders({ kind: 'static-role', folder: 'static-roles/', stored: STATIC_ROLES, task: 'static' }, [
       staticRolePutBack,
     ]),

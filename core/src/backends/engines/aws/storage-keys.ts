@@ -1,8 +1,8 @@
 /** The storage keys of an AWS secrets engine. */
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
-import { always } from '../../../model/logical/lost-writes.ts';
-import { asLeft } from '../../../model/logical/recovery.ts';
+import { alwaysRestricts } from '../../../model/logical/lost-writes.ts';
+import { asLastWritten } from '../../../model/logical/recovery.ts';
 import { asLastConfigured, withLastAccount } from '../../accounts/recovery.ts';
 import { agendaRows, dynamicUserRows, rootKeyRow, seedRow } from '../../accounts/storage-keys.ts';
 import { KEPT, SETTINGS, type Settings } from './account.ts';
@@ -25,11 +25,11 @@ const carrySettings = withLastAccount<Settings>(
 export const awsKeys: KeyTable = keyTable([
   { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: carrySettings },
   rootKeyRow(SETTINGS, rootPutBack),
-  { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: always },
+  { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: alwaysRestricts },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
   { keys: STATIC_ROLES, class: 'grant', putBack: [staticRolePutBack], carry: asLastConfigured },
-  { keys: STATIC_KEYS, class: 'credential', putBack: [staticRolePutBack], carry: asLeft },
-  { keys: RETIRED, class: 'index', path: 'roles', carry: asLeft },
+  { keys: STATIC_KEYS, class: 'credential', putBack: [staticRolePutBack], carry: asLastWritten },
+  { keys: RETIRED, class: 'index', path: 'roles', carry: asLastWritten },
   { keys: SEARCH, class: 'index', path: 'roles' },
   seedRow('roles'),
   ...dynamicUserRows('roles', KEPT),

@@ -89,7 +89,7 @@ test("work that began with the server's rights reads nothing after the move", as
   const { a } = await world();
   const { store, mounts } = a.vault.core;
   const { mount } = (await store.read((tx) => findMount(tx, 'db/'))) ?? assert.fail('no mount');
-  await mounts.of(mount).reach(async ({ read }) => {
+  await mounts.of(mount).runExternal(async ({ read }) => {
     const list = () => read((view) => view.list(''));
     await list();
     await a.write('sys/remount', { from: 'db', to: 'team/db' });

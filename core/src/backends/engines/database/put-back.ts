@@ -5,9 +5,9 @@ import { badRequest } from '../../../base/refusal.ts';
 import {
   copyRows,
   grantingRows,
-  type Mending,
   onlyRow,
   type PutBack,
+  type PutBackContext,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
@@ -55,7 +55,11 @@ export const staticRolePutBack: PutBack = withPassword({
   replace: replaceStaticRole,
 });
 
-async function replaceConnection(at: Mending, name: string, stored: Bytes | undefined): Promise<boolean> {
+async function replaceConnection(
+  at: PutBackContext,
+  name: string,
+  stored: Bytes | undefined,
+): Promise<boolean> {
   const { view } = at;
   const here = await getConnection(view, name);
   if (stored === undefined) {
@@ -70,7 +74,7 @@ async function replaceConnection(at: Mending, name: string, stored: Bytes | unde
 }
 
 async function replaceStaticRole(
-  { view }: Mending,
+  { view }: PutBackContext,
   name: string,
   stored: Bytes | undefined,
 ): Promise<boolean> {

@@ -2,7 +2,7 @@
 
 import { badRequest } from '../../../base/refusal.ts';
 import { admitPlugins } from '../../../model/logical/plugin-admission.ts';
-import { documents, type Recoverable, type Recovery } from '../../../model/logical/recovery.ts';
+import { type Recoverable, type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
 import { CONNECTIONS, getConnection, pluginOfConnection } from './connection.ts';
 import { connectionPutBack, rolePutBack, staticRolePutBack } from './put-back.ts';
@@ -19,7 +19,7 @@ const CONNECTION = accountHolders(
 );
 
 const ITEMS: readonly Recoverable[] = [
-  documents('role', ROLES, 'roles/', { rules: [rolePutBack] }),
+  recoverableDocuments('role', ROLES, 'roles/', { rules: [rolePutBack] }),
   {
     ...STATIC_ROLE,
     async plan(at, from, to) {

@@ -29,13 +29,13 @@ export const identityBackend: Backend = {
   routes: served(SERVING, identityRoutes),
   jobs: [
     {
-      what: 'rotation of the keys of identity tokens',
+      name: 'rotation of the keys of identity tokens',
       // Half of the shortest rotation_period.
       intervalMs: 30_000,
       step: ({ instance, env, signal }) => rotateDueKeys(instance.store, env, signal),
     },
     {
-      what: 'removal of members of deleted groups',
+      name: 'removal of members of deleted groups',
       intervalMs: 10_000,
       step: ({ instance, signal }) => forgetLeftMembers(instance.store, signal),
     },

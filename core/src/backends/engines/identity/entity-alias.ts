@@ -31,7 +31,7 @@ import type { LoginCall } from '../../../model/identity/login.ts';
 import { takeReserved } from '../../../model/identity/reserved-entity.ts';
 import { type Context, type Route, route, withSubject } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { Subject } from '../../../model/logical/subject.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -94,7 +94,7 @@ const onAliasId = {
     changeById(tx, env, fields.id, fields),
   delete: async ({ tx, env, fields }: Context<typeof identityEntityAliasId>) => {
     const found = await findAlias(tx, fields.id);
-    if (found === undefined) return warned([nothingEnded('alias')]);
+    if (found === undefined) return warned([nothingEndedWarning('alias')]);
     await saveEntity(tx, without(found, env), found.entity);
     return NO_CONTENT;
   },

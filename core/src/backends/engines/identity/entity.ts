@@ -22,7 +22,7 @@ import {
 } from '../../../model/identity/entity.ts';
 import { ENTITIES } from '../../../model/identity/keys.ts';
 import { route } from '../../../model/logical/context.ts';
-import { endedItem, nothingEnded } from '../../../model/logical/ended.ts';
+import { endedItem, nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -149,7 +149,7 @@ async function show(tx: ReadTx, env: Env, entity: Entity | undefined): Promise<R
 }
 
 async function remove(env: Env, tx: Tx, entity: Entity | undefined): Promise<Response> {
-  if (entity === undefined) return warned([nothingEnded('entity')]);
+  if (entity === undefined) return warned([nothingEndedWarning('entity')]);
   await deleteEntity(tx, entity, paceOf(env));
   return NO_CONTENT;
 }

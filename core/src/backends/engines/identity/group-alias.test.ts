@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinExternalGroup } from '../../../model/identity/group.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { identityWorld, refused } from '../../../testing/backends/identity.ts';
 import { groupIdRoute, groupIdsRoute, groupRoute } from './group.ts';
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
@@ -63,7 +63,7 @@ test('an alias without a group makes one; it is renamed, moved and deleted', asy
   assert.deepEqual(await call(groupAliasIdRoute, 'delete', { path: { id } }), { status: 204 });
   assert.deepEqual(await call(groupAliasIdRoute, 'delete', { path: { id } }), {
     status: 204,
-    warnings: [nothingEnded('alias')],
+    warnings: [nothingEndedWarning('alias')],
   });
   assert.deepEqual(await keys(groupAliasIdsRoute), []);
   assert.deepEqual((await read(groupIdRoute, { id: second }))?.['alias'], {});

@@ -19,7 +19,7 @@ import {
 } from '../../../model/identity/group.ts';
 import { GROUP_ALIASES } from '../../../model/identity/keys.ts';
 import { type Context, route, withSubject } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { SHARED_SUBJECT, type Subject, unknownMount } from '../../../model/logical/subject.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
@@ -64,7 +64,7 @@ export const groupAliasIdRoute = withSubject(
     update: (call) => changeById(call, call.fields.id),
     delete: async ({ tx, fields }) => {
       const group = await groupByAliasId(tx, fields.id);
-      if (group === undefined) return warned([nothingEnded('alias')]);
+      if (group === undefined) return warned([nothingEndedWarning('alias')]);
       await saveGroup(tx, withoutAlias(group), group);
       return NO_CONTENT;
     },

@@ -24,7 +24,7 @@ import {
 import { GROUPS } from '../../../model/identity/keys.ts';
 import { allEnforcements } from '../../../model/identity/mfa/enforcements.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { listed } from './listed.ts';
@@ -135,7 +135,7 @@ async function show(tx: ReadTx, env: Env, group: Group | undefined): Promise<Res
 }
 
 async function remove(env: Env, tx: Tx, group: Group | undefined): Promise<Response> {
-  if (group === undefined) return warned([nothingEnded('group')]);
+  if (group === undefined) return warned([nothingEndedWarning('group')]);
   const ids = new Set([group.id, ...(await groupsAbove(tx, [group.id]))]);
   const lifted = (await allEnforcements(tx)).filter(({ groupIds }) => groupIds.some((id) => ids.has(id)));
   await deleteGroup(tx, group, paceOf(env));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getEntity, newEntity, saveEntity } from '../../../model/identity/entity.ts';
 import { newGroup, saveGroup } from '../../../model/identity/group.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { dropMount, mountByAccessor } from '../../../model/mounts/table.ts';
 import { identityWorld, refused } from '../../../testing/backends/identity.ts';
 import {
@@ -45,7 +45,7 @@ test('an entity is made, shown, changed, listed and deleted', async () => {
   assert.equal(await read(entityIdRoute, { id }), undefined);
   assert.deepEqual(await call(entityNameRoute, 'delete', { path: { name: 'Anna' } }), {
     status: 204,
-    warnings: [nothingEnded('entity')],
+    warnings: [nothingEndedWarning('entity')],
   });
 });
 

@@ -53,7 +53,7 @@ async function moveInNamespace(tx: Tx, after: string): Promise<MigrationStep> {
 
 /** Such aliases count for nothing meanwhile. Those of an entity that is only absent are retained. */
 export const localAliasCleanup: BackendJob = {
-  what: 'removal of the local aliases of deleted entities',
+  name: 'removal of the local aliases of deleted entities',
   intervalMs: 60_000,
   runs: 'in-set',
   async step({ mount, instance, env }) {

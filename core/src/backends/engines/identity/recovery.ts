@@ -4,7 +4,7 @@ import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import type { Entity } from '../../../model/identity/entity.ts';
 import { entityKey, mergedKey } from '../../../model/identity/keys.ts';
 import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
-import { asInSnapshot, type Carry, type Later, lastStored } from '../../../model/logical/recovery.ts';
+import { asInSnapshot, type Later, lastStored, type RecoverKey } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 
 export function wasDisabledLater(later: Later, id: string): boolean {
@@ -12,7 +12,7 @@ export function wasDisabledLater(later: Later, id: string): boolean {
   return last !== undefined && parseJsonEntry<Entity>(last).disabled;
 }
 
-export const carryEntity: Carry = (at, key, value) => {
+export const carryEntity: RecoverKey = (at, key, value) => {
   const entity = value && parseJsonEntry<Entity>(value);
   const isDisabled = entity !== undefined && wasDisabledLater(at.later, entity.id);
   return asInSnapshot(at, key, isDisabled ? jsonEntry({ ...entity, disabled: true }) : value);
@@ -29,7 +29,7 @@ export function lastMfaSecret(later: Later, key: string, value: Bytes | undefine
 }
 
 /** The secret of a merged entity went to its heir, who may have replaced it since. */
-export const carryMfaSecret: Carry = async (at, key, value) => {
+export const carryMfaSecret: RecoverKey = async (at, key, value) => {
   const owner = ownerOf(key);
   if ((await at.past.view.get(entityKey(owner))) === undefined) return;
   const own = lastMfaSecret(at.later, key, value);
@@ -39,7 +39,7 @@ export const carryMfaSecret: Carry = async (at, key, value) => {
 };
 
 /** As `asInSnapshot`, but later merges are collected for `carryMfaSecret`. */
-export const carryMerge: Carry = (at, key, value) => asInSnapshot(at, key, value);
+export const carryMerge: RecoverKey = (at, key, value) => asInSnapshot(at, key, value);
 
 function ownerOf(key: string): string {
   return key.slice(SECRETS.length, key.lastIndexOf('/'));

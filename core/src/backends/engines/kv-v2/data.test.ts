@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJsonExact } from '../../../base/json.ts';
 import { ENTRY_BYTES_MAX } from '../../../base/limits.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { type Mounted, mountedWorld, type Outcome } from '../../../requests/kernel/testing/mounted.ts';
 
 const NOW = '2024-01-01T00:00:00Z';
@@ -204,7 +204,7 @@ test('the life of a version: every state and every act', async () => {
     if (what === 'patch') {
       assert.equal(outcome.status, from === 'live' || from === 'future' ? 200 : 404, label);
     } else if (from === 'absent' && (what === 'delete' || what === 'destroy')) {
-      assert.deepEqual(outcome, { status: 204, warnings: [nothingEnded('secret')] }, label);
+      assert.deepEqual(outcome, { status: 204, warnings: [nothingEndedWarning('secret')] }, label);
     } else assert.deepEqual(outcome, { status: 204 }, label);
     assert.equal(await observe(world), to, label);
   }

@@ -2,7 +2,7 @@
 
 import { kvV2Delete, kvV2Destroy, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { endedItem, nothingEnded } from '../../../model/logical/ended.ts';
+import { endedItem, nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type History, withDeleted, withDestroyed, withUndeleted } from './history.ts';
 import { rootWarning } from './invalid-path.ts';
@@ -46,7 +46,7 @@ function changing(
     const numbers = parseVersions(fields.versions, missing);
     if (operation !== 'undelete') await call.markEnded(endedItem(call.mount, `data/${fields.path}`));
     const history = await loadHistoryToChange(call, fields.path);
-    const warnings = (kind: string) => (operation === 'undelete' ? [] : [nothingEnded(kind)]);
+    const warnings = (kind: string) => (operation === 'undelete' ? [] : [nothingEndedWarning(kind)]);
     if (history === undefined) return warned(warnings('secret'));
     const versions = [...new Set(numbers.filter((number) => history.versions[number] !== undefined))];
     storeHistory(call, fields.path, await change(call, history, numbers), { operation, versions });

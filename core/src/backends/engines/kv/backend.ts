@@ -1,6 +1,6 @@
 /** Key-value secrets, in both versions. */
 
-import type { Backend, StoredPlace } from '../../../model/logical/backend.ts';
+import type { Backend, SecretLocation } from '../../../model/logical/backend.ts';
 import { ALL_PATHS, type Serving, served } from '../../../model/logical/serving.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -18,13 +18,13 @@ export const kvBackend: Backend = {
   version: 'v0.20.0+builtin',
   keys: kvKeys,
   routes: served(SERVING, [...kvV1Routes, ...kvV2Routes]),
-  placeOf,
+  apiPathOf: placeOf,
   events: kvEvents,
   recovery: kvRecovery,
 };
 
 /** The layout of both versions: what was written before a mount had versions stays below `v1/`. */
-function placeOf(mount: MountEntry, key: string): StoredPlace | undefined {
+function placeOf(mount: MountEntry, key: string): SecretLocation | undefined {
   const versioned = mount.options?.['version'] === '2';
   const [, kind, below] = /^(v1|versions|metadata)\/(.+)$/s.exec(key) ?? [];
   if (kind === undefined || below === undefined) return undefined;

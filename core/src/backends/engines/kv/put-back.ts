@@ -10,8 +10,8 @@ import { badRequest } from '../../../base/refusal.ts';
 import {
   copyRows,
   type LostRows,
-  type Mending,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   type Restriction,
 } from '../../../model/logical/lost-writes.ts';
@@ -77,7 +77,7 @@ export const kvPutBack: PutBack = {
 };
 
 /** The copy repeats all lost changes, so its event must not be that of the last one. */
-async function copySecret(at: Mending, rows: LostRows, historyKey: string): Promise<PutBackPlan> {
+async function copySecret(at: PutBackContext, rows: LostRows, historyKey: string): Promise<PutBackPlan> {
   const exact = await copyRows(at, rows);
   const history = rows.get(historyKey);
   if (history === undefined || exact.state === 'same') return exact;
@@ -85,7 +85,7 @@ async function copySecret(at: Mending, rows: LostRows, historyKey: string): Prom
 }
 
 /** Those of `rows` that complete a secret here: versions that its metadata lists without data, or the metadata of its versions. */
-async function missingRows(at: Mending, rows: LostRows): Promise<LostRows> {
+async function missingRows(at: PutBackContext, rows: LostRows): Promise<LostRows> {
   const [first = ''] = rows.keys();
   const name = nameOf(first) ?? '';
   const missing = new Map<string, Bytes>();
@@ -107,7 +107,11 @@ async function missingRows(at: Mending, rows: LostRows): Promise<LostRows> {
 }
 
 /** What can be read here although the former primary deleted or destroyed it, and stricter metadata. */
-async function restrictions(at: Mending, rows: LostRows, plan: PutBackPlan): Promise<readonly Restriction[]> {
+async function restrictions(
+  at: PutBackContext,
+  rows: LostRows,
+  plan: PutBackPlan,
+): Promise<readonly Restriction[]> {
   const lost = await lostSecret(at, rows);
   if (lost === undefined) return [];
   const { name, history } = lost;
@@ -158,7 +162,7 @@ function sharedVersions(lost: History, here: History) {
   });
 }
 
-function endedVersions({ env }: Mending, lost: History, here: History) {
+function endedVersions({ env }: PutBackContext, lost: History, here: History) {
   const now = env.clock.now();
   const shared = sharedVersions(lost, here);
   return {
@@ -169,12 +173,12 @@ function endedVersions({ env }: Mending, lost: History, here: History) {
   };
 }
 
-async function historyToChange(at: Mending, name: string): Promise<History> {
+async function historyToChange(at: PutBackContext, name: string): Promise<History> {
   return (await loadHistoryToChange(at, name)) ?? newHistory(at.env.clock.now());
 }
 
 /** Repeats the lost deletions and destructions of versions, and gives the history to store. */
-async function endVersions(at: Mending, name: string, lost: History): Promise<History> {
+async function endVersions(at: PutBackContext, name: string, lost: History): Promise<History> {
   const here = await historyToChange(at, name);
   const { destroyed, deleted } = endedVersions(at, lost, here);
   dropVersions(at, name, destroyed);
@@ -193,7 +197,7 @@ function nameOf(key: string): string | undefined {
   return /^(?:v1|metadata)\/(.+)$/s.exec(key)?.[1] ?? parseVersionKey(key)?.path;
 }
 
-async function lostSecret(at: Mending, rows: LostRows): Promise<LostSecret | undefined> {
+async function lostSecret(at: PutBackContext, rows: LostRows): Promise<LostSecret | undefined> {
   const [first = ''] = rows.keys();
   const name = nameOf(first) ?? '';
   const stored = rows.get(METADATA + name);
@@ -221,7 +225,10 @@ function actionOf(lost: History, before: History | undefined, now: number): Lost
 }
 
 /** The upgrade of the mount to versions was lost too. */
-async function withoutVersions(at: Mending, { name, action, document }: LostSecret): Promise<PutBackPlan> {
+async function withoutVersions(
+  at: PutBackContext,
+  { name, action, document }: LostSecret,
+): Promise<PutBackPlan> {
   const key = V1_PREFIX + name;
   const plan = await copyRows(
     { ...at, untouched: (await at.view.get(key)) === undefined },
@@ -230,7 +237,7 @@ async function withoutVersions(at: Mending, { name, action, document }: LostSecr
   return { ...plan, replaces: [key] };
 }
 
-async function merge(at: Mending, lost: LostSecret): Promise<PutBackPlan> {
+async function merge(at: PutBackContext, lost: LostSecret): Promise<PutBackPlan> {
   const { name, action } = lost;
   return {
     action,
@@ -240,7 +247,10 @@ async function merge(at: Mending, lost: LostSecret): Promise<PutBackPlan> {
   };
 }
 
-async function isMerged(at: Mending, { name, action, history, document }: LostSecret): Promise<boolean> {
+async function isMerged(
+  at: PutBackContext,
+  { name, action, history, document }: LostSecret,
+): Promise<boolean> {
   const here = await loadHistory(at, name);
   if (here === undefined) return action === 'delete' || action === 'destroy';
   if (history !== undefined) {
@@ -253,7 +263,7 @@ async function isMerged(at: Mending, { name, action, history, document }: LostSe
   return history !== undefined && sameJson({ ...here, ...limitsOf(here) }, withLostMetadata(here, history));
 }
 
-async function currentDocument(at: Mending, name: string): Promise<Bytes | undefined> {
+async function currentDocument(at: PutBackContext, name: string): Promise<Bytes | undefined> {
   const history = await loadHistory(at, name);
   const current = history?.versions[history.currentVersion];
   if (history === undefined || current === undefined || isDeleted(current, at.env.clock.now()))
@@ -261,7 +271,7 @@ async function currentDocument(at: Mending, name: string): Promise<Bytes | undef
   return (await at.view.get(versionKey(name, history.currentVersion))) ?? at.view.get(V1_PREFIX + name);
 }
 
-async function overwrite(at: Mending, { name, action, history, document }: LostSecret): Promise<void> {
+async function overwrite(at: PutBackContext, { name, action, history, document }: LostSecret): Promise<void> {
   const now = at.env.clock.now();
   const isOfHistory = document === undefined && action !== 'delete';
   if (history !== undefined && isOfHistory && (await loadHistory(at, name)) === undefined)

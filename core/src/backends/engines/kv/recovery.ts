@@ -8,11 +8,11 @@ import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import {
-  keptUnless,
+  keptRemarks,
   planByRule,
   type Recoverable,
-  type Recovering,
   type Recovery,
+  type RecoveryContext,
   type RecoveryPlan,
 } from '../../../model/logical/recovery.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -38,7 +38,7 @@ import {
 } from '../kv-v2/secrets.ts';
 import { loadSettings } from '../kv-v2/settings.ts';
 
-type Place = Recovering['past'];
+type Place = RecoveryContext['past'];
 
 const DATA = 'data/';
 const OVER_MAX = 'A secret has more versions than max_versions. Its next write removes the oldest.';
@@ -159,7 +159,7 @@ async function documentOf(view: ReadTx, name: string, number: number): Promise<B
 
 /** Stores `base` with these versions of the snapshot. For one that has aged out since, deletion by age begins anew. */
 async function storeVersions(
-  at: Recovering,
+  at: RecoveryContext,
   { from, to, past }: Secret,
   base: History,
   numbers: readonly number[],
@@ -182,7 +182,7 @@ async function storeVersions(
   storeHistory(at, to, withUndeleted(history, await loadSettings(at.view), aged, now));
 }
 
-async function merge(at: Recovering, secret: Secret, here: History): Promise<RecoveryPlan> {
+async function merge(at: RecoveryContext, secret: Secret, here: History): Promise<RecoveryPlan> {
   const { from, to, past } = secret;
   const now = at.env.clock.now();
   const wasReadable = (number: number) => isReadable(past.versions[number], at.past.time);
@@ -204,7 +204,7 @@ async function merge(at: Recovering, secret: Secret, here: History): Promise<Rec
       sameValue(document, await documentOf(at.view, to, here.currentVersion)));
   return {
     here: jsonEntry(here),
-    remarks: keptUnless(sameJson(settingsOf(here), settingsOf(past)), KEEPS_SETTINGS),
+    remarks: keptRemarks(sameJson(settingsOf(here), settingsOf(past)), KEEPS_SETTINGS),
     isSame: isCurrent && ended.length === 0 && sameJson(here.customMetadata, past.customMetadata),
     async apply() {
       if (numbersOf(past).some((number) => number !== past.currentVersion && !shared.includes(number)))
@@ -216,7 +216,7 @@ async function merge(at: Recovering, secret: Secret, here: History): Promise<Rec
 }
 
 /** It prunes nothing. The next ordinary write applies `max_versions`. */
-async function addVersion(at: Recovering, name: string, here: History, document: Bytes): Promise<void> {
+async function addVersion(at: RecoveryContext, name: string, here: History, document: Bytes): Promise<void> {
   const { history, pruned } = withNewVersion(here, await loadSettings(at.view), at.env.clock.now());
   if (pruned.length > 0) at.note(OVER_MAX);
   storeVersion(at, name, history.currentVersion, document);

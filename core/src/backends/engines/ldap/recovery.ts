@@ -1,5 +1,5 @@
 /** Roles, static roles and mounts from a snapshot. */
-import { type Carry, documents, type Recovery } from '../../../model/logical/recovery.ts';
+import { type RecoverKey, type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
 import { getConnection } from '../../directory/connection.ts';
@@ -10,14 +10,14 @@ import { staticRolePutBack } from './put-back.ts';
 import { STATIC_ROLES } from './static/role.ts';
 
 /** No check-out returns, and a borrower may know the password of the snapshot. */
-export const carryAccount: Carry = ({ view }, key, value) =>
+export const carryAccount: RecoverKey = ({ view }, key, value) =>
   value &&
   putJson(view, key, { name: parseJsonEntry<Account>(value).name, kind: 'rotating' } satisfies Account);
 
 export const ldapRecovery: Recovery = {
   ...ACCOUNT_RECOVERY,
   items: () => [
-    documents('role', ROLES, 'role/'),
+    recoverableDocuments('role', ROLES, 'role/'),
     accountHolders({ kind: 'static-role', folder: STATIC_ROLES, stored: STATIC_ROLES, task: 'static' }, [
       staticRolePutBack,
     ]),

@@ -19,7 +19,7 @@ import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { subjectOf } from '../../../base/x509/names.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
-import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
+import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import { type Page, pageOf } from '../../../model/logical/page.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
@@ -126,7 +126,7 @@ async function readIssued(call: Call<typeof pkiCertificate>, path: string): Prom
   };
 }
 
-function shownAuthorityKey(call: Leveled, der: Bytes): Json {
+function shownAuthorityKey(call: ApiLevelContext, der: Bytes): Json {
   const id = readCertificate(der)?.authorityKeyId ?? EMPTY;
   return id.length === 0 ? {} : laterFields(call, { authority_key_id: withColons(toHex(id)) });
 }

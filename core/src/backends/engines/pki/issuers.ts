@@ -15,8 +15,8 @@ import type { Certificate } from '../../../base/x509/certificate.ts';
 import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { algorithmNamed } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
-import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
+import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -76,7 +76,7 @@ export async function publicIssuer(view: ReadTx, catalog: Catalog, issuer: Issue
 }
 
 async function shown(
-  call: Leveled & { readonly view: ReadTx },
+  call: ApiLevelContext & { readonly view: ReadTx },
   catalog: Catalog,
   issuer: Issuer,
 ): Promise<Json> {
@@ -178,7 +178,7 @@ function algorithmName(asked: string, { publicKey }: Certificate): string {
 async function remove(call: Call<typeof pkiIssuer>): Promise<Response> {
   const catalog = await getCatalog(call.view);
   const issuer = findIssuer(catalog, call.fields.issuer_ref);
-  if (issuer === undefined) return { data: null, warnings: [nothingEnded('issuer')] };
+  if (issuer === undefined) return { data: null, warnings: [nothingEndedWarning('issuer')] };
   await removeIssuers(call, [issuer]);
   const wasDefault = issuer.id === catalog.defaultIssuer;
   return {

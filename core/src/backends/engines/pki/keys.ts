@@ -11,7 +11,7 @@ import { isUuid } from '../../../base/ids.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { traditionalKey } from '../../../base/x509/key-info.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { type Json, type Response, warned, warnedWith200 } from '../../../model/logical/request.ts';
 import { mayLackWrites } from '../../../replication/lost-items.ts';
@@ -91,7 +91,7 @@ async function rename(call: Call<typeof pkiKey>): Promise<Response> {
 async function remove(call: Call<typeof pkiKey>): Promise<Response> {
   const catalog = await getCatalog(call.view);
   const key = findKey(catalog, call.fields.key_ref);
-  if (key === undefined) return warned([nothingEnded('key')]);
+  if (key === undefined) return warned([nothingEndedWarning('key')]);
   const user = catalog.issuers.find(({ keyHash }) => isHeld(key) && keyHash === key.keyHash);
   if (user !== undefined) throw badRequest(`Failed to Delete Key.  Key in Use by Issuer: ${user.id}`);
   await removeKeys(call, [key]);

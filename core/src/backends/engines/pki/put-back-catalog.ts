@@ -7,7 +7,7 @@ import {
   type Collection,
   DESTROYS_KEY,
   type LostRule,
-  type Mending,
+  type PutBackContext,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import {
@@ -107,7 +107,11 @@ const DEFAULTS: Collection<Default> = {
 
 export const CATALOG_RULES: readonly LostRule[] = [KEYS, ISSUERS, DEFAULTS];
 
-export async function storeKey(at: Mending, lost: ListedKey, here: ListedKey | undefined): Promise<void> {
+export async function storeKey(
+  at: PutBackContext,
+  lost: ListedKey,
+  here: ListedKey | undefined,
+): Promise<void> {
   const catalog = await getCatalog(at.view);
   freeName(catalog, 'key', lost.name, lost.id);
   const pair = at.related.get(`key/${lost.id}`);
@@ -123,7 +127,7 @@ export async function storeKey(at: Mending, lost: ListedKey, here: ListedKey | u
   await changeCatalog(at, { keys: withKey(catalog, key) });
 }
 
-async function deleteKey(at: Mending, key: ListedKey): Promise<void> {
+async function deleteKey(at: PutBackContext, key: ListedKey): Promise<void> {
   const user = (await getCatalog(at.view)).issuers.find(
     ({ keyHash }) => isHeld(key) && keyHash === key.keyHash,
   );
@@ -131,7 +135,7 @@ async function deleteKey(at: Mending, key: ListedKey): Promise<void> {
   await removeKeys(at, [key]);
 }
 
-export async function storeIssuer(at: Mending, lost: Issuer, here: Issuer | undefined): Promise<void> {
+export async function storeIssuer(at: PutBackContext, lost: Issuer, here: Issuer | undefined): Promise<void> {
   const before = await getCatalog(at.view);
   freeName(before, 'issuer', lost.name, lost.id);
   const stored = here ?? (await addLostIssuer(at, lost));
@@ -154,7 +158,7 @@ export async function storeIssuer(at: Mending, lost: Issuer, here: Issuer | unde
   outdateListsEverywhere(at);
 }
 
-async function addLostIssuer(at: Mending, { id, name }: Issuer): Promise<Issuer> {
+async function addLostIssuer(at: PutBackContext, { id, name }: Issuer): Promise<Issuer> {
   const der = at.related.get(`issuer/${id}`);
   const certificate = der && readCertificate(der);
   if (certificate === undefined) throw badRequest(GONE);

@@ -6,10 +6,10 @@ import {
   copyRows,
   grantingRows,
   type LostRows,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   settingRow,
   unlessDeleted,
@@ -47,7 +47,7 @@ export const accountPutBack: PutBack = {
   plan: planAccount,
 };
 
-async function planRevocation(at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+async function planRevocation(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const [key, lost] = onlyRow(rows);
   if (lost === undefined) return undefined;
   const revived = await pkiRevived(at, key, lost);
@@ -59,7 +59,7 @@ async function planRevocation(at: Mending, rows: LostRows): Promise<PutBackPlan 
   };
 }
 
-async function planCertificate(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planCertificate(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const copy = await copyRows(at, rows);
   return {
     ...copy,
@@ -73,7 +73,7 @@ async function planCertificate(at: Mending, rows: LostRows): Promise<PutBackPlan
   };
 }
 
-async function planCrlConfig(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planCrlConfig(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const copy = await copyRows(at, rows);
   return {
     ...copy,
@@ -84,7 +84,7 @@ async function planCrlConfig(at: Mending, rows: LostRows): Promise<PutBackPlan> 
   };
 }
 
-async function planAccount(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planAccount(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { view } = at;
   const [key, stored] = onlyRow(rows);
   return {

@@ -4,21 +4,21 @@
  */
 
 import { sameJson } from '../../../base/json.ts';
-import { type Mending, RelatedRows } from '../../../model/logical/lost-writes.ts';
+import { type PutBackContext, RelatedRows } from '../../../model/logical/lost-writes.ts';
 import {
   asLastStored,
-  asLeft,
-  type Carry,
-  documents,
+  asLastWritten,
   ifKnown,
-  keptUnless,
+  keptRemarks,
   type Later,
   lastStored,
-  mendingFor,
   mustBeInPlace,
+  putBackContextFor,
   type Recoverable,
-  type Recovering,
+  type RecoverKey,
   type Recovery,
+  type RecoveryContext,
+  recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -76,7 +76,7 @@ const ISSUER: Recoverable = {
     return {
       here: here && jsonEntry([here.name, here.settings]),
       isSame: sameJson(issuer, here),
-      remarks: keptUnless(sameJson(settings.usage, past.settings.usage), KEEPS_USAGE),
+      remarks: keptRemarks(sameJson(settings.usage, past.settings.usage), KEEPS_USAGE),
       async apply() {
         const key = keyOfIssuer(now, past) ? undefined : keyOfIssuer(then, past);
         if (key !== undefined) await recoverKey(at, key, key.name);
@@ -103,24 +103,24 @@ const KEY: Recoverable = {
       here: here && jsonEntry(here),
       isSame: here !== undefined,
       apply,
-      remarks: keptUnless(!here || here.name === past.name, 'It keeps its present name.'),
+      remarks: keptRemarks(!here || here.name === past.name, 'It keeps its present name.'),
     };
   },
 };
 
-export const carryCatalog: Carry = async (at, key) => {
+export const carryCatalog: RecoverKey = async (at, key) => {
   const catalog = await withNewer(at);
   const issuers = catalog.issuers.map((issuer) => guarded(at.later, issuer, mayLackRevocations(at)));
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
-export const carryListed: Carry = async (at, key, value) => {
+export const carryListed: RecoverKey = async (at, key, value) => {
   const [kind, id] = key.split('/');
   if ((kind === 'key' ? findKey : findIssuer)(await withNewer(at), id)) await asLastStored(at, key, value);
 };
 
 /** One from elsewhere counts if an issuer of this mount signed the certificate. */
-export const carryRevocation: Carry = async (at, key, value) => {
+export const carryRevocation: RecoverKey = async (at, key, value) => {
   const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
   if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
   const row = key.startsWith(REVOKED_PREFIX) ? `listed/${parseJsonEntry<Revocation>(theirs).list}/` : key;
@@ -132,10 +132,12 @@ export const carryRevocation: Carry = async (at, key, value) => {
 };
 
 /** A copy gets no ACME account and no external account key, because a deactivation would reach only one of the two mounts. */
-export const carryAcme: Carry = ifKnown((at, key, value) => (at.isCopy ? undefined : asLeft(at, key, value)));
+export const carryAcme: RecoverKey = ifKnown((at, key, value) =>
+  at.isCopy ? undefined : asLastWritten(at, key, value),
+);
 
 export const pkiRecovery: Recovery = {
-  items: () => [documents('role', ROLE_PREFIX, 'roles/'), ISSUER, KEY],
+  items: () => [recoverableDocuments('role', ROLE_PREFIX, 'roles/'), ISSUER, KEY],
   caveat(at) {
     if (!at.later.isKnown) return UNKNOWN;
     if (mayLackRevocations(at)) return OF_SECONDARIES;
@@ -155,7 +157,7 @@ export const pkiRecovery: Recovery = {
  * The catalog of the snapshot, with the issuers and keys that the mount got later and kept, and with its last defaults. If no issuer
  * was left, as when Terraform takes a mount apart, the last catalog with a default counts.
  */
-async function withNewer({ past, later }: Recovering): Promise<Catalog> {
+async function withNewer({ past, later }: RecoveryContext): Promise<Catalog> {
   const then = await getCatalog(past.view);
   const stored = lastStored(later, CATALOG, undefined);
   if (stored === undefined) return then;
@@ -209,15 +211,15 @@ function lastWithDefault({ writes }: Later): Catalog | undefined {
 }
 
 /** Its next CRL would vouch for the certificates that were revoked elsewhere. */
-async function repeatRevocations(at: Recovering, issuer: Issuer): Promise<void> {
+async function repeatRevocations(at: RecoveryContext, issuer: Issuer): Promise<void> {
   for (const [key, writes] of at.later.elsewhere) {
     const stored = key.startsWith(REVOKED_PREFIX) && writes.find(({ value }) => value)?.value;
     if (stored && listsOf(issuer).some((list) => isOnList(parseJsonEntry<Revocation>(stored), list)))
-      await (await pkiRevived(mendingFor(at, new Map()), key, stored))?.revoke();
+      await (await pkiRevived(putBackContextFor(at, new Map()), key, stored))?.revoke();
   }
 }
 
-function mayLackRevocations({ later, view }: Recovering): boolean {
+function mayLackRevocations({ later, view }: RecoveryContext): boolean {
   return !later.isKnown || isSplit(view);
 }
 
@@ -245,7 +247,7 @@ function guarded(later: Later, issuer: Issuer, lacksRevocations: boolean): Issue
 }
 
 /** A key whose name is taken returns without one. */
-async function recoverKey(at: Recovering, key: ListedKey, name: string): Promise<void> {
+async function recoverKey(at: RecoveryContext, key: ListedKey, name: string): Promise<void> {
   const catalog = await getCatalog(at.view);
   await storeKey(
     await withRow(at, `key/${key.id}`),
@@ -255,6 +257,6 @@ async function recoverKey(at: Recovering, key: ListedKey, name: string): Promise
   if (catalog.defaultKey === '') await changeCatalog(at, { defaultKey: key.id });
 }
 
-async function withRow(at: Recovering, key: string): Promise<Mending> {
-  return mendingFor(at, new Map(), new RelatedRows([[key, await at.past.view.get(key)]]));
+async function withRow(at: RecoveryContext, key: string): Promise<PutBackContext> {
+  return putBackContextFor(at, new Map(), new RelatedRows([[key, await at.past.view.get(key)]]));
 }

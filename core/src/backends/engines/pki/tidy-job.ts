@@ -33,7 +33,7 @@ export function wakeTidy({ view, mount, mounts }: Pick<Context, 'view' | 'mount'
 }
 
 export const tidyJob: BackendJob = {
-  what: 'tidy of certificates',
+  name: 'tidy of certificates',
   intervalMs: LOOK_INTERVAL_MS,
   runs: 'everywhere',
   step: tidyMount,

@@ -43,12 +43,12 @@ const PROGRESS: Slot<{ queueAfter: string | undefined; comparison: Comparison }>
 };
 
 export const unifiedJob: BackendJob = {
-  what: 'cross-cluster revocation',
+  name: 'cross-cluster revocation',
   intervalMs: INTERVAL_MS,
   runs: 'in-set',
   async step(job) {
     if (job.mount.local) return undefined;
-    const isComparing = await job.reach(async (external) => {
+    const isComparing = await job.runExternal(async (external) => {
       const config = await external.read(crlConfig.get);
       if (config.cross_cluster_revocation) await serveQueue(external);
       if (!config.unified_crl) external.instance.memory(PROGRESS).comparison = DUE;
@@ -124,7 +124,7 @@ async function compare({ instance, read, write, env: { clock } }: ExternalContex
 }
 
 /** Sends one message. True when more reports may be left for the next. */
-async function sendOutbox({ instance, tellWriter, clusterId }: JobContext): Promise<boolean> {
+async function sendOutbox({ instance, sendToWriter: tellWriter, clusterId }: JobContext): Promise<boolean> {
   const { store } = instance;
   const reports = await store.read(async (tx) => {
     const view = await instance.view(tx);

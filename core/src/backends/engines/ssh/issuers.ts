@@ -9,7 +9,7 @@ import {
 import { utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { nothingEnded } from '../../../model/logical/ended.ts';
+import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import {
@@ -70,7 +70,7 @@ async function rename({ view, fields }: Context<typeof sshIssuer>): Promise<Resp
 async function remove({ view, fields }: Context<typeof sshIssuer>): Promise<Response> {
   const issuers = await getIssuers(view);
   const gone = findIssuer(issuers, fields.issuer_ref);
-  if (gone === undefined) return warned([nothingEnded('issuer')]);
+  if (gone === undefined) return warned([nothingEndedWarning('issuer')]);
   putIssuers(view, { ...issuers, all: issuers.all.filter((issuer) => issuer !== gone) });
   if (gone.id !== issuers.defaultId) return NO_CONTENT;
   return { status: 200, warnings: ['This was the default issuer. Choose another one at config/issuers.'] };

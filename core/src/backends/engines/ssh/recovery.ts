@@ -3,15 +3,15 @@
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
-  type Carry,
-  documents,
-  keptUnless,
+  keptRemarks,
   lastStored,
-  mendingFor,
   mustBeInPlace,
+  putBackContextFor,
   type Recoverable,
-  type Recovering,
+  type RecoverKey,
   type Recovery,
+  type RecoveryContext,
+  recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import {
@@ -49,14 +49,14 @@ const ISSUER: Recoverable = {
     };
     const isDefault = lastDefault?.publicKey === past.publicKey;
     return {
-      remarks: keptUnless(
+      remarks: keptRemarks(
         then.defaultId !== asked.id || lastDefault?.publicKey === asked.publicKey,
         `The CA was replaced after the snapshot, so its issuer ${asked.id} is not the default. To sign with it again, write config/issuers.`,
       ),
       here: here && jsonEntry(here),
       isSame: sameJson(lost, here) && (!isDefault || now.defaultId === id),
       async apply() {
-        await (await ISSUERS.change(mendingFor(at, new Map()), { id, lost, here }))?.apply();
+        await (await ISSUERS.change(putBackContextFor(at, new Map()), { id, lost, here }))?.apply();
         if (isDefault) putIssuers(at.view, { ...(await getIssuers(at.view)), defaultId: id });
       },
     };
@@ -67,7 +67,7 @@ const ISSUER: Recoverable = {
  * The issuers that the mount had last. If none was left, as when Terraform takes a mount apart, its last default returns. Roles
  * refer to the names of the snapshot, so an issuer gets its former name back unless another one has taken it.
  */
-export const carryIssuers: Carry = async (at, key) => {
+export const carryIssuers: RecoverKey = async (at, key) => {
   const then = await getIssuers(at.past.view);
   const stored = lastStored(at.later, key, undefined);
   const last = stored ? parseJsonEntry<Issuers>(stored) : then;
@@ -86,7 +86,7 @@ export const carryIssuers: Carry = async (at, key) => {
 };
 
 export const sshRecovery: Recovery = {
-  items: () => [documents('role', ROLES, 'roles/'), ISSUER],
+  items: () => [recoverableDocuments('role', ROLES, 'roles/'), ISSUER],
   canonical: (_mount, path) => (path === 'config/ca' ? ISSUER.folder + DEFAULT_REF : path),
   caveat: ({ later }) =>
     later.isKnown
@@ -94,7 +94,7 @@ export const sshRecovery: Recovery = {
       : 'It lacks the issuers that were created after the snapshot, and has those that were replaced since.',
 };
 
-async function lastDefaultOf({ later, env }: Recovering, then: Issuers): Promise<Issuer | undefined> {
+async function lastDefaultOf({ later, env }: RecoveryContext, then: Issuers): Promise<Issuer | undefined> {
   const pace = paceOf(env);
   for (const { value } of (later.writes.get(KEY) ?? []).toReversed()) {
     const issuer = value && findIssuer(parseJsonEntry<Issuers>(value), DEFAULT_REF);

@@ -3,13 +3,13 @@
 import { badRequest } from '../../../base/refusal.ts';
 import {
   asLastReplaced,
-  type Carry,
-  documents,
-  keptUnless,
+  keptRemarks,
   lastStored,
   type Recoverable,
-  type Recovering,
+  type RecoverKey,
   type Recovery,
+  type RecoveryContext,
+  recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -19,11 +19,11 @@ import { putSpent, SPENT, SPENT_MAX } from './spent.ts';
 
 const CODES_UNKNOWN = 'It is unknown which codes were used last, so those that are valid now are refused.';
 
-const AS_IN_SNAPSHOT = documents('key', KEYS, 'keys/');
-const AS_LAST_REPLACED = documents<Key>('key', KEYS, 'keys/', {
+const AS_IN_SNAPSHOT = recoverableDocuments('key', KEYS, 'keys/');
+const AS_LAST_REPLACED = recoverableDocuments<Key>('key', KEYS, 'keys/', {
   embeds: {
     credentials: ['secret'],
-    companions: ['issuer', 'accountName', 'periodSeconds', 'algorithm', 'digits', 'skew'],
+    relatedFields: ['issuer', 'accountName', 'periodSeconds', 'algorithm', 'digits', 'skew'],
   },
 });
 
@@ -47,18 +47,18 @@ const KEY: Recoverable = {
       plan && {
         ...plan,
         apply,
-        remarks: [...(plan.remarks ?? []), ...keptUnless(at.later.isKnown, CODES_UNKNOWN)],
+        remarks: [...(plan.remarks ?? []), ...keptRemarks(at.later.isKnown, CODES_UNKNOWN)],
       }
     );
   },
 };
 
-export const carrySpent: Carry = async (at, key) => {
+export const carrySpent: RecoverKey = async (at, key) => {
   const spent = await spentAt(at, key);
   if (spent.length > 0) putJson(at.view, key, spent);
 };
 
-export const carryKey: Carry = async (at, key, value) => {
+export const carryKey: RecoverKey = async (at, key, value) => {
   await asLastReplaced(at, key, value);
   if (!at.later.isKnown) await carrySpent(at, SPENT + key.slice(KEYS.length), undefined);
 };
@@ -68,7 +68,7 @@ export const totpRecovery: Recovery = {
   caveat: ({ later }) => (later.isKnown ? undefined : `${REPLACEMENTS_UNKNOWN} ${CODES_UNKNOWN}`),
 };
 
-async function spentAt({ later, past, env }: Recovering, row: string): Promise<readonly number[]> {
+async function spentAt({ later, past, env }: RecoveryContext, row: string): Promise<readonly number[]> {
   const key = await getKey(past.view, row.slice(SPENT.length));
   const theirs = key ? (later.elsewhere.get(row) ?? []).map(({ value }) => value) : [];
   const periods = [lastStored(later, row, await past.view.get(row)), ...theirs].flatMap((value) =>

@@ -46,7 +46,7 @@ export function deleteSpent(view: Tx, name: string): void {
 
 /** Removes what is left of absent keys, one pass after it has missed them: a lost key may return while its codes are valid. */
 export const spentCleanup: BackendJob = {
-  what: 'cleanup of used TOTP codes',
+  name: 'cleanup of used TOTP codes',
   intervalMs: 3_600_000,
   runs: 'in-set',
   async step({ instance, env, signal }) {

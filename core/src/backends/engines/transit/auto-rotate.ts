@@ -23,7 +23,7 @@ async function isDue(view: Parameters<typeof getKey>[0], key: Key, now: number):
 }
 
 export const autoRotation: BackendJob = {
-  what: 'rotation of transit keys',
+  name: 'rotation of transit keys',
   // The shortest auto_rotate_period is an hour.
   intervalMs: 60_000,
   async step(job) {

@@ -8,8 +8,8 @@ import { badRequest } from '../../../base/refusal.ts';
 import {
   copyRows,
   type LostRows,
-  type Mending,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   type Restriction,
 } from '../../../model/logical/lost-writes.ts';
@@ -73,7 +73,7 @@ export const transitPutBack: PutBack = {
 
 /** Applies them in ways that an operator can undo: a lost deletion as a soft one, a lost trim as a minimum version. */
 async function restrictions(
-  { view, isNew }: Mending,
+  { view, isNew }: PutBackContext,
   rows: LostRows,
   plan: PutBackPlan,
 ): Promise<readonly Restriction[]> {
@@ -256,7 +256,7 @@ function settings(view: Tx, here: Key, lost: Key): PutBackPlan {
   };
 }
 
-function deletion({ view, untouched }: Mending, here: Key): PutBackPlan {
+function deletion({ view, untouched }: PutBackContext, here: Key): PutBackPlan {
   if (!untouched) return refused('destroy', BOTH_CHANGED);
   return { action: 'destroy', state: 'conflict', danger: IN_USE, apply: () => deleteKey(view, here) };
 }

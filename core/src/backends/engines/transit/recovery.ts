@@ -7,14 +7,14 @@ import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type {
-  Carry,
   Later,
   Recoverable,
-  Recovering,
+  RecoverKey,
   Recovery,
+  RecoveryContext,
   RecoveryPlan,
 } from '../../../model/logical/recovery.ts';
-import { keptUnless } from '../../../model/logical/recovery.ts';
+import { keptRemarks } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import {
@@ -49,13 +49,13 @@ const KEY: Recoverable = {
     const isAsThen = sameJson(await getKey(at.past.view, from), continued.key);
     return {
       ...(await planOf(at.view, to, continued)),
-      remarks: keptUnless(isAsThen, 'Its later versions and settings stay.'),
+      remarks: keptRemarks(isAsThen, 'Its later versions and settings stay.'),
     };
   },
 };
 
 /** A key that was created after the snapshot returns too: clients may have encrypted with it. */
-export const carryKey: Carry = async (at, row) => {
+export const carryKey: RecoverKey = async (at, row) => {
   const name = row.slice(KEYS.length);
   const { last, continued } = await statesOf(at, name, undefined);
   if (last !== undefined) await (await planOf(at.view, name, last)).apply();
@@ -82,7 +82,7 @@ function continues(next: State, { key, versions }: State): boolean {
 }
 
 /** The last state of the snapshot's key, and the last one that later writes left under its name. */
-async function statesOf(at: Recovering, name: string, live: State | undefined) {
+async function statesOf(at: RecoveryContext, name: string, live: State | undefined) {
   const first = await stateIn(at.past.view, name);
   const pace = paceOf(at.env);
   let continued = first;

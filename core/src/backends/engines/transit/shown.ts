@@ -5,7 +5,7 @@ import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { certificateChain, pem } from '../../../base/x509/pem.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
+import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import {
   type Event,
@@ -21,7 +21,7 @@ import { derivedPoint } from './signature.ts';
 
 /** The answer with `key`. `context` asks for the public keys that a derived key has in it. */
 export async function shownKey(
-  call: Pick<Context, 'env' | 'view'> & Leveled,
+  call: Pick<Context, 'env' | 'view'> & ApiLevelContext,
   key: Key,
   context?: Bytes,
 ): Promise<Response> {

@@ -147,7 +147,7 @@ async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): P
   }
   const question = await ahead.prepare(context);
   if (offline !== undefined) return handler(context, await offline(question));
-  return handler(context, await context.instance.reach((external) => ahead.call(question, external)));
+  return handler(context, await context.instance.runExternal((external) => ahead.call(question, external)));
 }
 
 function requestOf(mount: MountEntry, path: string, body: Json): Request {

@@ -33,7 +33,8 @@ export async function externalRunnerForLease(
   const instance = mount ? mounts.of(mount) : mounts.at(lease);
   return {
     instance,
-    reach: (work, options) => instance.reach(work, { ...(isOfTenant && { asServer: false }), ...options }),
+    reach: (work, options) =>
+      instance.runExternal(work, { ...(isOfTenant && { asServer: false }), ...options }),
     isConfined: isOfTenant && lease.namespace === undefined,
   };
 }

@@ -87,7 +87,7 @@ export async function takeCall(pass: Pass): Promise<void> {
 export async function awaitTurn({ core, target, attempt }: Pass): Promise<void> {
   const mayCall = await core.mounts
     .of(target.mount)
-    .reach(async ({ signal }) => attempt?.awaitTurn(signal), { onlyLooks: true });
+    .runExternal(async ({ signal }) => attempt?.awaitTurn(signal), { onlyLooks: true });
   if (!mayCall) throw STALLED;
 }
 

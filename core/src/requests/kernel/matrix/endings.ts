@@ -1,6 +1,6 @@
 /** Records what clients revoke and delete, so that put-back does not silently revive it. */
 
-import { type Ended, endedItem } from '../../../model/logical/ended.ts';
+import { type EndedItem, endedItem } from '../../../model/logical/ended.ts';
 import { MARKS_FEATURE, putEnded } from '../../../model/logical/ended-marks.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { mayHaveStrandedSets } from '../../../replication/lost-items.ts';
@@ -17,7 +17,7 @@ const UNMARKED = /^(?:cubbyhole|sys\/raw)\//;
 const BACKUP_CONFIG = /^sys\/(?:replication\/dr\/backup|storage\/raft\/snapshot-auto)\/config\//;
 
 /** Records that a client revoked or deleted `item`, if the cluster may have stranded sets. */
-export async function markEnded(core: Core, whole: Tx, item: Ended): Promise<void> {
+export async function markEnded(core: Core, whole: Tx, item: EndedItem): Promise<void> {
   const tx = inNamespace(whole, undefined);
   if (!(await mayHaveStrandedSets({ tx, epochs: core.epochs }))) return;
   const { ledger } = core.barrier;

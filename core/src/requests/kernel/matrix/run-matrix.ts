@@ -205,7 +205,7 @@ async function runExternalCall(pass: Pass, steps: readonly Step[], stepAside: St
   // The secondaries have the lease before the secret exists, so a failover cannot lose track of it.
   if (pass.admitted) await awaitSecondaries(pass);
   const call = stepAside(() =>
-    core.mounts.of(target.mount).reach(
+    core.mounts.of(target.mount).runExternal(
       (external) => {
         keepIntent(pass, external);
         return ahead.call(pass.callInput, externalContextOf(pass, external));
@@ -270,7 +270,7 @@ function callDelegate<T>(
   pass.tx = undefined;
   // The supervisor checks the write lease.
   const options = { onlyLooks: true, requestMsMax: request.listener.requestMsMax };
-  return stepAside(() => core.mounts.of(target.mount).reach(work, options));
+  return stepAside(() => core.mounts.of(target.mount).runExternal(work, options));
 }
 
 function externalContextOf(pass: Pass, external: ExternalContext): ExternalContext {

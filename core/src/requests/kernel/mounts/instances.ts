@@ -109,7 +109,7 @@ export class Instance implements MountInstance {
     return state.pools.of(slot);
   }
 
-  async reach<T>(work: (world: ExternalContext) => Promise<T>, options?: ExternalOptions): Promise<T> {
+  async runExternal<T>(work: (world: ExternalContext) => Promise<T>, options?: ExternalOptions): Promise<T> {
     const state = this.#state;
     if (state.kind === 'ended') throw roleChangeRefusal();
     state.calls += 1;

@@ -91,7 +91,7 @@ async function runStep(
 ): Promise<unknown> {
   const { env, scope, mounts } = deps;
   const long = mounts.of(facts.mount).pool(LONG_STEPS);
-  const owner = ownerOfMount(facts.mount, job.what);
+  const owner = ownerOfMount(facts.mount, job.name);
   if (long.held(owner) > 0 || long.available(owner) === 0) return undefined;
   const step = runTask<unknown>(deps, job, facts, job.step);
   const waiting = createScope(scope.signal);
@@ -112,7 +112,7 @@ async function runStep(
 }
 
 function warn({ log }: Env, job: BackendJob, failure: unknown): void {
-  log.write('warn', `${job.what} failed; retrying`, { reason: String(failure) });
+  log.write('warn', `${job.name} failed; retrying`, { reason: String(failure) });
 }
 
 /** What this cluster may do with the mount's shared data. */
@@ -158,11 +158,11 @@ function runTask<T>(
         signal,
         activeSince,
         arrivals: deps.arrivals,
-        reach,
+        runExternal: reach,
         spawn: spawnUnless(signal),
-        spawnRoom: () => instance.pool(SPAWNED).available(ownerOfMount(mount)),
+        spawnCapacity: () => instance.pool(SPAWNED).available(ownerOfMount(mount)),
         clusterId: cluster.id(),
-        tellWriter: (message) => orAborted(cluster.tellWriter(mount, message), signal),
+        sendToWriter: (message) => orAborted(cluster.tellWriter(mount, message), signal),
       }),
     )
     .catch((failure: unknown) => {

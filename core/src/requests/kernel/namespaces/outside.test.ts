@@ -25,7 +25,7 @@ test("a mount in a namespace gets none of the server's own credentials, unless t
     assert.ok(found);
     return mounts
       .of(found.mount)
-      .reach(async ({ outside, signal }) => [
+      .runExternal(async ({ outside, signal }) => [
         await outside.podFiles(),
         outside.aws?.ambient !== undefined,
         outside.google !== undefined,

@@ -46,7 +46,7 @@ export function hostingOf(core: Core, calls: ExternalCallTracker): Hosting {
     replicationState: () =>
       PERFORMANCE_STATES[performance.mode()] |
       (core.replication.drMode() === 'primary' ? REPLICATION_STATE.drPrimary : REPLICATION_STATE.drDisabled),
-    askPrimary: (instance, request) => forwardLeaseCall(core, instance, request),
+    callPrimary: (instance, request) => forwardLeaseCall(core, instance, request),
     watch(until, changed) {
       if (!until.aborted)
         until.addEventListener('abort', core.barrier.ledger.onChange(changed), { once: true });

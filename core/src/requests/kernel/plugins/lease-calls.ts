@@ -58,7 +58,7 @@ export async function servePluginLease(core: Core, { body, mounts, secondaryId }
   await guard.admit(demands);
   const reply = await core.mounts
     .of(mount)
-    .reach(({ instance, signal }) => delegate.send(instance, signal, { ...rest, operation, path }));
+    .runExternal(({ instance, signal }) => delegate.send(instance, signal, { ...rest, operation, path }));
   await guard.confirm(demands);
   if (!isFiltered) return reply;
   // The plugin's response may contain data of the mount.

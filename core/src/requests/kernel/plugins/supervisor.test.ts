@@ -33,7 +33,8 @@ test('a mount has one session, which ends with the write lease and returns witho
   });
   const user: PluginUser<PluginBackend> = {
     plugin,
-    openBackend: (child, { briefly }) => briefly((signal) => child.setup({ uuid: '', config: {} }, signal)),
+    openBackend: (child, { withTimeout: briefly }) =>
+      briefly((signal) => child.setup({ uuid: '', config: {} }, signal)),
     close: (backend, signal) => backend.cleanup(signal),
   };
   const mount = supervisor.of(

@@ -29,7 +29,7 @@ import { Wakeup } from '../../../base/wakeup.ts';
 import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
 import {
   type MountPlugins,
-  type Opening,
+  type OpenSessionContext,
   type PluginStatus,
   PluginUnavailable,
   type PluginUser,
@@ -280,7 +280,7 @@ export class Supervisor implements Supervision {
     session.run = await processes.join(session.life, ownerOfMount(mount));
     const process = await session.run.process;
     if (until.aborted) throw until.reason;
-    const briefly: Opening['briefly'] = (call) =>
+    const briefly: OpenSessionContext['withTimeout'] = (call) =>
       withDeadline(timers, OPEN_MS_MAX, 'its setup timed out', call);
     const endings: (() => void)[] = [];
     const open = () => {
@@ -288,10 +288,12 @@ export class Supervisor implements Supervision {
         // Its initialization may write as any other call does.
         endings.push(calls.begin(mount), enter(session));
         session.mayAct = true;
-        return calls.markRunning().then(() => user.openBackend(process, { entry, briefly, until }));
+        return calls
+          .markRunning()
+          .then(() => user.openBackend(process, { entry, withTimeout: briefly, until }));
       }
       assert('openDatabase' in user && 'open' in process, 'a user asks for a plugin of its own kind');
-      return user.openDatabase(process, { entry, briefly, until });
+      return user.openDatabase(process, { entry, withTimeout: briefly, until });
     };
     try {
       const value = await orAborted(open(), until);

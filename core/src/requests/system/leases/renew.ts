@@ -15,7 +15,7 @@ import {
   renewLease,
   type SecretRenewal,
 } from '../../../model/leases/renew.ts';
-import type { Extension } from '../../../model/logical/backend.ts';
+import type { LeaseExtension } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -36,7 +36,7 @@ type RenewFields = {
 type Call = SystemContext & { readonly fields: RenewFields };
 
 /** The renewal that the engine was told, or has decided itself. Neither when it need not know. */
-type Outcome = { readonly told?: RenewedLease; readonly extension?: Extension };
+type Outcome = { readonly told?: RenewedLease; readonly extension?: LeaseExtension };
 
 const KEPT_STATUSES: readonly number[] = [400, 412, 429, 503];
 

@@ -9,7 +9,7 @@ import { secretsBelow, secretsLeftBy } from '../../../model/leases/owned.ts';
 import { loggedCause, noteRevokeError, revokeLease } from '../../../model/leases/revoke.ts';
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../../model/leases/secret-revoker.ts';
-import { endedLease, nothingEnded } from '../../../model/logical/ended.ts';
+import { endedLease, nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { findMount } from '../../../model/mounts/table.ts';
@@ -79,7 +79,7 @@ async function handle(
   const status = goesOn ? 202 : 204;
   if (child === undefined) {
     const isIdle = !hasRevoked && revoked === 0 && !more && left.length === 0;
-    return isIdle ? { status, warnings: [nothingEnded('lease')] } : { status };
+    return isIdle ? { status, warnings: [nothingEndedWarning('lease')] } : { status };
   }
   const warning = `The leases of the namespace "${child.path}" were not revoked, only others that are stored below its path`;
   return { status, warnings: [warning] };

@@ -20,7 +20,7 @@ import {
   revokeLease,
 } from '../../../model/leases/revoke.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { endedLease, nothingEnded } from '../../../model/logical/ended.ts';
+import { endedLease, nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
@@ -87,7 +87,7 @@ async function handle(call: Call, revoked: SecretLease | undefined): Promise<Res
   if ((await revokeLease(tx, tokenDeps(core), id)) === undefined) {
     await refusePrefix(tx, id);
     await call.markEnded(endedLease(namespacePath(tx.namespace), 'id', relativeTo(tx.namespace, id)));
-    return { status: fields.sync ? 204 : 202, warnings: [nothingEnded('lease')] };
+    return { status: fields.sync ? 204 : 202, warnings: [nothingEndedWarning('lease')] };
   }
   return fields.sync ? NO_CONTENT : { status: 202 };
 }

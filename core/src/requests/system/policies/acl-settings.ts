@@ -4,7 +4,7 @@ import type { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { isOfVault, POLICY_SEMANTICS } from '@holdfast/api/policy-semantics';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
-import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
+import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { type PolicySettings, type StoredPolicy, versionOf } from '../../../model/policy/policies.ts';
 import { parseExpiration } from '../../../model/policy/policy.ts';
@@ -22,7 +22,7 @@ const RESETTABLE = [
 
 const UTC_WITH_FRACTION = /^[\d-]{10}T[\d:]{8}\.\d*[1-9]Z$/;
 
-export function shownSettings(call: Leveled, policy: StoredPolicy): Json {
+export function shownSettings(call: ApiLevelContext, policy: StoredPolicy): Json {
   const { semantics, modified, expiration, isClosed } = policy;
   const settings = {
     version: versionOf(policy),

@@ -8,7 +8,7 @@ import type { BuiltinType } from '../../../base/namespace.ts';
 import { BUILTIN_TYPES, namespacePath } from '../../../base/namespace.ts';
 import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
 import { familyToRecover } from '../../../model/logical/key-table.ts';
-import type { Later, RecoveringMount, Remark } from '../../../model/logical/recovery.ts';
+import type { Later, MountRecoveryContext, Remark } from '../../../model/logical/recovery.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { NamespaceEntry } from '../../../model/namespaces/registry.ts';
@@ -63,7 +63,7 @@ export async function builtinData(run: Run, pair: Pair<NamespaceEntry>): Promise
   };
 }
 
-async function recovering(run: Run, tx: Tx, { mounts, later }: Source): Promise<RecoveringMount> {
+async function recovering(run: Run, tx: Tx, { mounts, later }: Source): Promise<MountRecoveryContext> {
   return { ...(await recoveringOf(run, tx, mounts, later)), isCopy: false };
 }
 

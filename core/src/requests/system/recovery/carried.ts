@@ -3,13 +3,13 @@
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import type { KeyFamily } from '../../../model/logical/key-table.ts';
-import type { Recovering } from '../../../model/logical/recovery.ts';
+import type { RecoveryContext } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 
 /** The rule of the family writes into an empty mount that exists only in memory. */
 export async function carried(
-  at: Recovering & { readonly isCopy?: boolean },
+  at: RecoveryContext & { readonly isCopy?: boolean },
   { carry }: KeyFamily,
   key: string,
 ): Promise<Bytes | undefined> {

@@ -5,7 +5,7 @@ import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { familyOf, type KeyClass, type KeyFamily } from '../../../model/logical/key-table.ts';
 import type { Collection, PutBack } from '../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../model/logical/lost-writes.ts';
-import { mendingFor } from '../../../model/logical/recovery.ts';
+import { putBackContextFor } from '../../../model/logical/recovery.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { isSamePolicy, POLICY_PREFIX } from '../../../model/policy/policies.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -78,7 +78,7 @@ export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): E
     if (ruling.way === 'rows') {
       const { rule } = ruling;
       const rows = new Map([[key, after ?? before]]);
-      const located = await rule.locate?.(mendingFor(place, rows, related), rows);
+      const located = await rule.locate?.(putBackContextFor(place, rows, related), rows);
       // Put-back takes the local aliases of an entity for a write of their own.
       const path = rule.kind === 'entity' ? ruling.path.replace(/\/local-aliases$/, '') : ruling.path;
       return [

@@ -36,7 +36,7 @@ import { secretKey } from '../../../model/identity/mfa/secrets.ts';
 import {
   mustBeInPlace,
   type Recoverable,
-  type Recovering,
+  type RecoveryContext,
   type RecoveryPlan,
   type Remark,
 } from '../../../model/logical/recovery.ts';
@@ -65,7 +65,7 @@ function byIdOrName<T extends Entity | Group>(
   kind: string,
   byId: Lookup<T>,
   byName: Lookup<T>,
-  plan: (at: Recovering, past: T, here: T | undefined) => Promise<RecoveryPlan>,
+  plan: (at: RecoveryContext, past: T, here: T | undefined) => Promise<RecoveryPlan>,
 ): readonly Recoverable[] {
   return [byId, byName].map((lookup) => ({
     kind,
@@ -87,7 +87,11 @@ function byIdOrName<T extends Entity | Group>(
   }));
 }
 
-async function planEntity(at: Recovering, past: Entity, here: Entity | undefined): Promise<RecoveryPlan> {
+async function planEntity(
+  at: RecoveryContext,
+  past: Entity,
+  here: Entity | undefined,
+): Promise<RecoveryPlan> {
   const { tx, env, later } = at;
   const name = quoted(nameOfEntity(past));
   if (here === undefined && (await entityOfToken(tx, past.id)) !== undefined) {
@@ -153,7 +157,7 @@ function settingsOf({ id, mountAccessor, name, customMetadata }: Alias) {
 }
 
 /** The present aliases and those of the snapshot. `successors` are the entities that logins have created in place of a deleted one. */
-async function aliasesOf(at: Recovering, past: Entity, here: Entity | undefined, remarks: Remark[]) {
+async function aliasesOf(at: RecoveryContext, past: Entity, here: Entity | undefined, remarks: Remark[]) {
   const aliases = new Map(here?.aliases.map((alias) => [alias.id, alias]));
   const successors: Entity[] = [];
   const remark = ({ id }: Alias, effect: Remark['effect'], reason: string) =>
@@ -191,14 +195,14 @@ async function aliasesOf(at: Recovering, past: Entity, here: Entity | undefined,
   return { aliases: [...aliases.values()], successors };
 }
 
-async function isSuccessor({ past, rights }: Recovering, entity: Entity): Promise<boolean> {
+async function isSuccessor({ past, rights }: RecoveryContext, entity: Entity): Promise<boolean> {
   const isNew = (await past.view.get(entityKey(entity.id))) === undefined;
   return isNew && isOfLogin(entity) && rights.mayRecover(`entity/id/${entity.id}`);
 }
 
 /** A deleted owner returns with its aliases unless a rule forbids that. Giving one to an owner that exists takes the right to write it. */
 async function isAliasForbidden(
-  { rights }: Recovering,
+  { rights }: RecoveryContext,
   folder: string,
   id: string,
   owner: object | undefined,
@@ -209,7 +213,7 @@ async function isAliasForbidden(
 }
 
 /** One that a successor has enrolled stays. */
-async function storeMfaSecrets({ tx, past, later }: Recovering, entityId: string): Promise<void> {
+async function storeMfaSecrets({ tx, past, later }: RecoveryContext, entityId: string): Promise<void> {
   const folder = secretKey(entityId);
   const keys = new Set((await past.view.list(folder)).map((method) => folder + method));
   for (const home of [tx, past.view, ...(await inAncestors(tx))])
@@ -222,7 +226,7 @@ async function storeMfaSecrets({ tx, past, later }: Recovering, entityId: string
 
 /** Gives the step that puts a deleted member back into its groups. One that still exists was removed on purpose, so those are only named. */
 async function rejoining(
-  at: Recovering,
+  at: RecoveryContext,
   { id, name, isDeleted }: { readonly id: string; readonly name: string; readonly isDeleted: boolean },
   list: MemberList,
   groupIds: readonly string[],
@@ -263,7 +267,7 @@ async function rejoining(
 
 async function planGroup(
   { replication }: Core,
-  at: Recovering,
+  at: RecoveryContext,
   past: Group,
   here: Group | undefined,
 ): Promise<RecoveryPlan> {
@@ -334,7 +338,7 @@ async function contentOf(
 }
 
 async function groupAliasOf(
-  at: Recovering,
+  at: RecoveryContext,
   { id, alias }: Group,
   here: Group | undefined,
   remarks: Remark[],
@@ -363,7 +367,7 @@ async function groupAliasOf(
 
 /** The members of the snapshot that exist. A merged entity counts as its successor. */
 async function presentMembers(
-  at: Recovering,
+  at: RecoveryContext,
   kind: 'entity' | 'group',
   past: Group,
   here: Group | undefined,

@@ -126,7 +126,7 @@ async function isWritable(
     (value !== fields[name]?.default && (Boolean(value) || fields[name]?.default === true));
   if (rule.isKey) return from === to && takes(Object.fromEntries(shown.filter(isChosen)));
   // So are those of a deleted role whose write calls an external system. A read shows all of a role, but not of a configuration.
-  if (match.route.handlers.update?.ahead && rule.trialFinding === undefined)
+  if (match.route.handlers.update?.ahead && rule.trialResult === undefined)
     return (
       from === to &&
       !present &&
@@ -142,7 +142,7 @@ async function isWritable(
   if (!takes(body)) return false;
   const written = await rolledBack(
     core,
-    async (tx) => (await send(endpoint, tx, 'update', body, rule.trialFinding)) && send(endpoint, tx, 'read'),
+    async (tx) => (await send(endpoint, tx, 'update', body, rule.trialResult)) && send(endpoint, tx, 'read'),
   );
   return (
     written !== undefined &&

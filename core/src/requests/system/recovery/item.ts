@@ -5,8 +5,8 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type {
   Later,
   Recoverable,
-  Recovering,
   Recovery,
+  RecoveryContext,
   RecoveryPlan,
   Remark,
 } from '../../../model/logical/recovery.ts';
@@ -104,7 +104,7 @@ export async function recoveringOf(
   mounts: Pair<MountEntry>,
   later: Later,
   isLocal = false,
-): Promise<Recovering> {
+): Promise<RecoveryContext> {
   const mount = mounts.now;
   const permits = new Permits(core, caller);
   const at = (below: string) => ({ namespace: mount.namespace, path: pathInNamespace(mount) + below });
@@ -149,7 +149,7 @@ export function notInSnapshot(): Refusal {
 }
 
 /** Refusal 409 when the path no longer leads to the mount that was authorized. */
-export async function planItem(at: Recovering, { rule, from, to }: ItemOrder): Promise<RecoveryPlan> {
+export async function planItem(at: RecoveryContext, { rule, from, to }: ItemOrder): Promise<RecoveryPlan> {
   const { tx, mount } = at;
   const present = await mountAt(tx, mount.table, mount.path);
   if (present?.uuid !== mount.uuid || backendOf(present) !== backendOf(mount))

@@ -10,7 +10,7 @@ import { deniedByPolicy } from '../../../base/refusal.ts';
 import { getEntity } from '../../../model/identity/entity.ts';
 import { factorKey } from '../../../model/identity/keys.ts';
 import { familyOf, type KeyClass } from '../../../model/logical/key-table.ts';
-import { type RecoveringMount, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
+import { type MountRecoveryContext, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { childNamespace } from '../../../model/namespaces/registry.ts';
@@ -51,7 +51,7 @@ const UNVERIFIED_NAMED_MAX = 1000;
  * Refusal 403 when access would return at a path that the caller is denied, or may write only under constraints. Under a new name, the
  * recovery undoes no deletion that the caller was entrusted with, so it needs the right to write each such path.
  */
-export async function laterChanges(run: Run, at: RecoveringMount): Promise<readonly Required<Remark>[]> {
+export async function laterChanges(run: Run, at: MountRecoveryContext): Promise<readonly Required<Remark>[]> {
   const { mount, later } = at;
   const { namespace } = mount;
   const permits = new Permits(run.core, run.caller);
@@ -95,7 +95,7 @@ export async function laterChanges(run: Run, at: RecoveringMount): Promise<reado
   return remarks;
 }
 
-async function* guardingChanges(run: Run, at: RecoveringMount): Remarks {
+async function* guardingChanges(run: Run, at: MountRecoveryContext): Remarks {
   const { mount, later } = at;
   const table = keyTableOf(run.core.backends, mount);
   const changesOf = entryChanges(run.core, run.live, at.past.view, mount);
@@ -128,7 +128,7 @@ async function* guardingChanges(run: Run, at: RecoveringMount): Remarks {
 }
 
 /** Of a stranded set, a recovery takes only the revocations. */
-async function* undoneChanges(run: Run, at: RecoveringMount): Remarks {
+async function* undoneChanges(run: Run, at: MountRecoveryContext): Remarks {
   if (!at.later.isKnown) return;
   const table = keyTableOf(run.core.backends, at.mount);
   const changesOf = entryChanges(run.core, run.live, at.past.view, at.mount);
@@ -142,7 +142,7 @@ async function* undoneChanges(run: Run, at: RecoveringMount): Remarks {
 }
 
 /** Secrets, and the mounts and children of a namespace. */
-async function* newerData(run: Run, { mount, past, isCopy }: RecoveringMount): Remarks {
+async function* newerData(run: Run, { mount, past, isCopy }: MountRecoveryContext): Remarks {
   const [rules, owner] = [new Rules(run.core), ownerFor(run.core, mount)];
   for (const key of isCopy ? [] : run.history.namesOf(past.mount)) {
     await run.pace();
@@ -163,7 +163,7 @@ async function* newerData(run: Run, { mount, past, isCopy }: RecoveringMount): R
 }
 
 /** Under another accessor every login gets a new entity. */
-async function* escapedEntities({ pace }: Run, { tx, mount, past }: RecoveringMount): Remarks {
+async function* escapedEntities({ pace }: Run, { tx, mount, past }: MountRecoveryContext): Remarks {
   if (mount.table !== 'auth' || mount.accessor === past.mount.accessor) return;
   for await (const key of keysBelow(tx, factorKey(past.mount.accessor, ''))) {
     const entity = await getEntity(tx, (await getJson<string>(tx, key)) ?? '');
@@ -180,7 +180,7 @@ async function* escapedEntities({ pace }: Run, { tx, mount, past }: RecoveringMo
 }
 
 /** What returns although its later writes are unknown, credentials first. The settings of an auth method hold the keys that it trusts. */
-async function* unverified(run: Run, at: RecoveringMount): AsyncGenerator<EntryChange> {
+async function* unverified(run: Run, at: MountRecoveryContext): AsyncGenerator<EntryChange> {
   const { mount, past } = at;
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
   const table = keyTableOf(run.core.backends, mount);
@@ -197,7 +197,7 @@ async function* unverified(run: Run, at: RecoveringMount): AsyncGenerator<EntryC
 }
 
 /** Of the roles, users, policies and identities in the snapshot. */
-async function* grantingPaths(run: Run, { mount, past }: RecoveringMount): AsyncGenerator<string> {
+async function* grantingPaths(run: Run, { mount, past }: MountRecoveryContext): AsyncGenerator<string> {
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
   for (const family of familiesOf(run.core, mount, mount.table === 'auth' ? GUARDING : ['grant'])) {
     // Such as secret IDs, which do not return without their later writes.

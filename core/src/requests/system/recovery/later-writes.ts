@@ -214,7 +214,7 @@ export class LaterWrites {
     const followed = this.#followed.get(followedAs(mount));
     for (const key of later.writes.keys()) {
       const family = familyOf(followed?.keys, key);
-      if (!family?.isFollowed || !GUARDING.includes(family.class)) continue;
+      if (!family?.needsLaterWrites || !GUARDING.includes(family.class)) continue;
       const own = new Set(later.writes.get(key));
       const writes = (followed?.writes.get(key) ?? []).filter((write) => own.has(write));
       for (const [at, { uuid, index, value }] of writes.entries()) {
@@ -334,9 +334,9 @@ export class LaterWrites {
       if (followed === undefined || (value === undefined && this.#purged.has(uuid))) continue;
       const { keys, writes, homes } = followed;
       const family = familyOf(keys, below);
-      const isOwnData = family?.class === 'data' && !family.isFollowed && uuid === followed.last.uuid;
+      const isOwnData = family?.class === 'data' && !family.needsLaterWrites && uuid === followed.last.uuid;
       if (isOwnData && value !== undefined) addName(followed, below);
-      if (family === undefined || !(family.isFollowed || GUARDING.includes(family.class))) continue;
+      if (family === undefined || !(family.needsLaterWrites || GUARDING.includes(family.class))) continue;
       if (index <= this.#startIndex) this.#forked?.add(followed);
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
@@ -345,7 +345,7 @@ export class LaterWrites {
       // A login may write its entity anew, and a large group is large each time. Only their last values count.
       const isOutdated = !moved && value && last?.value && last.uuid === uuid;
       const outdated =
-        isOutdated && (!family.isFollowed || below.startsWith(ENTITIES)) ? known.pop() : undefined;
+        isOutdated && (!family.needsLaterWrites || below.startsWith(ENTITIES)) ? known.pop() : undefined;
       if (outdated) this.#bytes -= WRITE_BYTES + (outdated.value?.length ?? 0);
       known.push({
         index,

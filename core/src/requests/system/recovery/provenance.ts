@@ -134,7 +134,7 @@ async function admitLaterHolders(
     await run.pace();
     const deletion = writes.findIndex(({ value }) => value === undefined);
     const successor = deletion < 0 ? undefined : writes.slice(deletion).findLast(({ value }) => value)?.value;
-    if (successor === undefined || !familyOf(owner.backend?.keys, key)?.isFollowed) continue;
+    if (successor === undefined || !familyOf(owner.backend?.keys, key)?.needsLaterWrites) continue;
     if (!hasMorePolicies(await view.get(key), successor)) continue;
     const { path } = rules.ruling({ owner, key, value: () => successor });
     if (below !== undefined && path !== mountRequestPath(now) + below) continue;

@@ -5,12 +5,12 @@ import { sameJson } from '../../../base/json.ts';
 import type { KeyClass, KeyFamily } from '../../../model/logical/key-table.ts';
 import { type Collection, type PutBack, RelatedRows } from '../../../model/logical/lost-writes.ts';
 import {
-  keptUnless,
+  keptRemarks,
   lastStored,
-  mendingFor,
   mustBeInPlace,
+  putBackContextFor,
   type Recoverable,
-  type Recovering,
+  type RecoveryContext,
   type RecoveryPlan,
 } from '../../../model/logical/recovery.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -41,7 +41,7 @@ export function settingOrder(
   const rule: Recoverable = {
     kind,
     folder,
-    ...(family.isFollowed && { needsLater: true }),
+    ...(family.needsLaterWrites && { needsLater: true }),
     plan(at, from, to) {
       mustBeInPlace(from, to, 'it is a setting');
       return 'rule' in writer
@@ -53,7 +53,7 @@ export function settingOrder(
 }
 
 /** Whether removing its entry only brings the defaults back. One that holds a credential is never removed. */
-export function hasDefaults({ keys, class: of, isFollowed }: KeyFamily): boolean {
+export function hasDefaults({ keys, class: of, needsLaterWrites: isFollowed }: KeyFamily): boolean {
   return of === 'setting' && !keys.endsWith('/') && !isFollowed;
 }
 
@@ -88,7 +88,7 @@ export async function settingAt(
 
 async function planEntry(
   core: Core,
-  at: Recovering,
+  at: RecoveryContext,
   family: KeyFamily,
   rule: PutBack,
   key: string,
@@ -96,7 +96,7 @@ async function planEntry(
   const [past, here] = [await at.past.view.get(key), await at.view.get(key)];
   if (past === undefined) {
     const none = new Map([[key, undefined]]);
-    const reset = hasDefaults(family) ? await rule.plan(mendingFor(at, none), none) : undefined;
+    const reset = hasDefaults(family) ? await rule.plan(putBackContextFor(at, none), none) : undefined;
     return reset && { here, isSame: here === undefined, apply: reset.apply };
   }
   const value = (await carried(await withPresent(at, key), family, key)) ?? here;
@@ -111,8 +111,8 @@ async function planEntry(
   const related = new RelatedRows();
   for (const needed of rule.needs ?? [])
     if (!needed.endsWith('/')) related.set(needed, await at.past.view.get(needed));
-  const plan = await rule.plan(mendingFor(at, rows, related), rows);
-  const remarks = keptUnless(sameEntry(past, value), KEEPS_CREDENTIAL);
+  const plan = await rule.plan(putBackContextFor(at, rows, related), rows);
+  const remarks = keptRemarks(sameEntry(past, value), KEEPS_CREDENTIAL);
   // The absence of a cluster's setting is a choice too, such as CORS turned off.
   const isChosen = at.mount.type === 'system' && rule.kind === 'config';
   return (
@@ -126,7 +126,7 @@ async function planEntry(
 }
 
 /** The live value is the last of the later writes, also when the others are unknown. */
-async function withPresent(at: Recovering, key: string): Promise<Recovering> {
+async function withPresent(at: RecoveryContext, key: string): Promise<RecoveryContext> {
   const value = await at.view.get(key);
   if (value === undefined || sameValue(value, lastStored(at.later, key, await at.past.view.get(key))))
     return at;
@@ -135,7 +135,7 @@ async function withPresent(at: Recovering, key: string): Promise<Recovering> {
 }
 
 async function planPart(
-  at: Recovering,
+  at: RecoveryContext,
   collection: Collection,
   key: string,
   id: string,
@@ -143,7 +143,9 @@ async function planPart(
   const lost = collection.items(await at.past.view.get(key), key).get(id);
   const here = await collection.find(at, id);
   const plan =
-    lost === undefined ? undefined : await collection.change(mendingFor(at, new Map()), { id, lost, here });
+    lost === undefined
+      ? undefined
+      : await collection.change(putBackContextFor(at, new Map()), { id, lost, here });
   return (
     plan && {
       here: here === undefined ? here : jsonEntry(here),

@@ -5,11 +5,11 @@ import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import {
-  documents,
-  keptUnless,
+  keptRemarks,
   mustBeInPlace,
   type Recoverable,
   type Recovery,
+  recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
@@ -24,7 +24,7 @@ import { mountDeps } from '../../kernel/mounts/deps.ts';
 import { counterpart } from '../../kernel/snapshots/counterparts.ts';
 
 const ACL_FOLDER = 'policies/acl/';
-const PASSWORD_POLICY = documents('policy', PASSWORD_POLICIES, 'policies/password/');
+const PASSWORD_POLICY = recoverableDocuments('policy', PASSWORD_POLICIES, 'policies/password/');
 
 export function systemRecovery(core: Core): Recovery {
   return {
@@ -68,7 +68,7 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
     kind: 'tune',
     folder: `${table}/`,
     // Version and options stay, so no plugin needs to be started.
-    trialFinding: {},
+    trialResult: {},
     async plan({ tx, past }, from, to) {
       mustBeInPlace(from, to, 'it is a setting');
       const here = from.endsWith('/tune')
@@ -81,7 +81,7 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
       return {
         here: jsonEntry(tunedOf(here)),
         isSame: sameJson(tunedOf(then), tunedOf(here)),
-        remarks: keptUnless(sameJson(fixedOf(then), fixedOf(here)), MOUNT_KEEPS),
+        remarks: keptRemarks(sameJson(fixedOf(then), fixedOf(here)), MOUNT_KEEPS),
         apply: () =>
           storeMount(tx, { ...here, description: then.description, config }, writingOf(mountDeps(core))),
       };

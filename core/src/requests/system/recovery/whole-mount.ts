@@ -20,7 +20,7 @@ import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/e
 import { needsStorage } from '../../../model/leases/owned.ts';
 import { familyToRecover } from '../../../model/logical/key-table.ts';
 import { admitPlugins, pluginsOfMount } from '../../../model/logical/plugin-admission.ts';
-import type { Later, Recovering, Recovery, Remark } from '../../../model/logical/recovery.ts';
+import type { Later, Recovery, RecoveryContext, Remark } from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
@@ -131,7 +131,9 @@ function builtinsIfRecovered({ namespace }: MountEntry, home: Namespace | undefi
 }
 
 function needsLater({ backends }: Core, mount: MountEntry): boolean {
-  return keyTableOf(backends, mount)?.families.some(({ isFollowed }) => isFollowed) === true;
+  return (
+    keyTableOf(backends, mount)?.families.some(({ needsLaterWrites: isFollowed }) => isFollowed) === true
+  );
 }
 
 async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<Prepared> {
@@ -305,7 +307,7 @@ async function recoverMount(
     ...(await recoveringOf(run, tx, mounts, later, isLocal)),
     isCopy: original !== undefined,
   });
-  const admit = async (at: Recovering, view: ReadTx) => {
+  const admit = async (at: RecoveryContext, view: ReadTx) => {
     for (const warning of await admitPlugins(at, pluginsOfMount(run.core.backends, at.mount, view)))
       at.note(warning);
   };

@@ -9,7 +9,7 @@ import { PENDING } from './pending.ts';
 const ENTRIES_PER_STEP_MAX = 128;
 
 export const mfaCleanup: BackendJob = {
-  what: 'cleanup of expired MFA requests and passcodes',
+  name: 'cleanup of expired MFA requests and passcodes',
   intervalMs: 600_000,
   runs: 'everywhere',
   async step({ instance: { store }, env, signal }) {

@@ -8,9 +8,9 @@ import {
   grantingRows,
   type LostRows,
   type LostRule,
-  type Mending,
   namedRows,
   onlyRow,
+  type PutBackContext,
   type PutBackPlan,
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
@@ -40,7 +40,7 @@ export async function mustHavePairs(tx: ReadTx, key: string): Promise<void> {
     throw badRequest(`this cluster lacks its key: put back identity/oidc/key/${key} first`);
 }
 
-async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const copy = await copyRows(at, rows);
   const [row, stored] = onlyRow(rows);
   const name = row.slice(ROLES.length);
@@ -55,7 +55,7 @@ async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {
   };
 }
 
-async function keysOf({ tx }: Mending, rows: LostRows) {
+async function keysOf({ tx }: PutBackContext, rows: LostRows) {
   const [row, stored] = onlyRow(rows);
   const name = row.slice(KEYS.length);
   return { name, lost: stored && parseJsonEntry<NamedKey>(stored), here: await getNamedKey(tx, name) };
@@ -70,7 +70,7 @@ function publishedIds(key: NamedKey | undefined, now: number): readonly string[]
 }
 
 /** The lost key signs from now on. What this cluster signed with stays published, unless the lost write withdrew it. */
-async function planKey(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planKey(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { tx, env, untouched } = at;
   const { name, lost, here } = await keysOf(at, rows);
   const copy = await copyRows(at, rows);
@@ -110,7 +110,7 @@ async function planKey(at: Mending, rows: LostRows): Promise<PutBackPlan> {
 }
 
 /** A rotation with a short verification_ttl withdraws the old key, as after a leak. */
-async function keyRestrictions(at: Mending, rows: LostRows): Promise<readonly Restriction[]> {
+async function keyRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
   const { lost, here } = await keysOf(at, rows);
   if (here === undefined) return [];
   if (lost === undefined || !sameJson(settingsOf(here), settingsOf(lost))) return [{}];

@@ -6,13 +6,13 @@ import { base62 } from '../../../../base/ids.ts';
 import { sameJson } from '../../../../base/json.ts';
 import { createScope } from '../../../../base/scope.ts';
 import {
-  type Carry,
-  documents,
-  keptUnless,
+  keptRemarks,
   lastStored,
   mustBeInPlace,
   planByRule,
   type Recoverable,
+  type RecoverKey,
+  recoverableDocuments,
 } from '../../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
 import { bothPairs, getNamedKey, KEYS, makePairs, type NamedKey, putNamedKey } from './named-key.ts';
@@ -23,7 +23,7 @@ import { type OidcRole, ROLES } from './role-entry.ts';
 
 const CLIENT_ID_CHARACTERS = 26;
 
-const ROLE = documents<OidcRole>('role', ROLES, 'oidc/role/', {
+const ROLE = recoverableDocuments<OidcRole>('role', ROLES, 'oidc/role/', {
   rules: oidcPutBack,
   changed: ({ env, here, isCopy }) =>
     isCopy ? { clientId: here?.clientId ?? base62(env.entropy, CLIENT_ID_CHARACTERS) } : undefined,
@@ -49,7 +49,7 @@ const KEY: Recoverable = {
       here: jsonEntry(here),
       isSame: sameJson(key, here),
       apply: () => putNamedKey(tx, to, { ...key, nextRotation }),
-      remarks: keptUnless(sameJson(pairs, here.pairs), 'Its later key pairs stay.'),
+      remarks: keptRemarks(sameJson(pairs, here.pairs), 'Its later key pairs stay.'),
     };
   },
 };
@@ -71,7 +71,7 @@ const CLIENT: Recoverable = {
       plan && {
         ...plan,
         isSame,
-        remarks: keptUnless(!isReplaced, 'Its later ID and secret stay.'),
+        remarks: keptRemarks(!isReplaced, 'Its later ID and secret stay.'),
       }
     );
   },
@@ -79,7 +79,7 @@ const CLIENT: Recoverable = {
 
 export const oidcItems: readonly Recoverable[] = [ROLE, KEY, CLIENT];
 
-export const carryClient: Carry = ({ view, later }, key, value) => {
+export const carryClient: RecoverKey = ({ view, later }, key, value) => {
   if (value === undefined) return;
   const client = withCredentials(value, lastStored(later, key, value));
   putJson(view, key, client);

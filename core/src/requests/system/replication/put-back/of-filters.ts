@@ -2,7 +2,12 @@
 
 import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
-import { type LostRows, type Mending, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
+import {
+  type LostRows,
+  onlyRow,
+  type PutBack,
+  type PutBackContext,
+} from '../../../../model/logical/lost-writes.ts';
 import {
   mergeFilters,
   openFilter,
@@ -63,7 +68,7 @@ export function lostFilterIn(rows: LostRows): PathsFilter | undefined {
   return stored && withNewMounts(parseJsonEntry<PathsFilter>(stored));
 }
 
-async function compared({ tx, env }: Mending, rows: LostRows) {
+async function compared({ tx, env }: PutBackContext, rows: LostRows) {
   const id = idOf(onlyRow(rows)[0]);
   const lost = lostFilterIn(rows) ?? openFilter(id);
   const here = (await findFilter(tx, id)) ?? openFilter(id);

@@ -50,10 +50,10 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
@@ -134,7 +134,7 @@ export function nameOfEntity({ id, name, aliases: [alias] }: Entity): string {
   return alias !== undefined && name === `entity_${id.slice(0, 8)}` ? alias.name : name;
 }
 
-async function planEntity({ tx, env, untouched }: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planEntity({ tx, env, untouched }: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const [[key, stored] = ['']] = rows;
   const lost = parsed<Entity>(stored);
   const here = await sharedEntity(tx, key.slice(ENTITIES.length));
@@ -165,7 +165,7 @@ async function planEntity({ tx, env, untouched }: Mending, rows: LostRows): Prom
   return successors.length === 0 ? plan : { ...plan, state: 'conflict', danger: MERGES };
 }
 
-async function planLocalAliases(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planLocalAliases(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { tx } = at;
   const [key, stored] = onlyRow(rows);
   const id = key.slice(LOCAL_ENTITIES.length);
@@ -182,7 +182,10 @@ async function planLocalAliases(at: Mending, rows: LostRows): Promise<PutBackPla
   };
 }
 
-async function localAliasRestrictions({ tx }: Mending, rows: LostRows): Promise<readonly Restriction[]> {
+async function localAliasRestrictions(
+  { tx }: PutBackContext,
+  rows: LostRows,
+): Promise<readonly Restriction[]> {
   const [key, stored] = onlyRow(rows);
   const here = (await localRow(tx, key.slice(LOCAL_ENTITIES.length)))?.aliases ?? [];
   return keepsAliases(here, parsed<LocalRow>(stored)?.aliases ?? []) ? [] : [{}];
@@ -197,7 +200,7 @@ function keepsAliases(before: Entity['aliases'], after: Entity['aliases']): bool
 
 /** Deleting or disabling an entity ends all its tokens. A merge deletes one too, and its tokens live on. */
 async function entityRestrictions(
-  { tx, untouched, related }: Mending,
+  { tx, untouched, related }: PutBackContext,
   rows: LostRows,
 ): Promise<readonly Restriction[]> {
   const [key, stored] = onlyRow(rows);
@@ -214,7 +217,10 @@ async function entityRestrictions(
   return isAlike && !(await narrows(tx, here.policies, lost.policies)) ? [] : [{}];
 }
 
-async function groupRestrictions({ tx, env }: Mending, rows: LostRows): Promise<readonly Restriction[]> {
+async function groupRestrictions(
+  { tx, env }: PutBackContext,
+  rows: LostRows,
+): Promise<readonly Restriction[]> {
   const pace = paceOf(env);
   const { here, written: lost } = await groupsOfWrite(tx, rows, pace);
   if (lost === undefined) return [{}];
@@ -248,7 +254,7 @@ async function narrows(tx: ReadTx, before: readonly string[], after: readonly st
 
 /** A login found that the auth method no longer counts its user to the group. Older tokens here keep its policies. */
 async function planExternalMember(
-  { tx, untouched }: Mending,
+  { tx, untouched }: PutBackContext,
   rows: LostRows,
 ): Promise<PutBackPlan | undefined> {
   const [key, stored] = onlyRow(rows);
@@ -284,7 +290,7 @@ export async function absorb(
 
 async function planGroup(
   { replication }: Core,
-  { tx, env, untouched }: Mending,
+  { tx, env, untouched }: PutBackContext,
   rows: LostRows,
   members: LostRows,
 ): Promise<PutBackPlan> {

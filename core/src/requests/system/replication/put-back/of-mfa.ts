@@ -16,10 +16,10 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
 } from '../../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -123,7 +123,7 @@ const USE: PutBack = {
   restrictions: async () => [{}],
 };
 
-async function sidesOf<T>({ tx }: Mending, rows: LostRows) {
+async function sidesOf<T>({ tx }: PutBackContext, rows: LostRows) {
   const [key, stored] = onlyRow(rows);
   return { key, lost: stored && parseJsonEntry<T>(stored), here: await getJson<T>(tx, key) };
 }

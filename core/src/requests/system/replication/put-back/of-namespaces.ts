@@ -7,10 +7,10 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
 } from '../../../../model/logical/lost-writes.ts';
 import { lockAtDeletion } from '../../../../model/mounts/recently-deleted.ts';
@@ -44,7 +44,7 @@ export function pathOfNamespace(namespace: Namespace): string {
   return `${namespace.path.slice(0, -name.length - 1)}sys/namespaces/${name}`;
 }
 
-async function entriesOf({ tx, firsts }: Mending, rows: LostRows) {
+async function entriesOf({ tx, firstVersions: firsts }: PutBackContext, rows: LostRows) {
   const [key, stored] = onlyRow(rows);
   const [lost, here] = [
     stored && parseJsonEntry<NamespaceEntry>(stored),

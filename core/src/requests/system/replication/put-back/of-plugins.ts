@@ -1,6 +1,6 @@
 /** Lost changes of the plugin catalog. They take effect by themselves: every use of a plugin reads it. */
 import {
-  always,
+  alwaysRestricts,
   copyRows,
   ifPresent,
   namedRows,
@@ -55,5 +55,5 @@ const PINS: PutBack = {
       },
     };
   },
-  restrictions: always,
+  restrictions: alwaysRestricts,
 };

@@ -6,9 +6,9 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
-  type Mending,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   settingRow,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
@@ -59,7 +59,7 @@ function lostQuota(rows: LostRows): Stored | undefined {
   return stored && parseJsonEntry<Stored>(stored);
 }
 
-async function putBack(core: Core, { tx }: Mending, type: QuotaType, lost: Stored): Promise<void> {
+async function putBack(core: Core, { tx }: PutBackContext, type: QuotaType, lost: Stored): Promise<void> {
   const rival = await rivalOf(tx, type, lost);
   if (rival !== undefined)
     throw badRequest(`the quota "${rival.name}" limits the same path: delete it first`);

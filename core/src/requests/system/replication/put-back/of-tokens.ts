@@ -12,10 +12,10 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
@@ -84,7 +84,7 @@ export function tokenRules(core: Core): readonly LostRule[] {
 }
 
 function lockRule({ lockout }: Core): PutBack {
-  const locksOf = async ({ tx }: Mending, rows: LostRows) => {
+  const locksOf = async ({ tx }: PutBackContext, rows: LostRows) => {
     const [key, stored] = onlyRow(rows);
     const [lost, here] = [stored && parseJsonEntry<Lock>(stored), await getJson<Lock>(tx, key)];
     return {
@@ -107,7 +107,7 @@ function lockRule({ lockout }: Core): PutBack {
   };
 }
 
-async function planLease(core: Core, at: Mending, rows: LostRows): Promise<PutBackPlan | undefined> {
+async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { tx, untouched, env } = at;
   const [stored] = rows.values();
   const lost = stored && parseJsonEntry<LeaseRow>(stored);
@@ -151,7 +151,7 @@ async function planLease(core: Core, at: Mending, rows: LostRows): Promise<PutBa
 }
 
 /** `yes` only for a request that would have revoked the lease, had it been here. */
-async function wasRevoked(at: Mending, { id, namespace }: SecretLease): ReturnType<typeof wasEnded> {
+async function wasRevoked(at: PutBackContext, { id, namespace }: SecretLease): ReturnType<typeof wasEnded> {
   const own = namespacePath(namespace);
   const ancestors = ['', ...foldersOf(own)];
   const answers = new Set<string>();

@@ -6,8 +6,8 @@ import { endedItem, type Fork } from '../../../../model/logical/ended.ts';
 import { wasEnded } from '../../../../model/logical/ended-marks.ts';
 import type {
   LostRows,
-  Mending,
   PutBack,
+  PutBackContext,
   PutBackPlan,
   RelatedRows,
   Restriction,
@@ -161,7 +161,7 @@ export function itemPutBack(core: Core, { rule, id, lost, was }: LostItem): Lost
 
 /** Why a write that is otherwise ready could undo a client's deletion. */
 async function deletionOf(
-  at: Mending,
+  at: PutBackContext,
   { path, below, origins, how, changes, item }: LostWrite,
   plan: PutBackPlan,
 ): Promise<string | undefined> {

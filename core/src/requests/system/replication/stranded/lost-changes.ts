@@ -7,7 +7,7 @@ import { paceOf } from '../../../../base/pace.ts';
 import { Fault, Refusal } from '../../../../base/refusal.ts';
 import { ROOT as IDENTITY, LOCAL_ROOT as LOCAL_IDENTITY } from '../../../../model/identity/keys.ts';
 import type { Backend } from '../../../../model/logical/backend.ts';
-import type { Mending } from '../../../../model/logical/lost-writes.ts';
+import type { PutBackContext } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
 import { isPurgeStep } from '../../../../model/mounts/deletions.ts';
 import { MIGRATION_KEY } from '../../../../model/mounts/layout.ts';
@@ -123,8 +123,8 @@ export async function mendingOf(
     wasPutBack = false,
     related = new RelatedRows(),
     fork,
-  }: Partial<Pick<Mending, 'wasPutBack' | 'related' | 'fork'>> = {},
-): Promise<Mending | undefined> {
+  }: Partial<Pick<PutBackContext, 'wasPutBack' | 'related' | 'fork'>> = {},
+): Promise<PutBackContext | undefined> {
   const here = owner === SYSTEM ? SYSTEM_MOUNT : await mountByUuid(whole, owner.mount, owner.mount.uuid);
   const mount = here ?? (owner.isLost ? owner.mount : undefined);
   if (mount === undefined) return undefined;
@@ -143,7 +143,7 @@ export async function mendingOf(
     touched,
     isNew: changes.every(({ was }) => was === ''),
     wasPutBack,
-    firsts,
+    firstVersions: firsts,
     related,
     fork,
   };

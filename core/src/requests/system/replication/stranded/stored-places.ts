@@ -1,6 +1,6 @@
 /** Where clients would write what a storage key of a mount holds, as far as its engine can tell. */
 import { paceOf } from '../../../../base/pace.ts';
-import type { StoredPlace } from '../../../../model/logical/backend.ts';
+import type { SecretLocation } from '../../../../model/logical/backend.ts';
 import { type MountEntry, mountPrefix } from '../../../../model/mounts/mount.ts';
 import { smallTable } from '../../../../model/mounts/stored-table.ts';
 import { mountByUuid } from '../../../../model/mounts/table.ts';
@@ -12,7 +12,7 @@ type Keyed = { readonly key: string };
 export async function storedPlaces(
   core: Core,
   changes: readonly Keyed[],
-): Promise<(key: string) => StoredPlace | undefined> {
+): Promise<(key: string) => SecretLocation | undefined> {
   // A secondary caches nothing, and would parse a list anew for each look-up.
   const mounts = (await core.store.read((tx) => smallTable(tx, 'mounts'))) ?? (await mountsOf(core, changes));
   const byPrefix = new Map(mounts.map((mount) => [mountPrefix(mount), mount]));
@@ -21,7 +21,7 @@ export async function storedPlaces(
     const mount = byPrefix.get(prefix);
     if (mount === undefined) return undefined;
     const backend = core.backends.find(({ kind, name }) => kind === 'secret' && name === mount.type);
-    return backend?.placeOf?.(mount, key.slice(prefix.length));
+    return backend?.apiPathOf?.(mount, key.slice(prefix.length));
   };
 }
 

@@ -69,7 +69,7 @@ export async function spendCode(call: Call, code: string): Promise<CodeRequest |
 }
 
 export const codeCleanup: BackendJob = {
-  what: 'removal of expired authorization codes',
+  name: 'removal of expired authorization codes',
   intervalMs: CODE_TTL_MS,
   runs: 'everywhere',
   async step({ instance: { store }, env }) {

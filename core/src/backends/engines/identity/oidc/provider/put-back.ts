@@ -5,10 +5,10 @@ import {
   grantingRows,
   type LostRows,
   type LostRule,
-  type Mending,
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackContext,
   type PutBackPlan,
 } from '../../../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../../../storage/barrier/json-entry.ts';
@@ -54,7 +54,7 @@ function onlyAdds(before: object, after: Readonly<Record<string, unknown>>): boo
   });
 }
 
-async function planClient(at: Mending, rows: LostRows): Promise<PutBackPlan> {
+async function planClient(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const [key, stored] = onlyRow(rows);
   const lost = stored && parseJsonEntry<Client>(stored);
   return {
