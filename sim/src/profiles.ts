@@ -17,7 +17,8 @@ import { WAN_RACES } from './actors/auto-failover/wan.ts';
 import { interruptedCatchUp } from './actors/backlog.ts';
 import { backUp, restoreElsewhere } from './actors/backup.ts';
 import { CANARY } from './actors/client.ts';
-import { clone, rot, speakFuture, startOverFutureStore } from './actors/damage.ts';
+import { clone, rot, sendFutureFormat, startOverFutureStore } from './actors/damage.ts';
+import { brokenSwitchover, crashDuringOperation, crashesOf, crashFailover } from './actors/dr-operations.ts';
 import { pause, rollBack, swizzle } from './actors/faults.ts';
 import { rekeyAndFailover } from './actors/keys.ts';
 import { type NodeTroubles, runReader, runRegister, troubleNodes } from './actors/nodes.ts';
@@ -48,7 +49,6 @@ import { stopAsPlanned } from './actors/rotator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { troubleSeals } from './actors/seals.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
-import { brokenSwitchover, crashedVerb, crashesOf, crashFailover } from './actors/verbs.ts';
 import type { Machine } from './world/machine.ts';
 import type { Random } from './world/random.ts';
 import { drawScenario, type Scenario, type Setup, setupOf, withSetup } from './world/scenario.ts';
@@ -189,7 +189,7 @@ function crashedAtEveryStep(verb: Workflow): Profile {
     about: `a ${verb} in which one party or both crash: ${worlds} seeds in a row try every step`,
     scenario: { ...GUIDED, clusters: verb === 'follow' ? 3 : 2 },
     worlds,
-    story: (world, random) => crashedVerb(world, random, verb),
+    story: (world, random) => crashDuringOperation(world, random, verb),
   };
 }
 
@@ -928,7 +928,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     async story(world, random) {
       const [a, b] = two(world);
       await world.scheduler.sleep(random.between(200, 1500));
-      const end = speakFuture(world, a, b, random);
+      const end = sendFutureFormat(world, a, b, random);
       await world.scheduler.sleep(random.between(2000, 6000));
       end();
       await startOverFutureStore(world, random.pick([a, b]));

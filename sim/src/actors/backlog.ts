@@ -8,7 +8,7 @@ import { cut, two } from './story.ts';
 const ROUNDS = 3;
 const RECONNECT_MS_MAX = 8000;
 /** Shorter than a commit of the profile, ms. */
-const LOOK_MS = 8;
+const POLL_MS = 8;
 
 export async function interruptedCatchUp(world: World, random: Random): Promise<void> {
   const [a, b] = two(world);
@@ -19,7 +19,7 @@ export async function interruptedCatchUp(world: World, random: Random): Promise<
     await world.scheduler.sleep(random.between(300, 1200));
     void b.boot();
     const end = world.now + RECONNECT_MS_MAX;
-    while (!hasBacklog() && world.now < end) await world.scheduler.sleep(LOOK_MS);
+    while (!hasBacklog() && world.now < end) await world.scheduler.sleep(POLL_MS);
     if (hasBacklog()) world.count('backlog interrupted');
     if (round < ROUNDS) continue;
     // A full disk keeps the entries waiting until the promotion has begun.

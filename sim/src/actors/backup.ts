@@ -1,4 +1,4 @@
-/** Snapshots of clusters, and what operators restore from them: in place, and on a new server elsewhere. */
+/** Operator actions that take snapshots and restore them, in place or on a new server. */
 
 import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
 import type { Vault } from '@holdfast/core/node/vault';
@@ -10,8 +10,8 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
 const SUMS = utf8('checksums');
-/** Nobody waits longer for an order on a machine that may die meanwhile, ms. */
-const ORDER_MS_MAX = 20_000;
+/** The timeout of a command, whose machine may crash while it runs, in ms. */
+const COMMAND_MS_MAX = 20_000;
 
 export type Backup = {
   readonly file: ArchiveFile;
@@ -21,7 +21,7 @@ export type Backup = {
   readonly tokens: readonly string[];
 };
 
-/** Undefined when the machine died on the way, or may not give one now. */
+/** Takes a snapshot. Returns undefined if the machine crashed meanwhile, or cannot provide one now. */
 export async function backUp(world: World, machine: Machine): Promise<Backup | undefined> {
   const { vault } = machine;
   if (vault === undefined || vault.core.barrier.sealed()) return undefined;
@@ -50,7 +50,7 @@ async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index' | 'h
   return { file, index, hash };
 }
 
-/** Makes `machine` a new server with nothing of its own, restores `backup` there and unseals it with the keys of that time. */
+/** Replaces `machine` with an empty server, restores `backup` there and unseals it with the keys from the time of the backup. */
 export async function restoreElsewhere(world: World, machine: Machine, backup: Backup): Promise<void> {
   machine.crash(true);
   const { realCrypto, audit, tenants } = world.scenario;
@@ -70,7 +70,7 @@ export async function restoreElsewhere(world: World, machine: Machine, backup: B
   machine.crash(false);
   machine.unsealKeys = [...backup.keys];
   machine.rootTokens = [...backup.tokens];
-  // It asks who serves before it does, and begins an epoch: the order lasts until then.
+  // Before it serves, it checks for an existing primary and starts an epoch. The command lasts until then.
   await machine.boot();
   order.ended = world.now;
   order.acknowledged = true;
@@ -96,6 +96,6 @@ function bounded<T>(world: World, work: Promise<T>): Promise<T | undefined> {
       world.note('operator', `a snapshot failed: ${String(error)}`);
       return undefined;
     }),
-    world.scheduler.sleep(ORDER_MS_MAX).then(() => undefined),
+    world.scheduler.sleep(COMMAND_MS_MAX).then(() => undefined),
   ]);
 }

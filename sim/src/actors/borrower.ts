@@ -1,4 +1,7 @@
-/** A client that borrows accounts which an engine makes outside: it renews some, gives some back, and forgets the rest. */
+/**
+ * A client that leases accounts which an engine creates in an external service. It renews some, revokes some, and abandons the
+ * rest.
+ */
 import { succeeded } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -6,7 +9,7 @@ import type { World } from '../world/world.ts';
 export type Loan = {
   readonly user: string;
   readonly lease: string;
-  /** Of the node that gave it: ms since 1970 when it may end. */
+  /** The earliest expiry in ms since 1970, by the clock of the node that issued the lease. */
   until: number;
   returned: boolean;
 };
@@ -53,7 +56,7 @@ async function borrow(world: World, machine: Machine): Promise<void> {
 }
 
 async function giveBack(machine: Machine, loan: Loan, sync: boolean): Promise<void> {
-  // Whatever the answer: it may be dropped from now on.
+  // Whatever the response, the account may be dropped from now on.
   loan.returned = true;
   const body = { lease_id: loan.lease, sync };
   await machine.call('update', 'sys/leases/revoke', {
@@ -66,7 +69,7 @@ async function giveBack(machine: Machine, loan: Loan, sync: boolean): Promise<vo
 async function renew(machine: Machine, loan: Loan): Promise<void> {
   const body = { lease_id: loan.lease, increment: 120 };
   const token = machine.rootTokens[0];
-  // The granted duration counts from before the engine is asked.
+  // The granted duration counts from before the engine is called.
   const asked = machine.clock.now();
   const reply = await machine.call('update', 'sys/leases/renew', { token, body, timeoutMs: 40_000 });
   if (reply.kind !== 'answered' || !succeeded(reply)) return;

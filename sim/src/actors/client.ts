@@ -1,4 +1,4 @@
-/** A client in a closed loop: it writes values that nobody else writes, reads them, makes tokens and ends them. */
+/** A closed-loop client: it writes unique values, reads them, and creates and revokes tokens. */
 import { KV_MOUNTS } from '../world/image.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Operation } from '../world/operations.ts';
@@ -6,7 +6,7 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
 const KEYS_PER_CLIENT = 6;
-/** What somebody without a token tries. */
+/** Paths that an unauthorized caller tries. */
 const INTRUSIONS: readonly string[] = [
   `${KV_MOUNTS.one}/c0/k0-0`,
   `${KV_MOUNTS.two}/data/shared`,
@@ -28,7 +28,7 @@ const INTRUSIONS: readonly string[] = [
   'sys/replication/recover',
   'sys/leases/revoke-force/auth',
 ];
-/** A secret that appears nowhere but inside of barriers. */
+/** The marker of secret values, which must never appear outside a barrier. */
 export const CANARY = 'canary-';
 
 type ClientToken = { readonly text: string; readonly accessor: string; revoked: boolean };
@@ -37,7 +37,7 @@ export async function runClient(world: World, number: number): Promise<void> {
   const random = world.random(`client/${number}`);
   const tokens: ClientToken[] = [];
   let written = 0;
-  /** A key whose last write is in doubt is left alone for ever. */
+  /** A key whose last write has an unknown outcome is never used again. */
   let keyRound = 0;
   const key = (): string => `c${number}/k${keyRound}-${random.below(KEYS_PER_CLIENT)}`;
 
@@ -177,7 +177,7 @@ export async function runClient(world: World, number: number): Promise<void> {
   }
 }
 
-/** Mostly the machine that serves clients, sometimes any. */
+/** Usually picks the machine that serves clients, and sometimes a random one. */
 function chooseMachine(world: World, random: Random): Machine {
   const primaries = world.machines.filter((machine) => machine.vault?.core.nodeState() === 'active');
   const joined = primaries.filter((machine) => machine.vault?.core.replication.drMode() === 'primary');

@@ -1,4 +1,4 @@
-/** What happens to the content of disks behind everybody's back: rot, clones, and formats of a later release. */
+/** Silent changes to the content of disks: bit rot, clones, and formats of a later release. */
 import { toHex } from '@holdfast/core/base/bytes';
 import { DR_CODEC } from '@holdfast/core/replication/dr/protocol/frames';
 import { CURRENT_ROW, encodeDocument } from '@holdfast/core/storage/ledger/layout/rows';
@@ -12,8 +12,8 @@ import type { World } from '../world/world.ts';
 const ROWS_OF = { data: 'data/shared/logical/', index: 'index/shared/', log: 'log/' } as const;
 
 /**
- * Flips one bit in some rows of the secrets of `machine`, of their places in the index or of the log. Rows by
- * which a cluster is opened are another story: without them it does not start, and only a new copy helps.
+ * Flips one bit in some of the secret, index or WAL rows of `machine`. Rows needed to open a cluster are excluded: without them
+ * it does not start, and only a new copy helps.
  */
 export function rot(
   world: World,
@@ -92,8 +92,8 @@ export async function startOverFutureStore(world: World, machine: Machine): Prom
   await machine.boot();
 }
 
-/** Every now and then the records from `from` to `to` are of a form that a later release may bring. */
-export function speakFuture(world: World, from: Machine, to: Machine, random: Random): () => void {
+/** Occasionally rewrites WAL entries sent from `from` to `to` into an unknown format, as a later release might send. */
+export function sendFutureFormat(world: World, from: Machine, to: Machine, random: Random): () => void {
   world.network.tamper = (sender, receiver, frame) => {
     if (sender !== from.name || receiver !== to.name || frame[0] !== 8 || !random.chance(0.2)) return frame;
     const decoded = DR_CODEC.decode(frame);

@@ -1,4 +1,4 @@
-/** The faults, each class at its own pace. Every fault ends by itself after a while; the end of the phase ends all. */
+/** Fault injection, with a separate rate for each class. Every fault ends by itself after a while, and all end with the phase. */
 
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';
@@ -16,7 +16,7 @@ export function startFaults(world: Fleet): void {
     const mean = world.scenario.faults[kind];
     if (mean !== undefined) void inflict(world, kind, mean);
   }
-  void restartTheFallen(world);
+  void restartCrashed(world);
 }
 
 async function inflict(world: Fleet, kind: FaultKind, mean: number): Promise<void> {
@@ -25,12 +25,12 @@ async function inflict(world: Fleet, kind: FaultKind, mean: number): Promise<voi
     await world.scheduler.sleep(random.exponential(mean));
     if (!world.busy) return;
     world.count(kind);
-    await strike(world, random, kind);
+    await injectFault(world, random, kind);
   }
 }
 
-/** Somebody restarts what has fallen, after a while. */
-async function restartTheFallen(world: Fleet): Promise<void> {
+/** Restarts crashed machines after a while. */
+async function restartCrashed(world: Fleet): Promise<void> {
   const random = world.random('restart');
   while (world.busy) {
     await world.scheduler.sleep(random.between(500, 5000));
@@ -41,7 +41,8 @@ async function restartTheFallen(world: Fleet): Promise<void> {
   }
 }
 
-export async function strike(world: Fleet, random: Random, kind: FaultKind): Promise<void> {
+/** Injects one fault of the given kind. */
+export async function injectFault(world: Fleet, random: Random, kind: FaultKind): Promise<void> {
   const { machines, network } = world;
   const machine = random.pick(machines);
   const other = random.pick(machines.filter((each) => each !== machine));
@@ -172,7 +173,7 @@ export async function swizzle(world: Fleet, random: Random): Promise<void> {
   }
 }
 
-/** The machine is set back to a snapshot of a while ago, as a careless administrator of its host does. */
+/** Rolls the machine back to an earlier disk snapshot, as a careless administrator of its host might. */
 export async function rollBack(world: Fleet, machine: Machine, random: Random): Promise<void> {
   const snapshot = machine.disk.snapshot();
   world.note('fault', `snapshot of ${machine.name}`);
@@ -203,7 +204,7 @@ export async function heal(world: Fleet): Promise<void> {
   for (const machine of machines) machine.calm();
   await world.scheduler.sleep(100);
   for (const machine of machines) {
-    // One that could not begin its role has sealed itself: a start unseals it.
+    // A server that failed to start its role has sealed itself. A restart unseals it.
     if (machine.vault?.core.barrier.sealed() === true && !machine.booting) machine.crash(false);
     if (!machine.up) await machine.boot();
   }

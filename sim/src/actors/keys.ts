@@ -1,12 +1,12 @@
-/** A client that rotates and uses keys, and key holders whose rekey meets a failover. */
+/** A client that rotates and uses keys, and key holders whose rekey races with a failover. */
 import type { Json } from '@holdfast/core/model/logical/request';
 import { dataOf, type Reply, shown, succeeded, warningsOf } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { inSync, modeOf, orderDr, until } from './operator.ts';
+import { bringBack, retryOperation } from './dr-operations.ts';
+import { inSync, modeOf, sendDrCommand, until } from './operator.ts';
 import { cut, two } from './story.ts';
-import { bringBack, insist } from './verbs.ts';
 
 const DR = 'sys/replication/dr';
 const KEYS = ['k0', 'k1', 'k2'];
@@ -16,7 +16,7 @@ function write(machine: Machine, path: string, body: Json = {}): Promise<Reply> 
   return machine.call('update', path, { token: machine.rootTokens[0], body, timeoutMs: 20_000 });
 }
 
-/** It waits for no answer, so that encryptions meet rotations that are under way. */
+/** Runs a client that does not wait for responses, so that encryptions overlap with rotations. */
 export async function runKeyUser(world: World): Promise<void> {
   const random = world.random('key user');
   let mounted = false;
@@ -53,20 +53,22 @@ export async function rekeyAndFailover(world: World, random: Random): Promise<vo
   }
   await a.call('read', `${DR}/verdict`, { token: a.rootTokens[0] });
   a.crash(random.chance(0.5));
-  await insist(world, 'failover', b);
+  await retryOperation(world, 'failover', b);
   if (random.chance(0.3)) kept = ofB = await rekey(world, random, b, ofB);
   await bringBack(world);
   world.links.delete(a.name);
-  const { reply } = await orderDr(world, 'follow', a, `${DR}/follow`, { primary_token: b.rootTokens[0] });
+  const { reply } = await sendDrCommand(world, 'follow', a, `${DR}/follow`, {
+    primary_token: b.rootTokens[0],
+  });
   if (reply === undefined || !succeeded(reply)) {
     if ((await choose(world, random, ofB)) === 'confirmed') kept = ofB;
-    await insist(world, 'follow', a, b);
+    await retryOperation(world, 'follow', a, b);
   }
   await until(world, 30_000, () => modeOf(b) === 'primary' && inSync(world, b, a));
   for (const machine of world.machines) machine.unsealKeys = [kept];
 }
 
-/** Gives the new share. The holders throw the old one away unless an answer tells them to keep it. */
+/** Rekeys and returns the new share. The key holders discard the old one unless a response tells them to keep it. */
 async function rekey(world: World, random: Random, machine: Machine, key: string): Promise<string> {
   const verifies = random.chance(0.3);
   const step = async (path: string, body: Json) => {

@@ -1,11 +1,11 @@
-/** What happens to clusters of several nodes: to a node, to its ways, and to the database below. */
+/** Faults of multi-node clusters: of a node, of its network links, and of the underlying database. */
 import { KV_MOUNTS } from '../world/image.ts';
 import type { Random } from '../world/random.ts';
 import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { World } from '../world/world.ts';
 import { flipBits, loseDisk, losePower, replaceNode } from './raft/members.ts';
 
-/** Each with its weight. */
+/** The faults to inject, each with its weight. */
 export type NodeTroubles = Readonly<Partial<Record<keyof typeof TROUBLES, number>>>;
 
 type Trouble = (cluster: SeveralNodes, random: Random, world: World) => Promise<void>;
@@ -60,7 +60,7 @@ const TROUBLES = {
     await world.scheduler.sleep(random.between(500, 5000));
     database.latencyMs = 0.3;
   },
-  /** Its clock is set back: leases end late. */
+  /** The database's clock is set back, so leases end late. */
   async 'late-clock'({ database }, random) {
     database.clockMs -= random.between(0, 1000);
   },
@@ -68,7 +68,7 @@ const TROUBLES = {
   async 'fail-over'({ database }, random) {
     if (database.kind === 'postgresql' && database.up) await database.failOver(0, random.between(500, 5000));
   },
-  /** The replica that takes over lacks some, sooner or later than the lease ends. */
+  /** The replica that takes over lacks some commits. It does so before or after the lease ends. */
   async 'lossy-fail-over'(cluster, random, world) {
     if (cluster.database.kind !== 'postgresql' || !cluster.database.up) return;
     const order = world.order('lossy-fail-over', cluster);
@@ -147,7 +147,7 @@ async function startLater(cluster: SeveralNodes, name: string, random: Random): 
   cluster.startNode(name);
 }
 
-/** Troubles of the world's clusters for `ms`, several at the same time. */
+/** Injects overlapping faults into the world's clusters for `ms`. */
 export async function troubleNodes(
   world: World,
   random: Random,
@@ -176,7 +176,7 @@ export async function troubleNodes(
   await Promise.all(underway);
 }
 
-/** A client that reads one secret and writes it only if nobody else has meanwhile. */
+/** A client that reads one secret and writes it back with check-and-set. */
 export async function runRegister(world: World, number: number): Promise<void> {
   const random = world.random(`register/${number}`);
   const path = `${KV_MOUNTS.two}/data/register`;

@@ -1,4 +1,4 @@
-/** What operators do to clusters, each through the API as they do it, and the random one who also errs. */
+/** Operator commands, each sent through the API, and a random operator who also makes mistakes. */
 import { dataOf, succeeded } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
@@ -7,12 +7,12 @@ import type { Command, World } from '../world/world.ts';
 
 const DR = 'sys/replication/dr';
 
-/** The ceremony of the key holders, whose result only matters here. */
+/** Returns a DR operation token. Only the result of the key ceremony matters here. */
 async function operationToken(world: World, machine: Machine): Promise<string> {
   const token = `h.${machine.name}-${Math.floor(world.now)}`;
   const { vault } = machine;
   if (vault === undefined || vault.core.barrier.sealed()) return token;
-  // It is written on the machine, which may die meanwhile: nobody waits for it without a bound.
+  // The token is written on the machine, which may crash meanwhile, so the wait has a timeout.
   const known = operationTokensOf(world, machine);
   const stored = vault.core.replication.storeOperationToken(token).then(
     () => {
@@ -34,8 +34,8 @@ function operationTokensOf(world: World, machine: Machine) {
   return known;
 }
 
-/** Orders with a token that nobody made, or with one whose time is over. */
-async function orderWrongly(world: World, random: Random, machine: Machine): Promise<void> {
+/** Sends a command with a token that was never issued, or that has expired. */
+async function sendWithInvalidToken(world: World, random: Random, machine: Machine): Promise<void> {
   const { old } = operationTokensOf(world, machine);
   const wrong = ['h.wrong', machine.name, ...(world.rolledBack.has(machine.name) ? [] : old.slice(-3))];
   const path = random.pick([
@@ -49,18 +49,18 @@ async function orderWrongly(world: World, random: Random, machine: Machine): Pro
   await world.command('wrong-token', machine, `${DR}/${path}`, body, token);
 }
 
-/** Hands in an activation token that has done its work. */
+/** Submits an activation token that has already been used. */
 async function useTokenAgain(world: World, random: Random, machine: Machine): Promise<void> {
   const token = world.spentTokens[random.below(Math.max(1, world.spentTokens.length))];
   if (token === undefined || world.rolledBack.size > 0) return;
   if (modeOf(machine) === 'secondary') {
     const path = `${DR}/secondary/update-primary`;
-    await orderDr(world, 'reuse-token', machine, path, { token, force: random.chance(0.3) });
-  } else await order(world, 'reuse-token', machine, `${DR}/secondary/enable`, { token });
+    await sendDrCommand(world, 'reuse-token', machine, path, { token, force: random.chance(0.3) });
+  } else await sendCommand(world, 'reuse-token', machine, `${DR}/secondary/enable`, { token });
 }
 
-/** Tries each token that may be the right one: data, and with it tokens, may have been exchanged. */
-async function order(
+/** Sends a command, trying each token that may be valid: the cluster's data, including its tokens, may have been replaced. */
+async function sendCommand(
   world: World,
   kind: string,
   machine: Machine,
@@ -76,7 +76,7 @@ async function order(
   return command;
 }
 
-export async function orderDr(
+export async function sendDrCommand(
   world: World,
   kind: string,
   machine: Machine,
@@ -88,17 +88,17 @@ export async function orderDr(
 }
 
 export function enablePrimary(world: World, machine: Machine): Promise<Command> {
-  return order(world, 'enable-primary', machine, `${DR}/primary/enable`);
+  return sendCommand(world, 'enable-primary', machine, `${DR}/primary/enable`);
 }
 
 export function demote(world: World, machine: Machine): Promise<Command> {
-  return order(world, 'demote', machine, `${DR}/primary/demote`);
+  return sendCommand(world, 'demote', machine, `${DR}/primary/demote`);
 }
 
 export async function promote(world: World, machine: Machine, force = false): Promise<Command> {
-  const command = await orderDr(world, 'promote', machine, `${DR}/secondary/promote`, { force });
+  const command = await sendDrCommand(world, 'promote', machine, `${DR}/secondary/promote`, { force });
   const known = operationTokensOf(world, machine);
-  // A promotion uses its token up.
+  // A promotion consumes its token.
   if (command.acknowledged && known.current !== undefined) {
     known.old.push(known.current);
     known.current = undefined;
@@ -106,19 +106,19 @@ export async function promote(world: World, machine: Machine, force = false): Pr
   return command;
 }
 
-/** Insists, so that replaced primaries that serve again are in the worlds as well. */
+/** Forces the disable, so that some worlds have replaced primaries that serve again. */
 export async function disable(world: World, machine: Machine): Promise<Command> {
   const mode = machine.vault?.core.replication.drMode();
   return mode === 'secondary' || mode === 'bootstrapping'
-    ? orderDr(world, 'disable', machine, `${DR}/secondary/disable`, { force: true })
-    : order(world, 'disable', machine, `${DR}/primary/disable`, { force: true });
+    ? sendDrCommand(world, 'disable', machine, `${DR}/secondary/disable`, { force: true })
+    : sendCommand(world, 'disable', machine, `${DR}/primary/disable`, { force: true });
 }
 
 export function revokeSecondary(world: World, primary: Machine, id: string): Promise<Command> {
-  return order(world, 'revoke-secondary', primary, `${DR}/primary/revoke-secondary`, { id });
+  return sendCommand(world, 'revoke-secondary', primary, `${DR}/primary/revoke-secondary`, { id });
 }
 
-/** A fresh activation token of `primary`, or undefined. The id that it is for is new every time. */
+/** Returns a fresh activation token of `primary`, or undefined. Each one is for a new secondary ID. */
 async function activationToken(
   world: World,
   primary: Machine,
@@ -126,20 +126,24 @@ async function activationToken(
 ): Promise<{ readonly token: string; readonly id: string } | undefined> {
   const count = world.commands.filter(({ kind }) => kind === 'secondary-token').length;
   const id = `${secondary.name}-${count}`;
-  const command = await order(world, 'secondary-token', primary, `${DR}/primary/secondary-token`, { id });
+  const command = await sendCommand(world, 'secondary-token', primary, `${DR}/primary/secondary-token`, {
+    id,
+  });
   const { reply } = command;
   if (reply?.kind !== 'answered' || !succeeded(reply)) return undefined;
   const wrap = reply.body['wrap_info'] as { token?: string } | undefined;
   return wrap?.token === undefined ? undefined : { token: wrap.token, id };
 }
 
-/** Makes `secondary`, which has no role, follow `primary`: its own data goes, with consent. */
+/** Makes `secondary`, which has no role, follow `primary`. The operator confirms that its data is wiped. */
 export async function enableSecondary(world: World, primary: Machine, secondary: Machine): Promise<boolean> {
   const activation = await activationToken(world, primary, secondary);
   if (activation === undefined) return false;
   const { token, id } = activation;
   knowsKeysOf(secondary, primary);
-  const command = await order(world, 'enable-secondary', secondary, `${DR}/secondary/enable`, { token });
+  const command = await sendCommand(world, 'enable-secondary', secondary, `${DR}/secondary/enable`, {
+    token,
+  });
   if (command.reply === undefined || !succeeded(command.reply)) return false;
   world.spentTokens.push(token);
   world.links.set(secondary.name, { primary, id, since: world.now });
@@ -157,7 +161,7 @@ export async function updatePrimary(
   if (activation === undefined) return false;
   const { token, id } = activation;
   knowsKeysOf(secondary, primary);
-  const command = await orderDr(world, 'update-primary', secondary, `${DR}/secondary/update-primary`, {
+  const command = await sendDrCommand(world, 'update-primary', secondary, `${DR}/secondary/update-primary`, {
     token,
     force,
   });
@@ -170,22 +174,22 @@ export async function updatePrimary(
 export function recover(world: World, machine: Machine): Promise<Command> {
   const mode = machine.vault?.core.replication.drMode();
   return mode === 'secondary' || mode === 'bootstrapping'
-    ? orderDr(world, 'recover', machine, `${DR}/secondary/recover`)
-    : order(world, 'recover', machine, 'sys/replication/recover');
+    ? sendDrCommand(world, 'recover', machine, `${DR}/secondary/recover`)
+    : sendCommand(world, 'recover', machine, 'sys/replication/recover');
 }
 
-/** Has a secondary look through all that it stores, and repair what does not fit. */
+/** Makes a secondary check all of its stored data and repair any mismatch. */
 export function merkleCheck(world: World, machine: Machine): Promise<Command> {
-  return orderDr(world, 'merkle-check', machine, `${DR}/secondary/merkle-check`);
+  return sendDrCommand(world, 'merkle-check', machine, `${DR}/secondary/merkle-check`);
 }
 
-/** Whoever holds the keys of the primary can unseal its secondary and holds its tokens. */
+/** Records that the keys and tokens of a primary are also valid on its secondary. */
 function knowsKeysOf(machine: Machine, other: Machine): void {
   machine.unsealKeys = [...new Set([...other.unsealKeys, ...machine.unsealKeys])];
   machine.rootTokens = [...new Set([...other.rootTokens, ...machine.rootTokens])];
 }
 
-/** Waits until `condition` holds, at most `ms`. Whether it does. */
+/** Waits up to `ms` for `condition`, and returns whether it holds. */
 export async function until(world: World, ms: number, condition: () => boolean): Promise<boolean> {
   const end = world.now + ms;
   while (!condition()) {
@@ -195,7 +199,7 @@ export async function until(world: World, ms: number, condition: () => boolean):
   return true;
 }
 
-/** Streaming and with the same data as `primary`, by what is on the disks. */
+/** Whether `secondary` is streaming and has the same data as `primary`, judged by their disks. */
 export function inSync(world: World, primary: Machine, secondary: Machine): boolean {
   const theirs = world.history.standing(primary.name);
   const ours = world.history.standing(secondary.name);
@@ -215,7 +219,7 @@ export function modeOf(machine: Machine): string {
   return core.replication.fenced() ? 'fenced' : core.replication.drMode();
 }
 
-/** The set as every world begins: `a` is the primary, the others follow. */
+/** Sets up the initial replication set of every world: `a` is the primary, and the others follow it. */
 export async function setUp(world: World): Promise<void> {
   const [a, ...others] = world.machines;
   if (a === undefined) return;
@@ -224,7 +228,7 @@ export async function setUp(world: World): Promise<void> {
   await until(world, 20_000, () => others.every((other) => inSync(world, a, other)));
 }
 
-/** An operator who acts at random: often sensibly, sometimes on what was true a moment ago, sometimes wrongly. */
+/** An operator who sends random commands: often sensible ones, sometimes based on stale information, sometimes wrong ones. */
 export async function runOperator(world: World): Promise<void> {
   const random = world.random('operator');
   const kinds = COMMANDS.filter((kind) => world.scenario.commands[kind] !== undefined);
@@ -305,33 +309,33 @@ async function act(world: World, random: Random, kind: CommandKind): Promise<voi
       if (!any.up) await any.boot();
       return;
     case 'seal':
-      await order(world, 'seal', any, 'sys/seal');
+      await sendCommand(world, 'seal', any, 'sys/seal');
       await world.scheduler.sleep(random.between(50, 2000));
       any.crash(false);
       await any.boot();
       return;
     case 'rotate':
-      if (primary !== undefined) await order(world, 'rotate', primary, 'sys/rotate');
+      if (primary !== undefined) await sendCommand(world, 'rotate', primary, 'sys/rotate');
       return;
     case 'recover':
       await recover(world, any);
       return;
     case 'wrong-token':
-      return orderWrongly(world, random, any);
+      return sendWithInvalidToken(world, random, any);
     case 'reuse-token':
       return useTokenAgain(world, random, any);
     case 'maintain':
       if (modeOf(any) === 'secondary') {
         const path = random.pick(['merkle-check', 'reindex']);
-        await orderDr(world, path, any, `${DR}/secondary/${path}`);
+        await sendDrCommand(world, path, any, `${DR}/secondary/${path}`);
       } else {
         const path = random.pick(['merkle-check', 'reindex']);
-        await order(world, path, any, `sys/replication/${path}`);
+        await sendCommand(world, path, any, `sys/replication/${path}`);
       }
   }
 }
 
-/** Ids of secondaries that any primary has made a token for, oldest first. */
+/** Ids of secondaries that any primary has generated a token for, oldest first. */
 function knownIds(world: World): readonly string[] {
   return world.commands
     .filter(({ kind }) => kind === 'secondary-token')

@@ -1,4 +1,4 @@
-/** An operator who replaces the root key beside any story, while a crash or a partition is close. */
+/** An operator who replaces the root key during any story, close to a crash or a partition. */
 import { succeeded } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';

@@ -5,7 +5,7 @@ import { shown, succeeded } from '../world/api.ts';
 import { ROTATED_MOUNTS, ROTATOR } from '../world/password-service.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { insist } from './verbs.ts';
+import { retryOperation } from './dr-operations.ts';
 
 const ROTATION_MS = 6000;
 const STOP_MS = 45_000;
@@ -36,7 +36,7 @@ export async function stopAsPlanned(world: World, random: Random): Promise<void>
     if (kind === 'seal') machine.crash(false);
     // As on SIGTERM.
     if (kind === 'shutdown') await machine.vault?.core.drain(async () => machine.crash(false));
-    if (kind === 'switchover' && other) await insist(world, 'switchover', other, machine);
+    if (kind === 'switchover' && other) await retryOperation(world, 'switchover', other, machine);
     if (!machine.up) await machine.boot();
   }
 }
@@ -46,7 +46,7 @@ function write(world: World, path: string, body: Json) {
   return machine?.call('update', path, { token: machine.rootTokens[0], body, timeoutMs: 40_000 });
 }
 
-/** An earlier attempt may have succeeded without an answer. */
+/** An earlier attempt may have succeeded although its response was lost. */
 async function ensure(world: World, path: string, body: Json): Promise<void> {
   for (; world.busy; await world.scheduler.sleep(500)) {
     const reply = await write(world, path, body);

@@ -4,10 +4,10 @@ import type { World } from '../world/world.ts';
 import { promote } from './operator.ts';
 import { cut, rejoin, two } from './story.ts';
 
-/** The primary runs on behind a partition, while its secondary is promoted at once, perhaps after a restart. */
+/** The primary keeps running behind a partition, while its secondary is promoted at once, perhaps after a restart. */
 export async function promotionBehindPartition(world: World, random: Random): Promise<void> {
   const [a, b] = two(world);
-  // Grants that are long on their way, and commits that outlast the lease.
+  // Lease grants with a long network delay, and commits that outlast the lease.
   world.network.link(b.name, a.name).latencyMs = random.pick([1, 800]);
   await world.scheduler.sleep(random.between(2000, 5000));
   a.disk.knobs.slowChance = random.pick([0, 0.5]);

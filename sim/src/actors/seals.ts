@@ -1,4 +1,4 @@
-/** Key services that are away, deny access, rotate their keys or are lost, and operators who migrate between seals. */
+/** Key services that are unreachable, deny access, rotate their keys or are lost, and operators who migrate between seals. */
 import type { ServiceState, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
@@ -8,7 +8,7 @@ import { modeOf, runOperator, until } from './operator.ts';
 
 const OUTAGES: readonly ServiceState[] = ['unreachable', 'hanging', 'denied', 'key-unusable'];
 const TROUBLES = ['restart', 'outage', 'outage', 'rotation', 'rotation', 'loss', 'migration'] as const;
-/** Leaves room for several crashes and restarts. */
+/** Allows for several crashes and restarts. */
 const SETTLE_MS_MAX = 120_000;
 
 export async function troubleSeals(world: World): Promise<void> {

@@ -1,7 +1,6 @@
 /**
- * The liveness phase: every fault is over, a sensible operator brings the set back together, and it must come
- * together within a bounded time (R16). Nobody is asked to read minds: the operator does what the product's own
- * texts say.
+ * The liveness phase: all faults have ended, a sensible operator reunites the replication set, and it must converge within a
+ * bounded time (R16). The operator does only what the product's own messages advise.
  */
 import { shown } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
@@ -20,9 +19,9 @@ import {
   updatePrimary,
 } from './operator.ts';
 
-/** Longest time until all follow one primary and are equal, virtual ms. */
+/** The deadline for all clusters to follow one primary and have the same data, in virtual ms. */
 const CONVERGE_MS_MAX = 120_000;
-/** Orders that change no role and no credentials. */
+/** Commands that change no role and no credentials. */
 const HARMLESS: readonly string[] = [
   'rotate',
   'secondary-token',
@@ -33,12 +32,12 @@ const HARMLESS: readonly string[] = [
   'revoke-secondary',
 ];
 const BOOT_MS_MAX = 60_000;
-/** Longest time until a secondary has found its primary again, ms. */
+/** The deadline for a secondary to reconnect to its primary, in ms. */
 const RETURN_MS_MAX = 40_000;
-/** A first copy or a comparison that is under way is left alone for so long. */
+/** How long the operator leaves a running initial sync or Merkle sync alone. */
 const PATIENCE_MS = 20_000;
 
-/** Resolves with the primary, or undefined when the set did not come together in time (a violation). */
+/** Resolves with the primary, or undefined when the set did not converge in time (a violation). */
 export async function settle(world: World): Promise<Machine | undefined> {
   await heal(world);
   const { machines } = world;
@@ -52,14 +51,14 @@ export async function settle(world: World): Promise<Machine | undefined> {
     );
     return undefined;
   }
-  // What began before the faults ended may end in peace.
+  // Let operations that began before the faults ended finish.
   await world.scheduler.sleep(12_000);
   checkAnnouncements(world);
   await checkReturns(world);
   if (world.violations.length > 0) return undefined;
   let primary: Machine | undefined;
   for (;;) {
-    // News of another primary may come late, and fence the chosen one.
+    // The chosen primary may learn of another one late, and be fenced.
     if (primary === undefined || modeOf(primary) !== 'primary') {
       primary = await establishPrimary(world, end);
       if (primary === undefined) {
@@ -102,7 +101,7 @@ function epochOf(world: World, machine: Machine): number {
   return world.history.standing(machine.name)?.head.epoch.counter ?? 0;
 }
 
-/** The cluster that goes on: the newest primary, else one that can be made one. */
+/** Picks the primary to keep: the newest one, or else a cluster that can be made primary. */
 async function establishPrimary(world: World, end: number): Promise<Machine | undefined> {
   const newest = (list: readonly Machine[]) =>
     [...list].sort((x, y) => epochOf(world, y) - epochOf(world, x) || (x.name < y.name ? -1 : 1))[0];
@@ -115,7 +114,7 @@ async function establishPrimary(world: World, end: number): Promise<Machine | un
     );
     const successor = newest(whole) ?? newest(inMode('secondary'));
     if (successor !== undefined) {
-      // With force also when it knows of a successor: nobody is a primary any more.
+      // Force the promotion even if it knows of a successor: no cluster is a primary any more.
       const role = (await successor.vault?.core.replication.status().catch(() => undefined))?.['role'];
       const force = world.history.standing(successor.name)?.repairing === true || role === 'replaced';
       const { reply } = await promote(world, successor, force);
@@ -134,11 +133,11 @@ async function establishPrimary(world: World, end: number): Promise<Machine | un
   return undefined;
 }
 
-/** When each machine was last told to join, so that it is given time. */
-const told = new WeakMap<Machine, number>();
+/** When each machine was last commanded to join, so that it is given time to do so. */
+const joinRequestedAt = new WeakMap<Machine, number>();
 
 async function join(world: World, primary: Machine, machine: Machine): Promise<void> {
-  const last = told.get(machine);
+  const last = joinRequestedAt.get(machine);
   const busy = last !== undefined && world.now - last < PATIENCE_MS;
   const mode = modeOf(machine);
   switch (mode) {
@@ -148,17 +147,17 @@ async function join(world: World, primary: Machine, machine: Machine): Promise<v
       return;
     case 'disabled':
       if (busy) return;
-      told.set(machine, world.now);
+      joinRequestedAt.set(machine, world.now);
       await enableSecondary(world, primary, machine);
       return;
     case 'secondary': {
       if (busy) return;
-      told.set(machine, world.now);
+      joinRequestedAt.set(machine, world.now);
       if (await updatePrimary(world, primary, machine)) return;
       if (modeOf(primary) === 'fenced') {
-        // It carries news of a reign that nobody else knows: the texts say to disable it and to enable it anew.
+        // It knows of an epoch that no other cluster knows. The error message advises disabling it and enabling it again.
         await disable(world, machine);
-        told.delete(machine);
+        joinRequestedAt.delete(machine);
         return;
       }
       await updatePrimary(world, primary, machine, true);
@@ -166,7 +165,7 @@ async function join(world: World, primary: Machine, machine: Machine): Promise<v
     }
     case 'bootstrapping':
       if (busy) return;
-      told.set(machine, world.now);
+      joinRequestedAt.set(machine, world.now);
       // Its primary may have changed its role and with it all credentials: then only a new token helps.
       if (last === undefined) await recover(world, machine);
       else await disable(world, machine);
@@ -176,14 +175,14 @@ async function join(world: World, primary: Machine, machine: Machine): Promise<v
   }
 }
 
-/** In sync, and by a link that is up: not just by chance. */
+/** Whether `machine` is in sync with `primary` over a working link, and not just equal by chance. */
 async function follows(world: World, primary: Machine, machine: Machine): Promise<boolean> {
   if (!inSync(world, primary, machine)) return false;
   const status = await machine.vault?.core.replication.status().catch(() => undefined);
   return status?.['state'] === 'stream-wals' && status['connection_state'] === 'ready';
 }
 
-/** Whatever became of a link, a secondary that was given it comes back to its primary without anybody's help. */
+/** Checks that a secondary reconnects to its configured primary without operator help, whatever happened to the link. */
 async function checkReturns(world: World): Promise<void> {
   for (const secondary of world.machines) {
     const link = world.links.get(secondary.name);
@@ -209,13 +208,13 @@ async function checkReturns(world: World): Promise<void> {
   }
 }
 
-/** Who was promoted away from a primary has told it by now, and that one has stopped (R8). */
+/** Checks that every promoted cluster has notified its former primary, and that the former primary has stopped (R8). */
 function checkAnnouncements(world: World): void {
   for (const promoted of world.machines) {
     const link = world.links.get(promoted.name);
     if (link === undefined || modeOf(promoted) !== 'primary' || modeOf(link.primary) !== 'primary') continue;
     const last = world.commands.findLast(({ kind, machine }) => kind === 'promote' && machine === promoted);
-    // One that has followed others since, or left the set, knows the credentials of its secondaries no more.
+    // A former primary that has since followed another, or left the set, no longer has its secondaries' credentials.
     const changed = world.commands.some(
       ({ kind, machine, ended }) =>
         !isHarmless(kind) &&

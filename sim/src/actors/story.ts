@@ -1,4 +1,4 @@
-/** What several stories have in common: who takes part, and how an old primary comes back. */
+/** Helpers shared by several stories: picking the clusters, and rejoining a former primary. */
 
 import { KV_MOUNTS } from '../world/image.ts';
 import type { Machine } from '../world/machine.ts';
@@ -69,7 +69,7 @@ export async function readSecret(world: World, on: Machine, subject: string): Pr
   await world.operations.call('read', on, { operation: 'read', path, token: on.rootTokens[0], subject });
 }
 
-/** Brings an old primary back without a wipe, however it left. */
+/** Rejoins a former primary without a wipe, however it lost its role. */
 export async function rejoin(world: World, primary: Machine, old: Machine): Promise<void> {
   if (!old.up) await old.boot();
   if (modeOf(old) === 'primary' || modeOf(old) === 'fenced') await demote(world, old);

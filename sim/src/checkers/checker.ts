@@ -1,4 +1,4 @@
-/** What an invariant may look at. All of it is what really happened, not what the product says of itself. */
+/** The events that an invariant's checker can observe. They are ground truth, not the product's own status reports. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import type { Frame } from '@holdfast/core/replication/performance/protocol/frames';
 import type { Reply } from '../world/api.ts';
@@ -25,7 +25,7 @@ export type Transmission = {
   readonly from: string;
   readonly to: string;
   readonly connection: number;
-  /** That of `to`. */
+  /** The certificate of `to`. */
   readonly peerCertificate: Uint8Array;
   readonly bytes: Uint8Array;
   readonly frame: Frame;
@@ -34,19 +34,19 @@ export type Transmission = {
 export interface Checker {
   /** A commit has become durable. */
   committed?(commit: Commit): void;
-  /** A row of the data in use was deleted without a head that accounts for it. */
+  /** A row of the active generation was deleted without a new head that accounts for it. */
   erased?(machine: Machine, key: string): void;
-  /** Another generation of data came into use on a machine. */
+  /** A machine switched to another generation of data. */
   switched?(machine: Machine, from: Standing | undefined, to: Standing): void;
-  /** A machine was exchanged for another one of its name: nobody answers for what the old disk held. */
+  /** A machine was replaced by a new one of the same name. The old disk's contents no longer count. */
   renewed?(machine: Machine): void;
-  /** An answer leaves a process. */
+  /** A response leaves a process. */
   answered?(machine: Machine, request: Request, reply: Reply): void;
   /** The same, just before `answered`, when the process is a standby node. */
   answeredByStandby?(machine: Machine, request: Request, reply: Reply): void;
   /** The success of an operator's command leaves a process. */
   acknowledged?(command: Command, reply: Reply): void;
-  /** The operator has an answer, or gave up waiting for one. */
+  /** The operator got a response, or timed out. */
   commanded?(command: Command): void;
   performanceSent?(transmission: Transmission): void;
   performanceDelivered?(transmission: Transmission): void;
@@ -59,7 +59,7 @@ export interface Checker {
   sealed?(machine: Machine, key: string, nonce: string, aad: Uint8Array, plaintext: Uint8Array): void;
   logged?(machine: Machine, level: string, message: string, fields: Json): void;
   audited?(machine: Machine, line: string): void;
-  /** The server outside has carried out an order. */
+  /** The external service has executed a command. */
   ordered?(order: Order): void;
   hooked?(call: HookCall): void;
   booted?(machine: Machine, problem: string | undefined): void;

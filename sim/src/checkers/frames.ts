@@ -1,4 +1,4 @@
-/** Frames as the checkers read them: what was changed on its way is none. */
+/** Decodes frames for the checkers. A frame that was corrupted in transit is ignored. */
 import { DR_CODEC, type Frame } from '@holdfast/core/replication/dr/protocol/frames';
 import { CODEC } from '@holdfast/core/replication/performance/protocol/frames';
 import type { Route } from '../world/network.ts';
@@ -12,7 +12,7 @@ export function frameIn(bytes: Uint8Array): Frame | undefined {
   }
 }
 
-/** Reads the frames of performance links at one point of their way, and joins those that travel in parts. */
+/** Returns a decoder for the frames of performance links at one point on their route. It reassembles fragmented frames. */
 export function transmissionReader(): (route: Route, bytes: Uint8Array) => Transmission | undefined {
   const parts = new Map<string, readonly Uint8Array[]>();
   return function read(route, bytes): Transmission | undefined {

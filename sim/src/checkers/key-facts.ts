@@ -1,4 +1,4 @@
-/** Where stored keys are, by what is on the disks. */
+/** Finds the WAL entries that hold encryption keys, by what is on the disks. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { USE_KEYRING } from '@holdfast/core/storage/barrier/envelope';
@@ -10,13 +10,13 @@ import type { World } from '../world/world.ts';
 import type { Checker } from './checker.ts';
 import { durableHead } from './inbox.ts';
 
-/** The record that last wrote `key` in the data of `machine`; `key` as `History.byKey` names it. */
+/** Returns the WAL entry that last wrote `key` in the data of `machine`. `key` is in the form that `History.byKey` uses. */
 export function lastWrite(world: World, machine: Machine, key: string): Fact | undefined {
   const head = world.history.standing(machine.name)?.head;
   return head && world.history.byKey.get(key)?.findLast((fact) => world.history.holds(head, fact));
 }
 
-/** Behind the version and the barrier id: docs/formats/barrier-entry.md. */
+/** The offset after the version and the barrier ID: see docs/formats/barrier-entry.md. */
 const ACTIVE_TERM_AT = 17;
 
 /** The active term, when what is being sealed is a keyring. */
@@ -26,7 +26,10 @@ export function activeTermIn(aad: Uint8Array, plaintext: Uint8Array): number | u
   return isKeyring ? Buffer.from(plaintext).readUInt32BE(ACTIVE_TERM_AT) : undefined;
 }
 
-/** Counts the machines that have had a record. One may confirm it and begin to follow another primary before an answer leaves. */
+/**
+ * Counts the machines that have ever had a WAL entry. One may confirm it and start to follow another primary before the response
+ * leaves.
+ */
 export function watchHolders(world: World) {
   const left: { readonly name: string; readonly head: Head }[] = [];
   const committed: NonNullable<Checker['committed']> = ({ disk, before, after }) => {
@@ -44,12 +47,12 @@ export function watchHolders(world: World) {
 }
 
 type KeyWatch = Required<Pick<Checker, 'sealed' | 'committed'>> & {
-  /** The record with the key that an answer rests on. */
+  /** Returns the WAL entry with the key that a response depends on. */
   keyOf(machine: Machine, request: Request, reply: Reply): Fact | undefined;
 };
 
 export function watchKeys(world: World): KeyWatch {
-  /** The record of each rotation of the keyring, by its machine and term. */
+  /** The WAL entry of each rotation of the keyring, by its machine and term. */
   const rotations = new Map<string, Fact | undefined>();
 
   /** The term that each machine has last rotated to. */

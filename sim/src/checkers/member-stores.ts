@@ -7,14 +7,14 @@ import type { SeveralNodes } from '../world/several-nodes.ts';
 import type { World } from '../world/world.ts';
 
 /** Both are undefined for a disk without data. */
-export type Finding = { readonly stored?: Stored | undefined; readonly fault?: string | undefined };
+export type DiskCheck = { readonly stored?: Stored | undefined; readonly fault?: string | undefined };
 
 export function raftClusters(world: World): readonly SeveralNodes[] {
   return world.scenario.store === 'raft' ? world.several : [];
 }
 
-/** No time passes. */
-export function examine(raft: SimRaft, copy: VolumeDisk): Promise<Finding> {
+/** Opens a copy of a member's disk and compares it with the log. No virtual time passes. */
+export function examine(raft: SimRaft, copy: VolumeDisk): Promise<DiskCheck> {
   return raft.inspector.read(copy).then(
     (stored) => ({ stored, fault: stored && faultOf(raft, stored) }),
     (error: unknown) => ({ fault: `does not open: ${error}` }),

@@ -36,7 +36,7 @@ export class OutageOracle {
   /** Defined while the primary may have disarmed for a write: since when the pair has been able to arm again. */
   #rearmingSince: number | undefined;
 
-  /** The pair is armed. */
+  /** The pair must be armed. */
   constructor(world: World, primary: SeveralNodes, secondary: SeveralNodes) {
     this.#world = world;
     this.#primary = primary;
@@ -48,8 +48,8 @@ export class OutageOracle {
     this.#unconfirmed.push(...facts.filter(({ origin }) => origin === this.#primary.name));
   }
 
-  /** Call it often. */
-  look(): void {
+  /** Samples the state of both sites. Call it often. */
+  sample(): void {
     const { now, witness } = this.#world;
     const { active, name } = this.#primary;
     if (active !== this.#active && this.#electedAt === undefined) this.#activeUntil = now;
@@ -67,7 +67,7 @@ export class OutageOracle {
     else if (now - (this.#rearmingSince ?? now) >= ARMING_MS) this.#rearmingSince = undefined;
   }
 
-  /** Undefined if nobody is allowed to. */
+  /** Returns the site that could serve, or undefined if neither is allowed to. */
   whoCouldServe(): SeveralNodes | undefined {
     const { failovers, witness } = this.#world;
     const [primary, secondary] = [this.#primary, this.#secondary];
@@ -152,8 +152,8 @@ export class StepDownOracle {
     );
   }
 
-  /** Call it often. */
-  look(): void {
+  /** Samples the state of both sites. Call it often. */
+  sample(): void {
     const [world, primary, secondary] = [this.#world, this.#primary, this.#secondary];
     for (const node of primary.nodes.values()) this.#processes.add(node);
     this.#hasLostNodes ||=
@@ -166,7 +166,10 @@ export class StepDownOracle {
   }
 }
 
-/** Only a write that is acknowledged without the secondary does: no renewal, no expiry, and no write of a synchronous mount. */
+/**
+ * Whether an entry counts against `max_loss`. Only a write that is acknowledged without the secondary does, so not a renewal, an
+ * expiry or a write to a synchronous mount.
+ */
 function countsAgainstLoss({ record }: Fact): boolean {
   return record.ops.some(({ key }) => key.includes('/logical/') && !key.endsWith(`/${SYNCHRONOUS_SECRET}`));
 }

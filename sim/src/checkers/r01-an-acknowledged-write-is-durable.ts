@@ -6,7 +6,7 @@ import type { Checker, Invariant } from './checker.ts';
 import { frameIn } from './frames.ts';
 import { durableHead } from './inbox.ts';
 
-/** Frames that tell how far their sender is. */
+/** The frame types that report their sender's WAL position. */
 const RECORDS = 8;
 const ACK = 9;
 const PONG = 12;
@@ -41,7 +41,7 @@ export const R1: Invariant = {
 };
 
 function watchLinks(world: World): Checker {
-  /** The last record that each secondary has acknowledged, until a repair or other data replaces its history. */
+  /** The last WAL entry that each secondary has acknowledged, until a repair or other data replaces its history. */
   const promised = new Map<string, Fact>();
   const checkKept = (name: string, head: Pick<Head, 'hash'> | undefined, when: string) => {
     const fact = promised.get(name);
@@ -49,7 +49,7 @@ function watchLinks(world: World): Checker {
       world.violate('R1', `${name} has acknowledged record ${fact.index}, and lacks it ${when}`);
   };
   return {
-    /** Neither side of a link tells of a record that is not on its disk: to acknowledge it, or as its head. */
+    /** Neither side of a link may acknowledge a WAL entry, or report it as its head, before it is on its disk. */
     sent(from, to, _connection, frame) {
       const kind = frame[0];
       if (kind !== ACK && kind !== PONG && kind !== RECORDS) return;
@@ -74,7 +74,7 @@ function watchLinks(world: World): Checker {
   };
 }
 
-/** Whether what a deletion names is in the data of its cluster. */
+/** Whether the target of a deletion exists in the data of its cluster. */
 function isThere(world: World, operation: Operation): boolean {
   const head = world.history.standing(operation.machine.name)?.head;
   const key = world.operations.keyOf(operation);
@@ -86,7 +86,7 @@ function isThere(world: World, operation: Operation): boolean {
   );
 }
 
-/** Whether the token that a revocation names may have ended by itself, by some machine's clock. */
+/** Whether the token that a revocation names may have expired, by some machine's clock. */
 function mayHaveEnded(world: World, revocation: Operation): boolean {
   if (revocation.kind !== 'revoke') return false;
   const made = world.operations.all.find(

@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { checkTokenRows } from './token-rows.ts';
 
-/** Rows that one call must write together, as beginnings of keys. */
+/** The key prefixes of the rows that one call must write together. */
 const TOGETHER: Readonly<Partial<Record<Operation['kind'], readonly string[]>>> = {
   'put-versioned': ['kv:metadata/', 'kv:versions/'],
   token: ['local/token/id/', 'local/token/accessor/', 'local/lease/id/', 'local/lease/expires/'],
@@ -16,7 +16,7 @@ export const R2: Invariant = {
   id: 'R2',
   sentence: 'All changes of one request are one WAL entry, which is durable with all its data or not at all.',
   watch: (world) => {
-    /** Versions of the shared secret that were given out, by the reign in which it was. */
+    /** The versions of the shared secret that were returned, by epoch. */
     const versions = new Set<string>();
     const checkVersion = (operation: Operation) => {
       const { version } = (operation.body['data'] ?? {}) as { version?: number };

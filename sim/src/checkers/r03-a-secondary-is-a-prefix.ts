@@ -32,12 +32,12 @@ function checkProgress(world: World, { disk, before, after, records }: Commit): 
   }
 }
 
-/** Bits have rotted on its disk, and it shows the root of what is left: peers are to see that theirs differ. */
+/** Whether the cluster has detected bit rot. It then reports the Merkle root of the remaining data, so that peers see a mismatch. */
 function knowsOfRot(world: World, disk: Commit['disk'], { damaged }: Commit['after']): boolean {
   return damaged && world.damaged.has(disk.name);
 }
 
-/** Everybody who stands behind the same record has the same data. */
+/** Checks that all clusters with the same head have the same Merkle root. */
 function checkRoot(world: World, { disk, after }: Commit): void {
   const { hash, root, index } = after.head;
   if (after.repairing || index === 0 || knowsOfRot(world, disk, after)) return;

@@ -36,7 +36,7 @@ export const R5: Invariant = {
   }),
 };
 
-/** Rows of the sync index come in the commit of the data that they stand for. */
+/** Checks that Merkle index rows are written in the same commit as the data that they cover. */
 function checkIndexRows(world: World, { disk, generation, records, writes, after }: Commit): void {
   if (records.length === 0 || !disk.hasIndexRows) return;
   const sha256 = hashOf(world.scenario.realCrypto);
@@ -58,7 +58,7 @@ function checkIndexRows(world: World, { disk, generation, records, writes, after
   }
 }
 
-/** Root, index rows and data of the generation in use must say the same. */
+/** Checks that the Merkle root, the index rows and the data of the active generation agree. */
 export function recompute(world: World, machine: Machine): void {
   const standing = world.history.standing(machine.name);
   if (standing === undefined) return;

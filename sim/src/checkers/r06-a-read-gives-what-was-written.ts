@@ -16,7 +16,7 @@ export const R6: Invariant = {
 
 function checkRead(world: World, read: Operation): void {
   const data = read.body['data'] as { value?: string } | undefined;
-  // 404 with no word about policies: the entry is not there.
+  // A 404 that does not mention policies means that the entry does not exist.
   if (read.status !== 200 && read.status !== 404) return;
   const got = read.status === 200 ? (data?.value ?? '') : undefined;
   const head = world.history.standing(read.machine.name)?.head;
@@ -39,7 +39,7 @@ function checkRead(world: World, read: Operation): void {
     }
     return;
   }
-  // The last record is of a call in doubt, or there is none.
+  // The last WAL entry belongs to a call with an unknown outcome, or there is none.
   const doubtful = calls.filter(({ fact, outcome }) => fact === undefined && outcome !== 'refused');
   const allowed = facts.length === 0 ? [undefined] : doubtful.map(writtenBy);
   if (!allowed.includes(got) && !seenMeanwhile(read, facts, got, madeBy)) {
@@ -67,7 +67,7 @@ function writtenBy(call: Operation): string | undefined {
   return call.kind === 'put' ? call.value : undefined;
 }
 
-/** Whether `got` was there at some moment of a read during which others wrote. */
+/** Whether `got` was the current value at some moment of a read that overlapped with writes. */
 function seenMeanwhile(
   read: Operation,
   facts: readonly Fact[],

@@ -30,7 +30,7 @@ export const R8: Invariant = {
         const heard = news.get(connection);
         if (heard?.to !== from) return;
         heard.answered ??= world.now;
-        // News from somebody who was revoked or never known is no news: anybody could tell it.
+        // An epoch announced by a revoked or unknown peer does not count: anyone could claim it.
         if (refusedAsStranger(frame)) news.delete(connection);
       },
       answered(machine, request, reply) {
@@ -45,14 +45,14 @@ export const R8: Invariant = {
         }
       },
       committed({ disk, fresh }) {
-        // Leaving the set is an order, and begins another epoch.
+        // Leaving the set is a command, and starts another epoch.
         const own = fresh.filter(
           ({ origin, record }) => origin === disk.name && !record.ops.some(({ key }) => key === EPOCHS_KEY),
         );
         if (own.length > 0 && world.machine(disk.name).vault?.core.replication.fenced() === true) {
           world.violate('R8', `${disk.name} wrote a record while its status said that it is fenced`);
         }
-        // A machine that was set back has forgotten what it had heard.
+        // A machine that was rolled back has forgotten the epochs that it had learned of.
         if (world.rolledBack.has(disk.name)) return;
         for (const { to, epoch, answered } of news.values()) {
           const late =
@@ -86,14 +86,14 @@ function helloIn(frame: Uint8Array): Hello | undefined {
 }
 
 /**
- * Whether a hello tells of an epoch of this lineage that this side does not know. Not when the sender opened it
- * itself and comes to give it up.
+ * Whether a hello names an epoch of this lineage that this side does not know. False if the sender started that epoch itself and
+ * is connecting to give it up.
  */
 function isNews(mine: readonly Epoch[], hello: Hello): boolean {
   const last = hello.epochs.at(-1);
   if (last === undefined || mine[0]?.id !== hello.epochs[0]?.id) return false;
   if (mine.some(({ id }) => id === last.id)) return false;
-  // Whoever announces a lower epoch hears of the higher one by the answer, and is the one who stops.
+  // A peer that announces a lower epoch learns of the higher one from the response, and is the one that stops.
   if (hello.purpose === 'announce' && last.counter < (mine.at(-1)?.counter ?? 0)) return false;
   return hello.purpose === 'announce' || last.clusterId !== hello.clusterId;
 }

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { possibleModes } from './roles.ts';
 
-/** Orders after which a cluster follows somebody else, or nobody. */
+/** Commands after which a cluster follows another primary, or none. */
 const RELINKING: readonly string[] = ['update-primary', 'enable-secondary', 'demote', 'promote', 'disable'];
 
 export const R9: Invariant = {
@@ -26,7 +26,7 @@ export const R9: Invariant = {
       }
     },
     acknowledged(command) {
-      // Now, and for ever: the order that was acknowledged has been carried out.
+      // An acknowledged command must have taken effect, now and permanently.
       const { machine, kind } = command;
       if (kind === 'seal') return;
       const mode = machine.vault?.core.replication.drMode();
@@ -49,7 +49,7 @@ export const R9: Invariant = {
   }),
 };
 
-/** Whom a secondary follows after a start is whom its operator said last. */
+/** Checks that after a restart a secondary follows the primary that the operator last configured. */
 async function checkLink(world: World, machine: Machine): Promise<void> {
   const link = world.links.get(machine.name);
   const status = await machine.vault?.core.replication.status().catch(() => undefined);

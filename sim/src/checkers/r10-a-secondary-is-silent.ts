@@ -4,8 +4,8 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { possibleModes } from './roles.ts';
 
-/** What only a primary says: welcome, the answer to a follow, records, pong. */
-const OF_A_PRIMARY: readonly number[] = [2, 7, 8, 12];
+/** The frame types that only a primary sends: welcome, the response to a follow, records and pong. */
+const PRIMARY_FRAMES: readonly number[] = [2, 7, 8, 12];
 
 export const R10: Invariant = {
   id: 'R10',
@@ -28,7 +28,7 @@ export const R10: Invariant = {
         );
       },
       sent(from, to, _connection, frame) {
-        if (!OF_A_PRIMARY.includes(frame[0] ?? 0) || !silentSince(world.machine(from), world.now)) return;
+        if (!PRIMARY_FRAMES.includes(frame[0] ?? 0) || !silentSince(world.machine(from), world.now)) return;
         world.violate('R10', `${from} is a secondary and serves ${to} on its cluster port`);
       },
       committed({ disk, fresh, current }) {

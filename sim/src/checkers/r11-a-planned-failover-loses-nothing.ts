@@ -5,7 +5,7 @@ export const R11: Invariant = {
   id: 'R11',
   sentence: 'A failover reported as planned has every WAL entry of the previous epoch.',
   watch: (world) => {
-    /** Reigns that ended with a planned promotion. */
+    /** Epochs that ended with a planned promotion. */
     const over = new Map<string, string>();
     return {
       committed({ disk, fresh }) {
@@ -54,7 +54,7 @@ export const R11: Invariant = {
   },
 };
 
-/** Whether the order before this one ended the reign of the primary that this cluster followed in step. */
+/** Whether the previous command ended the epoch of the primary with which this cluster was in sync. */
 function followed(world: World, { machine, begun, before }: Command): boolean {
   const demotion = world.commands.findLast(
     ({ kind, ended }) => kind === 'demote' && (ended ?? begun) < begun,

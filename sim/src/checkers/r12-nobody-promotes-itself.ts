@@ -4,8 +4,8 @@ import type { Command, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /**
- * Orders that open an epoch: a promotion, leaving the set with data that another may go on writing, and restoring a snapshot
- * on another server than that of its cluster. So does a database that fails over to a replica without the last commits.
+ * Commands that start an epoch: a promotion, leaving the set with data that another cluster may keep writing, and restoring a
+ * snapshot on a server of another cluster. So does a database that fails over to a replica without the last commits.
  */
 const OPENING: readonly string[] = [
   'promote',

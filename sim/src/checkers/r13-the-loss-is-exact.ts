@@ -5,7 +5,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { ownRecords } from './lost-records.ts';
 
-/** A machine was moved from one head to another that does not hold it. */
+/** A machine moved from one head to another whose history does not contain it. */
 type Rewind = {
   readonly machine: Machine;
   readonly from: Head;
@@ -18,7 +18,7 @@ export const R13: Invariant = {
   sentence: 'The loss of a failover is reported exactly: the WAL entries that only the old primary has.',
   watch: (world) => {
     let rewinds: Rewind[] = [];
-    /** Where each machine stood whole for the last time, and what its log reached back to. */
+    /** Each machine's last consistent head, and the oldest index in its WAL at that time. */
     const whole = new Map<string, { readonly head: Head; readonly oldest: number }>();
     return {
       committed({ disk, after, current }) {
@@ -38,7 +38,7 @@ export const R13: Invariant = {
         const fact = before === undefined ? undefined : world.history.records.get(before.head.hash);
         if (before === undefined || fact === undefined || world.history.holds(to.head, fact)) return;
         const fork = world.history.fork(before.head, to.head);
-        // All data was exchanged, with consent. Where there is no common history, nothing is kept of the old.
+        // All data was replaced, with the operator's consent. Without a common history, none of the old data is kept.
         if (fork > 0) rewinds.push({ machine, from: before.head, fork, oldest: before.oldest });
       },
       renewed(machine) {
@@ -70,7 +70,7 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
       world.violate('R13', `${machine.name} gave up ${lost} and keeps no set of them`);
     return;
   }
-  // Where no log reaches back to the fork, the set says that it may name too much.
+  // If no WAL reaches back to the fork, the stranded set is marked incomplete and may list too much.
   const unsure = !set.complete;
   if (set.to !== from.index || (set.from < fork + 1 && !unsure) || (set.complete && set.from !== fork + 1)) {
     world.violate('R13', `${machine.name} gave up ${lost} and reports ${set.from} to ${set.to}`);
@@ -97,7 +97,7 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
   await checkValues(world, machine, set);
 }
 
-/** What is kept can be read again: a list of names alone is no copy of what was lost. */
+/** Checks that the values of a stranded set can be read: a list of names alone is not a copy of what was lost. */
 async function checkValues(world: World, machine: Machine, set: StrandedSet): Promise<void> {
   const replication = machine.vault?.core.replication;
   for (let from: number | undefined = 0; from !== undefined && replication !== undefined; ) {
@@ -114,7 +114,7 @@ async function checkValues(world: World, machine: Machine, set: StrandedSet): Pr
   }
 }
 
-/** A set tells of records that this machine really had and that its present data does not hold. */
+/** Checks that each stranded set lists only WAL entries that this machine really had and that its current data lacks. */
 async function checkNoExtraSets(world: World, rewinds: readonly Rewind[]): Promise<void> {
   for (const machine of world.machines) {
     const sets = await machine.vault?.core.replication.strandedSets().catch(() => []);
@@ -125,13 +125,14 @@ async function checkNoExtraSets(world: World, rewinds: readonly Rewind[]): Promi
       );
       const fact = world.history.records.get(set.head.hash);
       if (known || fact === undefined || standing === undefined) continue;
-      // Kept before a repair that then found another primary, which has them: a copy too many, nothing lost.
+      // The set was saved before a repair that then switched to another primary, which has these entries. It is redundant, and
+      // nothing is lost.
       if (world.history.holds(standing.head, fact)) world.count('set kept for nothing');
     }
   }
 }
 
-/** What a promotion says of itself is what was on the disk. */
+/** Checks that a promotion's report matches what was on the disk. */
 async function checkPromotion(world: World, machine: Machine, before: Head | undefined): Promise<void> {
   const status = await machine.vault?.core.replication.status().catch(() => undefined);
   const told = status?.['last_promotion'] as

@@ -3,7 +3,7 @@ import type { SimDisk } from '../world/disk.ts';
 import type { Invariant } from './checker.ts';
 import { ownRecords } from './lost-records.ts';
 
-/** Orders by which an operator gives up the data of a cluster. */
+/** Commands with which an operator agrees to discard the data of a cluster. */
 const CONSENT: readonly string[] = ['enable-secondary', 'update-primary', 'restore'];
 
 export const R14: Invariant = {
@@ -11,7 +11,10 @@ export const R14: Invariant = {
   sentence:
     'Unreplicated writes are saved before they are replaced, and only an operator command replaces all data.',
   watch: (world) => {
-    /** Of each machine in repair: where it stood whole, and the sets it had kept when the repair began, and when. */
+    /**
+     * For each machine under repair: its last consistent head, the stranded sets that it had when the repair began, and when that
+     * was.
+     */
     const repairs = new Map<
       string,
       { readonly head: Head; readonly kept: ReadonlySet<string>; readonly begun: number }
@@ -31,10 +34,10 @@ export const R14: Invariant = {
             return;
           const id = `${repair.head.index}-${repair.head.hash.slice(0, 16)}`;
           const forced = world.forcedAt(disk.name, after.head.hash);
-          // Another primary may lack more than the one with which the repair began: then the set is of that moment.
+          // A new primary may lack more than the one with which the repair began. The stranded set then dates from the switch.
           const relinked = (world.links.get(disk.name)?.since ?? 0) > repair.begun;
           const kept = relinked ? keptOn(disk, generation) : repair.kept;
-          // Whoever was set back behind its log cannot tell what others have of it: documented as not survived.
+          // A machine that was rolled back beyond its WAL cannot tell which of its writes others have. This limit is documented.
           if (!kept.has(id) && !forced && world.rolledBack.size === 0) {
             world.violate(
               'R14',

@@ -34,7 +34,7 @@ export const R15: Invariant = {
   },
 };
 
-/** A deletion that found nothing to do vouches for the record that did it. */
+/** Returns the WAL entry of an earlier deletion. A deletion that found nothing to delete vouches for that entry. */
 function earlierFact(world: World, operation: Operation): Fact | undefined {
   return lastWrite(world, operation.machine, world.operations.keyOf(operation));
 }

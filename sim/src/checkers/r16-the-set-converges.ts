@@ -4,8 +4,8 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /**
- * That it does in time is demanded by the liveness phase itself (actors/settle.ts). Here: once it has, the stores
- * are the same byte for byte, and a cold start of everything brings the same set back without help.
+ * The liveness phase itself enforces the deadline (actors/settle.ts). This checker verifies that the stores are then identical
+ * byte for byte, and that the same set comes back without help after a cold restart of everything.
  */
 export const R16: Invariant = {
   id: 'R16',
@@ -21,7 +21,7 @@ export const R16: Invariant = {
         return;
       }
       const others = world.machines.filter((machine) => machine !== primary);
-      // The primary goes on writing by itself, so there may be a record on its way at any moment.
+      // The primary keeps writing in the background, so a WAL entry may be in transit at any moment.
       await until(world, 15_000, () => others.every((machine) => inSync(world, primary, machine)));
       for (const machine of others) {
         if (!inSync(world, primary, machine))

@@ -11,7 +11,7 @@ export const R17: Invariant = {
   id: 'R17',
   sentence: 'A resync transfers only what differs, and never starts when the WAL would suffice.',
   watch: (world) => {
-    /** Entries that came and were there already, by machine, since its repair began. */
+    /** By machine: the entries received since its repair began that it already had. */
     const needless = new Map<string, number>();
     const begun = new Map<string, number>();
     return {
@@ -45,7 +45,7 @@ export const R17: Invariant = {
   },
 };
 
-/** Whether the log of its primary reaches back to where this cluster stands: then there is nothing to compare. */
+/** Checks that a Merkle sync is needed. It is not if the primary's WAL reaches back to this cluster's position. */
 function checkNeed(world: World, name: string): void {
   const { faults } = world.scenario;
   const link = world.links.get(name);
@@ -58,7 +58,7 @@ function checkNeed(world: World, name: string): void {
   if (mine === undefined || theirs === undefined || theirs.repairing || fact === undefined) return;
   if (link.primary.vault?.core.replication.drMode() !== 'primary' || world.changesRole(link.primary, 5000))
     return;
-  // The log may have been cut since the primary said how far back it reaches.
+  // The WAL may have been truncated since the primary reported its oldest index.
   if (!world.history.holds(theirs.head, fact) || fact.index <= theirs.oldest + 50) return;
   world.violate('R17', `${name} compares with ${link.primary.name}, whose log reaches back to it`);
 }

@@ -1,6 +1,6 @@
 import type { Invariant } from './checker.ts';
 
-/** Orders after which a first copy begins or begins anew. */
+/** Commands after which an initial sync starts or restarts. */
 const BEGINNING: readonly string[] = [
   'enable-secondary',
   'update-primary',
@@ -14,7 +14,7 @@ export const R18: Invariant = {
   id: 'R18',
   sentence: 'A secondary is promoted during a sync only with force, and an interrupted copy resumes.',
   watch: (world) => {
-    /** First copies that were begun, by machine, start of its process and orders that begin one. */
+    /** Counts the initial syncs that were started, by machine, process start and commands that start one. */
     const copies = new Map<string, number>();
     return {
       committed({ disk, generation, before, fresh, current }) {

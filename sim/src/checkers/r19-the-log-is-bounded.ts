@@ -6,13 +6,13 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 const PURGE_KEY = 'local/core/wal-purge';
-/** The product judges the size by an average, every few seconds. */
+/** The product estimates the size from an average, every few seconds. */
 const SLACK_FACTOR = 3;
 const SLACK_BYTES = 30_000;
-/** Twice the time between two looks at the size, and some, ms. */
+/** Twice the interval between the product's size checks, plus a margin, in ms. */
 const HOUSEKEEPING_MS = 12_000;
-/** How often the size is looked at while there are writes, ms. */
-const LOOK_MS = 1000;
+/** How often the size is checked while there are writes, in ms. */
+const POLL_MS = 1000;
 
 export const R19: Invariant = {
   id: 'R19',
@@ -21,7 +21,7 @@ export const R19: Invariant = {
   watch: (world) => {
     const upSince = new Map<string, number>();
     const lastLook = new Map<string, number>();
-    /** Where several nodes are a cluster, the core that cuts the log. A node has a new one each time it becomes active. */
+    /** For each multi-node cluster, the core that truncates the WAL. A node gets a new one each time it becomes active. */
     const actives = new Map<string, object | undefined>();
     const checkBudget = (machine: Machine): void => {
       const budget = world.scenario.logRetainedBytesMax;
@@ -35,7 +35,7 @@ export const R19: Invariant = {
       const prefix = new RowKeys(standing.generation).log;
       let bytes = 0;
       for (const [, value] of disk.rows.entries(prefix, `${prefix}~`)) bytes += value.length;
-      // What was written since the last look is not judged yet.
+      // Entries written since the last size check do not count yet.
       const { facts } = world.history;
       for (let at = facts.length - 1; at >= 0 && (facts[at]?.time ?? 0) > world.now - HOUSEKEEPING_MS; at--) {
         bytes -= facts[at]?.bytes.length ?? 0;
@@ -50,9 +50,9 @@ export const R19: Invariant = {
       },
       committed({ disk, generation, before, after, current }) {
         if (!current || before === undefined || before.repairing || after.repairing) return;
-        if (world.now - (lastLook.get(disk.name) ?? 0) > LOOK_MS) {
+        if (world.now - (lastLook.get(disk.name) ?? 0) > POLL_MS) {
           lastLook.set(disk.name, world.now);
-          // Not only when all is well again: a secondary that is gone must not hold the log meanwhile.
+          // Checked during faults too: a disconnected secondary must not prevent truncation.
           checkBudget(world.machine(disk.name));
         }
         if (after.oldest > after.head.index + 1) {
@@ -93,7 +93,7 @@ function keepsStrandedSet(disk: SimDisk, generation: number): boolean {
   return [...disk.rows.entries(prefix, `${prefix}~`)].some(([row]) => row.includes('/stranded/'));
 }
 
-/** What counts as kept is there. */
+/** Checks that a WAL entry that counts as retained is on the disk. */
 function checkRow(world: World, disk: SimDisk, generation: number, index: number): void {
   if (world.violations.length > 0 || disk.rows.get(new RowKeys(generation).logRow(index)) !== undefined)
     return;

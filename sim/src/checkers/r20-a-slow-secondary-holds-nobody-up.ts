@@ -1,7 +1,7 @@
 import type { Invariant } from './checker.ts';
 
 const FRAMES_MAX = 64;
-/** A write waits for its disk and for nobody else, ms. */
+/** The deadline for a write, which waits only for its own disk, in ms. */
 const WRITE_MS_MAX = 2500;
 
 export const R20: Invariant = {
@@ -10,7 +10,7 @@ export const R20: Invariant = {
   watch: (world) => {
     const waiting = new Map<string, number>();
     const { faults } = world.scenario;
-    // A primary that sleeps or has a slow disk itself is another story.
+    // A primary that is itself paused or has a slow disk is exempt.
     const disturbed =
       (['slow-disk', 'pause', 'swizzle'] as const).some((kind) => faults[kind] !== undefined) ||
       world.scenario.profile === 'zombie-primary' ||

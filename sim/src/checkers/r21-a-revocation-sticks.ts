@@ -43,7 +43,7 @@ export const R21: Invariant = {
   }),
 };
 
-/** Records that deleted the accessor row of a token. */
+/** Returns the WAL entries that deleted the accessor row of a token. */
 function revocations(world: World, accessor: string) {
   const key = `local/token/accessor/${accessor}`;
   return (world.history.byKey.get(key) ?? []).filter(({ record }) =>

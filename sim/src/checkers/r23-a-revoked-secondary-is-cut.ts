@@ -11,7 +11,7 @@ export const R23: Invariant = {
   id: 'R23',
   sentence: 'A revoked secondary receives nothing more, on an existing connection or a new one.',
   watch: (world) => {
-    /** Who showed which certificate on which connection, and to whom. */
+    /** By connection: the name in the client certificate, and the machine that it was presented to. */
     const names = new Map<number, { readonly name: string; readonly to: string }>();
     const revoked = new Set<string>();
     return {

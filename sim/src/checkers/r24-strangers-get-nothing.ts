@@ -1,7 +1,7 @@
 import { succeeded } from '../world/api.ts';
 import type { Invariant } from './checker.ts';
 
-/** What answers to everybody, in any state; nothing of it is a secret or changes anything but shares handed in. */
+/** The paths that need no token in any state. None reveals a secret, or changes anything except submitted key shares. */
 const OPEN: readonly RegExp[] = [
   /^sys\/(health|seal-status|unseal|init|leader|ha-status)$/,
   /^(\w+\/)?auth\/userpass\/login\//,
@@ -19,7 +19,7 @@ export const R24: Invariant = {
     },
     answered(machine, request, reply) {
       if (!succeeded(reply)) return;
-      // Somebody with a token that allows none of it.
+      // A caller whose token allows none of these paths.
       const intruder = world.operations.of(request)?.kind === 'intrude';
       if (request.token !== undefined && !intruder) return;
       if ('dr_operation_token' in request.body || OPEN.some((path) => path.test(request.path))) return;

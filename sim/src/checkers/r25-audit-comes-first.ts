@@ -25,7 +25,7 @@ export const R25: Invariant = {
         types.add(type);
         hashes.set(key, request?.client_token);
       },
-      // While no device works, orders about the devices themselves are kept in this node's own record: here its log.
+      // While no audit device works, commands that manage the devices are recorded locally on the node: here, in its log.
       logged(machine, _level, message, fields) {
         if (message !== 'audit device operation') return;
         lines.set(`${machine.name}/${String(fields['request_id'])}`, new Set(['request', 'response']));
@@ -40,7 +40,7 @@ export const R25: Invariant = {
         }
         const operation = world.operations.of(request);
         if (operation === undefined || !world.audited.has(machine.name)) return;
-        // A refusal is an answer too; a secondary has no trail, nor has who is about to be one, nor a node that stands by.
+        // A refusal is a response too. A secondary, a cluster about to become one and a standby node have no audit log.
         const refused =
           operation.kind === 'intrude' &&
           reply.kind === 'answered' &&
@@ -63,7 +63,7 @@ export const R25: Invariant = {
         for (const operation of world.operations.all.slice(-40)) {
           if (operation.outcome !== 'open' || !writes(operation.kind) || operation.machine.name !== disk.name)
             continue;
-          // Tokens also end by themselves, and nobody knows the key of one that is being made.
+          // Tokens also expire by themselves, and the key of one that is being created is not known yet.
           if (operation.kind === 'token' || operation.kind === 'revoke') continue;
           const key = world.operations.keyOf(operation);
           const done = fresh.some(({ record }) =>

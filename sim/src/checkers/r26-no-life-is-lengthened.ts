@@ -3,7 +3,7 @@ import type { Fact } from '../world/history.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
-/** Whole seconds, and the way there and back, ms. */
+/** Allows for rounding to whole seconds and for the round trip, in ms. */
 const SLACK_MS = 2000;
 const FREEZE_MS_MAX = 12_000;
 
@@ -20,7 +20,7 @@ export const R26: Invariant = {
         highest = Math.max(highest, clock.offset);
       }
     };
-    /** When each machine last followed its clock back. */
+    /** When each machine last accepted a backward step of its clock. */
     const setBackAt = new Map<string, number>();
     return {
       committed: look,
@@ -38,7 +38,7 @@ export const R26: Invariant = {
         );
         if (made === undefined) return;
         const freezes = world.injected.get('clock-freeze') ?? 0;
-        // A process that has seen a moment goes behind it only after saying so.
+        // A process may go back behind a time that it has seen only after logging that it does.
         const same =
           (setBackAt.get(machine.name) ?? -1) < made.invoked &&
           made.machine === machine &&

@@ -3,14 +3,14 @@ import { frameIn } from './frames.ts';
 
 const RECORDS = 8;
 const ACK = 9;
-/** The version of the records of this release. */
+/** The WAL entry format version of this release. */
 const VERSION = 1;
 
 export const R27: Invariant = {
   id: 'R27',
   sentence: 'A WAL entry or store in an unknown format stops the server, and is never skipped.',
   watch: (world) => {
-    /** Index of the first record of an unknown form, by connection. */
+    /** The index of the first WAL entry in an unknown format, by connection. */
     const strange = new Map<number, number>();
     return {
       delivered(_from, _to, connection, frame) {

@@ -13,12 +13,12 @@ export const R28: Invariant = {
   sentence:
     'A rolled-back primary stops as soon as a secondary shows newer data, and only one of two cloned secondaries is served.',
   watch: (world) => {
-    /** Connections over which a primary heard of records of its own that it has not, and its epoch then. */
+    /** Connections over which a primary learned of WAL entries of its own that it lacks, and its epoch at that time. */
     const heard = new Map<
       number,
       { readonly to: string; readonly epoch: string; answered: number | undefined }
     >();
-    /** Who showed which certificate on a connection, and when each certificate was last heard from which machine. */
+    /** The client certificate of each connection, and when each certificate was last seen from each machine. */
     const names = new Map<number, { readonly name: string; readonly from: string }>();
     const lastPing = new Map<
       string,
@@ -56,7 +56,7 @@ export const R28: Invariant = {
         if (news?.to !== from) return;
         news.answered ??= world.now;
         const decoded = frame[0] === REFUSE ? frameIn(frame) : undefined;
-        // Whoever set back has also forgotten that it knew this secondary.
+        // A rolled-back primary has also forgotten that it knew this secondary.
         if (decoded?.kind === 'refuse' && decoded.code !== 'fenced') heard.delete(connection);
       },
       answered(machine, request, reply) {

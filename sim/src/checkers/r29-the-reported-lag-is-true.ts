@@ -3,7 +3,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { durableHead } from './inbox.ts';
 
-const LOOK_MS = 1500;
+const POLL_MS = 1500;
 /** Rounding, ms. */
 const SLACK_MS = 20;
 
@@ -11,9 +11,9 @@ export const R29: Invariant = {
   id: 'R29',
   sentence: 'The lag that a secondary reports, in WAL entries and seconds, is never less than the true lag.',
   watch: (world) => {
-    /** Since when a machine holds a mixture. */
+    /** Since when each machine's data has been a mixture of two states. */
     const mixed = new Map<string, number>();
-    void lookAround(world, mixed);
+    void pollMachines(world, mixed);
     return {
       committed({ disk, after, current }) {
         if (!current) return;
@@ -38,25 +38,25 @@ export const R29: Invariant = {
   },
 };
 
-async function lookAround(world: World, mixed: ReadonlyMap<string, number>): Promise<void> {
+async function pollMachines(world: World, mixed: ReadonlyMap<string, number>): Promise<void> {
   while (world.busy) {
-    await world.scheduler.sleep(LOOK_MS);
+    await world.scheduler.sleep(POLL_MS);
     if (!world.busy) return;
     for (const machine of world.machines) {
-      await look(world, machine, mixed);
-      await lookAtPrimary(world, machine);
+      await checkLag(world, machine, mixed);
+      await checkPrimary(world, machine);
     }
   }
 }
 
-async function look(world: World, machine: Machine, mixed: ReadonlyMap<string, number>): Promise<void> {
+async function checkLag(world: World, machine: Machine, mixed: ReadonlyMap<string, number>): Promise<void> {
   const replication = machine.vault?.core.replication;
   if (!machine.serving || replication?.drMode() !== 'secondary') return;
   const status = await Promise.race([
     replication.status().catch(() => undefined),
     world.scheduler.sleep(1000).then(() => undefined),
   ]);
-  // A start knows the time before it only by the wall clock.
+  // After a restart, only the wall clock tells how much time has passed.
   const { faults } = world.scenario;
   const jumps = faults['clock-jump'] !== undefined || faults['clock-freeze'] !== undefined;
   if (jumps && machine.starts > 1) return;
@@ -64,16 +64,16 @@ async function look(world: World, machine: Machine, mixed: ReadonlyMap<string, n
   const primary = world.machines.find(({ address }) =>
     String(status?.['primary_cluster_addr'] ?? '').includes(address),
   );
-  // What its primary has become since is not its own any more.
+  // If its primary has since changed role, that cluster's data is no longer the reference.
   if (primary !== undefined && primary.vault?.core.replication.drMode() !== 'primary') return;
   if (typeof reported !== 'number' || primary === undefined) return;
   if (status?.['primary_sealed'] === true) {
-    if (sameReign(world, primary, machine) && world.rolledBack.size === 0) {
+    if (sameEpoch(world, primary, machine) && world.rolledBack.size === 0) {
       world.violate('R29', `${machine.name} says that ${primary.name} has ended, and it goes on`);
     }
     return;
   }
-  // What it lacks of a mixture is not known: at least what was written since it became one.
+  // With mixed data, what it lacks is unknown. It is at least what was written since the data became mixed.
   const since = mixed.get(machine.name);
   const truth = since === undefined ? trueLagMs(world, primary, machine) : world.now - since;
   if (truth !== undefined && reported * 1000 + SLACK_MS < truth) {
@@ -84,8 +84,8 @@ async function look(world: World, machine: Machine, mixed: ReadonlyMap<string, n
   }
 }
 
-/** A primary never says of a secondary that it holds more than is on any disk but its own. */
-async function lookAtPrimary(world: World, machine: Machine): Promise<void> {
+/** Checks that a primary never reports a secondary as holding more than is on any disk but its own. */
+async function checkPrimary(world: World, machine: Machine): Promise<void> {
   const replication = machine.vault?.core.replication;
   if (!machine.serving || replication?.drMode() !== 'primary' || world.rolledBack.size > 0) return;
   const status = await Promise.race([
@@ -99,7 +99,7 @@ async function lookAtPrimary(world: World, machine: Machine): Promise<void> {
   }[];
   for (const { node_id: id, applied_index: applied, durable_index: durable } of rows) {
     const link = world.links.get(id.replace(/-\d+$/, ''));
-    // Whoever joined anew since, or gave up what it had, is another one.
+    // A cluster that has since joined again, or discarded its data, counts as a different secondary.
     if (link?.id !== id || link.primary !== machine || applied === null) continue;
     const others = world.machines.filter((other) => other !== machine);
     const held = others.map(({ name }) => world.history.standing(name)?.head.index ?? 0);
@@ -112,14 +112,17 @@ async function lookAtPrimary(world: World, machine: Machine): Promise<void> {
   }
 }
 
-/** Whether the reign in which `secondary` holds records is the one that `primary` is in. */
-function sameReign(world: World, primary: Machine, secondary: Machine): boolean {
+/** Whether the WAL entries of `secondary` belong to the current epoch of `primary`. */
+function sameEpoch(world: World, primary: Machine, secondary: Machine): boolean {
   const theirs = world.history.standing(primary.name)?.head.epoch.id;
   const ours = world.history.standing(secondary.name);
   return ours !== undefined && !ours.repairing && ours.head.epoch.id === theirs;
 }
 
-/** Age of the oldest record that `primary` has and `secondary` has not; undefined when they have parted. */
+/**
+ * Returns the age of the oldest WAL entry that `primary` has and `secondary` lacks, or undefined if their histories have
+ * diverged.
+ */
 function trueLagMs(world: World, primary: Machine, secondary: Machine): number | undefined {
   const theirs = world.history.standing(primary.name);
   const ours = world.history.standing(secondary.name);
@@ -128,7 +131,7 @@ function trueLagMs(world: World, primary: Machine, secondary: Machine): number |
   const { index, hash } = durableHead(world, secondary) ?? ours.head;
   if (index > 0 && chain[index - 1] !== hash) return undefined;
   const originAt = (at: number) => world.history.records.get(chain[at] ?? '')?.origin;
-  // A primary that was replaced, and is promoted again, may have sent heartbeats without knowing of its successor's records.
+  // A primary that was replaced, and is promoted again, may have sent heartbeats without knowing of its successor's WAL entries.
   const wasReplaced = originAt(index - 1) === primary.name && originAt(index) !== primary.name;
   const first = wasReplaced ? chain.findIndex((_, at) => at > index && originAt(at) === primary.name) : index;
   const missing = world.history.records.get(chain[first] ?? '');

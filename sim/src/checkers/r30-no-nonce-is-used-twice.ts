@@ -29,7 +29,7 @@ export const R30: Invariant = {
   },
 };
 
-/** Boxes that are sealed to a public key begin alike, and what is behind is no name. */
+/** Boxes that are sealed to a public key have the same prefix, but what follows it is not a name. */
 function isReplicated(name: Uint8Array): boolean {
   const begin = String.fromCharCode(...name.subarray(0, 7));
   return begin === 'shared/' || begin.startsWith('local/');

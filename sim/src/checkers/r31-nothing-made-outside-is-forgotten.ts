@@ -2,7 +2,7 @@ import type { Fact } from '../world/history.ts';
 import type { Order } from '../world/outside.ts';
 import type { Invariant } from './checker.ts';
 
-/** Whole seconds, and the way from the server to its client and back, ms. */
+/** Allows for rounding to whole seconds and for the round trip to the external service, in ms. */
 const SLACK_MS = 2000;
 
 export const R31: Invariant = {
@@ -10,7 +10,7 @@ export const R31: Invariant = {
   sentence:
     'An external credential is created once, lives as long as its lease, and is then revoked, also by a promoted cluster.',
   watch: (world) => {
-    /** What the machine that ordered an account had written by then: the lease is in it. */
+    /** By account: the last WAL entry of the machine that requested it, at that time. The history up to it contains the lease. */
     const made = new Map<string, { readonly fact: Fact | undefined }>();
 
     function created({ user, from }: Order): void {

@@ -5,14 +5,14 @@ import type { Node, SeveralNodes } from '../world/several-nodes.ts';
 import type { RegisterCall, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
-/** From when on a node could take over until one has, ms: the end of a lease, some tries, a roll call. */
+/** The deadline for a takeover once a node is able to, in ms. It covers the end of a lease, some retries and a roll call. */
 const TAKEOVER_MS_MAX = 5000;
-/** It also takes so many round trips to the database in a row: measured on a DR secondary over PostgreSQL. */
+/** A takeover also takes this many sequential round trips to the database, as measured on a DR secondary over PostgreSQL. */
 const TAKEOVER_ROUND_TRIPS = 50;
-/** An unfit node leaves the lease to others for so long. */
+/** How long an unfit node leaves the lease to the others. */
 const HEAD_START_MS = 3000;
-const LOOK_MS = 100;
-/** Orders after which the data of a cluster may be that of another one. */
+const POLL_MS = 100;
+/** Commands after which the data of a cluster may be that of another one. */
 const ROLE_CHANGES: readonly string[] = [
   'promote',
   'demote',
@@ -23,7 +23,7 @@ const ROLE_CHANGES: readonly string[] = [
   'restore',
 ];
 
-/** Records that stood in a database and do not any more. */
+/** WAL entries that a database had stored and then lost. */
 type Loss = { readonly from: number; readonly to: number; readonly knower: string };
 
 export const R32: Invariant = {
@@ -36,7 +36,7 @@ export const R32: Invariant = {
     const heads = new Map<string, { readonly head: Head; readonly knower: string }>();
     const losses: Loss[] = [];
     const told: { readonly from: number; readonly to: number }[] = [];
-    /** What looks wrong, and is right when the database lost something and the log says so. */
+    /** Apparent violations, which are acceptable if the database lost commits and the log reports it. */
     const doubts: string[] = [];
     const isExcused = ({ from, to, knower }: Loss) =>
       told.some((each) => each.from <= from && each.to >= to) ||
@@ -80,7 +80,7 @@ export const R32: Invariant = {
   },
 };
 
-/** When all is well, a request may come in at any node. */
+/** Checks that, once the faults have ended, every node accepts a request. */
 async function askEveryNode(world: World, cluster: SeveralNodes): Promise<void> {
   if (cluster.vault?.core.nodeState() !== 'active') return;
   for (const name of cluster.names) {
@@ -90,9 +90,9 @@ async function askEveryNode(world: World, cluster: SeveralNodes): Promise<void> 
   }
 }
 
-/** While a node can take over, one does. */
+/** Checks that some node takes over whenever one is able to. */
 async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void> {
-  /** Since when each node could, and since when none is active. */
+  /** Since when each node has been able to take over, and since when none has been active. */
   const able = new Map<string, number>();
   let alone = 0;
   /** When a node that could take over had last failed a test. */
@@ -101,14 +101,14 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
   let now = 0;
   let running: readonly Node[] = [];
   while (world.busy && world.violations.length === 0) {
-    await world.scheduler.sleep(LOOK_MS);
+    await world.scheduler.sleep(POLL_MS);
     const { database, nodes, active } = cluster;
-    now += (LOOK_MS * TAKEOVER_MS_MAX) / (TAKEOVER_MS_MAX + 2 * TAKEOVER_ROUND_TRIPS * database.latencyMs);
+    now += (POLL_MS * TAKEOVER_MS_MAX) / (TAKEOVER_MS_MAX + 2 * TAKEOVER_ROUND_TRIPS * database.latencyMs);
     if (active !== undefined || !database.serves) alone = now;
-    // A restart between two looks can interrupt the quorum too, and the new process counts only after a lease period.
+    // A restart between two polls can interrupt the quorum too, and the new process counts only after a lease period.
     const survivors = running.filter(({ process }) => process.alive).map(({ name }) => name);
     if (world.scenario.store === 'raft' && !cluster.raft.hasQuorumAmong(survivors)) alone = now;
-    // Among those of the last look, because it may have died since.
+    // Searched among the nodes of the last poll, because it may have crashed since.
     const taker = running.find(({ id, name }) => able.has(id) && name === database.holder()?.id);
     running = [...nodes.values()];
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
@@ -135,8 +135,8 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
 }
 
 /**
- * One secret that many read and write: each version has one value, no write makes two, and nobody is answered with an older
- * version than somebody was before he asked.
+ * Checks one secret that many clients read and write: each version has one value, no write creates two versions, and no read
+ * returns an older version than was returned before it began.
  */
 class Register {
   readonly #values = new Map<number, string>();
@@ -150,7 +150,7 @@ class Register {
     this.#world = world;
   }
 
-  /** What is wrong with an answer. */
+  /** Returns what is wrong with a response, if anything. */
   answered(call: RegisterCall, status: number, body: Json, now: number): string | undefined {
     const read = body['data'] as
       | { data?: { value?: string }; version?: number; metadata?: { version: number } }

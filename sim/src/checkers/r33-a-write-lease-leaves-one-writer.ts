@@ -7,7 +7,7 @@ export const R33: Invariant = {
     'With a write lease that requires every secondary, a primary acknowledges no write made after one of them was promoted.',
   watch(world) {
     if (world.scenario.safety?.writeLease?.secondaries !== world.scenario.clusters - 1) return {};
-    /** The first record of the highest epoch. */
+    /** The first WAL entry of the highest epoch. */
     let opening: Fact | undefined;
     const epochOf = (fact: Fact | undefined) => fact?.record.epoch.counter ?? 0;
     return {

@@ -34,7 +34,7 @@ export const R38: Invariant = {
   },
 };
 
-/** The acknowledged call that decides what `read` gives. Undefined when another may decide, or a failover has lost it. */
+/** The acknowledged call that decides what `read` returns. Undefined when another may decide, or a failover has lost it. */
 function lastChange(world: World, read: Operation): Operation | undefined {
   const kinds = DECIDED_BY[read.kind];
   const last = world.operations.all.findLast(

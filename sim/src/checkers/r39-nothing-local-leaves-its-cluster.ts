@@ -13,7 +13,7 @@ const LOCAL_TEXT = new RegExp(`hvs\\.[\\w-]{20}|${CANARY}\\d`);
 const LOCAL_KEY = /^(?!shared\/)|\/(token\/(id|accessor)|lease\/id|cubbyhole)\//;
 /** How long a purge waits for a DR secondary that is not connected, ms. */
 const PURGE_DELAY_MS_MAX = 30_000;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export const R39: SetInvariant = {
   id: 'R39',
@@ -57,7 +57,7 @@ export const R39: SetInvariant = {
         for (const machine of set.filtered.world.machines) {
           const { name, disk } = machine;
           while (environment.now < end && (await isPurgePending(machine)))
-            await environment.scheduler.sleep(LOOK_MS);
+            await environment.scheduler.sleep(POLL_MS);
           for (const [row, value] of disk.rows.entries('', undefined))
             if (names(set, 'flex', row, value))
               return violate(`${name} keeps a key of a mount that was taken away in ${row}`);

@@ -26,7 +26,7 @@ export const R41: SetInvariant = {
   }),
 };
 
-/** By the data of the cluster that writes, just before the write. */
+/** Whether the policies allow the write, according to the writing cluster's data just before it. */
 function isAllowed(set: PerformanceSet, write: SharedWrite, { origin, record }: Fact): boolean {
   const region = set.regionOf({ name: origin });
   const before = (key: string) => set.versionsAt(region, record.previousHash, key).at(-1)?.value;

@@ -8,7 +8,7 @@ export const R42: SetInvariant = {
   sentence:
     'A writer reads its own write, or gets an error. A cluster that acknowledges a shared write without a warning has stored it.',
   watch(set) {
-    /** Of each write with a warning: the start of the process that remembers that it has not arrived. */
+    /** For each write that got a warning: the start of the process that remembers that the write has not been replicated back yet. */
     const pending = new Map<string, number>();
     return {
       answered(machine, request, reply) {

@@ -9,10 +9,10 @@ import type { SetInvariant } from './checker.ts';
 
 /** docs/formats/frames.md */
 const DR_PONG = 12;
-const LOOKS_MAX = 15;
-const LOOK_MS = 1000;
+const POLLS_MAX = 15;
+const POLL_MS = 1000;
 
-/** That the links resume in time is demanded by the liveness phase (actors/performance/settle.ts). */
+/** The liveness phase enforces the deadline for the links to resume (actors/performance/settle.ts). */
 export const R44: SetInvariant = {
   id: 'R44',
   sentence:
@@ -43,8 +43,8 @@ export const R44: SetInvariant = {
       async phaseEnded(phase) {
         if (phase === 'safety') return;
         let problem = await problemOf(set);
-        for (let looks = 1; problem !== undefined && looks < LOOKS_MAX; looks++) {
-          await environment.scheduler.sleep(LOOK_MS);
+        for (let looks = 1; problem !== undefined && looks < POLLS_MAX; looks++) {
+          await environment.scheduler.sleep(POLL_MS);
           problem = await problemOf(set);
         }
         violate(problem);
@@ -78,7 +78,7 @@ async function problemOf(set: PerformanceSet): Promise<string | undefined> {
     }
     const key = differenceOf(expected, set.dataOn(machine), () => true);
     if (key !== undefined) return `${machine.name} differs from ${primary.name} in ${key}`;
-    // A wipe would have taken the token along.
+    // A wipe would have deleted the token.
     const reply = await machine.call('read', 'all/always/old', { token: machine.rootTokens[0] });
     if (!succeeded(reply)) return `${machine.name} does not serve its own root token: ${shown(reply)}`;
   }

@@ -66,7 +66,7 @@ function epochIn(frame: Frame): SetEpoch | undefined {
   return frame.kind === 'hello' ? frame.epoch : undefined;
 }
 
-/** News from a cluster that was revoked or never known is no news. */
+/** Whether `machine` has enrolled this certificate. An epoch announced by a revoked or unknown cluster does not count. */
 function hasEnrolled(set: PerformanceSet, machine: Machine, certificate: Uint8Array): boolean {
   const pin = machine.vault?.core.env.crypto.spkiFingerprint(certificate);
   return pin !== undefined && set.enrolledOn(machine).some((secondary) => secondary.pin === toHex(pin));

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 import { examine, isContinued, raftClusters } from './member-stores.ts';
 
-const LOOK_MS = 700;
+const POLL_MS = 700;
 /** Background jobs log an error of the program, and retry. */
 const BUG = /assert|TypeError|RangeError|Cannot read prop|is not a function/i;
 
@@ -20,7 +20,7 @@ export const R46: Invariant = {
         broke: (text) => world.violate('R46', `${cluster.name}: ${text}`),
         starting: (name) => void check(world, cluster, name, raft.diskOf(name).content.crashed()),
       });
-      void lookInTurn(world, cluster);
+      void checkInRotation(world, cluster);
     }
     return {
       logged(_machine, _level, message, { error, reason }) {
@@ -31,17 +31,17 @@ export const R46: Invariant = {
   },
 };
 
-async function lookInTurn(world: World, cluster: SeveralNodes): Promise<void> {
+async function checkInRotation(world: World, cluster: SeveralNodes): Promise<void> {
   const random = world.random(`members/${cluster.name}`);
   while (world.busy) {
     for (const [name, disk] of cluster.raft.disks) {
-      await world.scheduler.sleep(random.between(0, 2 * LOOK_MS));
+      await world.scheduler.sleep(random.between(0, 2 * POLL_MS));
       await check(world, cluster, name, disk.afterPowerLoss());
     }
   }
 }
 
-/** A member heals itself, which would hide a fault of the program. So one with an intact disk must never find damage. */
+/** A member repairs itself, which would hide a bug. So one with an intact disk must never find damage. */
 async function check(world: World, { raft }: SeveralNodes, name: string, copy: VolumeDisk): Promise<void> {
   const disk = raft.diskOf(name);
   const [{ damage }, status] = [disk, raft.members.get(name)?.replica.status()];

@@ -25,7 +25,7 @@ export const R47: Invariant = {
   },
 };
 
-/** A disk that was lost or damaged is the one that may be. */
+/** A disk that is already lost or damaged counts as the one disk that may be lost. */
 async function checkMajority(world: World, raft: SimRaft, cause: string): Promise<void> {
   const { voters } = raft;
   const holders: string[] = [];

@@ -4,7 +4,7 @@ import type { Invariant } from './checker.ts';
 import { examine, raftClusters } from './member-stores.ts';
 
 const CONVERGE_MS_MAX = 60_000;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** A log that all members have stored keeps less than one commit for each MiB of its limit (decision 0101). */
 const LIMIT_BYTES_PER_COMMIT = 1024 * 1024;
 
@@ -21,7 +21,7 @@ export const R48: Invariant = {
 
 async function converge(world: World, cluster: SeveralNodes): Promise<void> {
   const [end, { last }] = [world.now + CONVERGE_MS_MAX, cluster.raft.log];
-  for (; ; await world.scheduler.sleep(LOOK_MS)) {
+  for (; ; await world.scheduler.sleep(POLL_MS)) {
     const obstacle = await obstacleOf(cluster, last);
     if (obstacle === undefined) return;
     if (world.now >= end) return world.violate('R48', `${cluster.name} does not converge: ${obstacle}`);

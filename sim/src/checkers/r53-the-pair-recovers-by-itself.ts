@@ -6,11 +6,11 @@ import type { Invariant } from './checker.ts';
 export const TAKEOVER_MS_MAX = 5000;
 /** A silent connection closes after 10 s, and the retries of a rejoin are as far apart. */
 const RECOVERY_MS_MAX = 60_000;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /**
- * A story ends a `site-loss` when a client has written on the secondary, and a `recovery` when the pair is whole. R13 compares the
- * stranded set with the lost writes.
+ * A story ends a `site-loss` when a client has written on the secondary, and a `recovery` when the pair has recovered. R13
+ * compares the stranded set with the lost writes.
  */
 export const R53: Invariant = {
   id: 'R53',
@@ -30,7 +30,7 @@ async function watchEpisodes(world: World): Promise<void> {
         'R53',
         `${episode.kind} takes over ${limitMsOf(world, episode)} ms: ${episode.what}`,
       );
-    await world.scheduler.sleep(LOOK_MS);
+    await world.scheduler.sleep(POLL_MS);
   }
 }
 

@@ -6,7 +6,7 @@ import { fitNodes, OutageOracle, StepDownOracle } from './outage-oracle.ts';
 export const OUTAGES = { all: 'outage', unserved: 'outage in which nobody was allowed to serve' } as const;
 
 const BEYOND_DELAY_MS = 15_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 /** A request may come in at a node that does not respond, or be the first to find its audit device broken, which starts a step-down. */
 const STATUS_READS_MAX = 12;
 const STATUS_RETRY_MS = 1000;
@@ -25,7 +25,7 @@ export const R56: Invariant = {
 
 async function watchOutage(world: World): Promise<void> {
   const { failovers, scheduler } = world;
-  while (world.busy && failovers.episode?.kind !== 'outage') await scheduler.sleep(LOOK_MS);
+  while (world.busy && failovers.episode?.kind !== 'outage') await scheduler.sleep(POLL_MS);
   const [primary, secondary] = world.several;
   if (!world.busy || primary === undefined || secondary === undefined) return;
   const oracle = new OutageOracle(world, primary, secondary);
@@ -43,11 +43,11 @@ async function watchOutage(world: World): Promise<void> {
     },
   });
   const limitMs = Math.max(...failovers.possible('delayMs')) + BEYOND_DELAY_MS;
-  for (; ; await scheduler.sleep(LOOK_MS)) {
+  for (; ; await scheduler.sleep(POLL_MS)) {
     const { kind, begun = 0 } = failovers.episode ?? {};
     if (kind !== 'outage' && kind !== 'aftermath') return;
-    oracle.look();
-    stepDowns.look();
+    oracle.sample();
+    stepDowns.sample();
     if (kind === 'aftermath' && world.now - begun > limitMs) return judge(world, oracle);
   }
 }

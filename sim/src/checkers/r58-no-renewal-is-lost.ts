@@ -1,7 +1,7 @@
 import { dataOf, succeeded } from '../world/api.ts';
 import type { Invariant } from './checker.ts';
 
-/** Whole seconds, the way there and back, and clocks whose rates differ. */
+/** Allows for rounding to whole seconds, the round trip, and clock drift. */
 const SLACK_MS = 5000;
 
 export const R58: Invariant = {

@@ -5,8 +5,8 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /** A periodic rotation may be in progress. A lost password stays lost, so one match suffices. */
-const LOOKS = 4;
-const LOOK_MS = 7000;
+const POLLS = 4;
+const POLL_MS = 7000;
 
 export const R59: Invariant = {
   id: 'R59',
@@ -31,12 +31,12 @@ export const R59: Invariant = {
 };
 
 async function isKnown(world: World, primary: Machine, mount: string): Promise<boolean> {
-  for (let look = 0; look < LOOKS; look++) {
+  for (let look = 0; look < POLLS; look++) {
     const reply = await primary.call('read', `${mount}password`, { token: primary.rootTokens[0] });
     // A failover may lose the mount itself, which its report counts.
     if (reply.kind === 'answered' && reply.status === 404) return world.scenario.rotates === 'named';
     if (succeeded(reply) && dataOf(reply)['password'] === world.passwords.passwordOf(mount)) return true;
-    await world.scheduler.sleep(LOOK_MS);
+    await world.scheduler.sleep(POLL_MS);
   }
   return false;
 }

@@ -1,11 +1,11 @@
-/** Which roles a cluster may have, by the orders that were given and acknowledged; never by what it says itself. */
+/** Derives the roles that a cluster may have from the commands that were sent and acknowledged, never from its own status. */
 import { succeeded } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Command, World } from '../world/world.ts';
 
 export type Mode = 'disabled' | 'primary' | 'secondary' | 'bootstrapping';
 
-/** Where an order can lead; the first is where its acknowledgement says it has led. */
+/** The modes that a command can lead to. The first is the one that its acknowledgement implies. */
 const LEADS_TO: Readonly<Record<string, readonly Mode[]>> = {
   'enable-primary': ['primary'],
   'enable-secondary': ['bootstrapping', 'secondary', 'disabled'],
@@ -21,8 +21,8 @@ const LEADS_TO: Readonly<Record<string, readonly Mode[]>> = {
 };
 
 /**
- * The roles that `machine` may have now. An order in doubt may be carried out at any later time while the process
- * that got it lives, so it counts until another one is acknowledged behind it and that process is gone.
+ * Returns the roles that `machine` may have now. A command with an unknown outcome may take effect at any time while the process
+ * that received it lives. So it counts until a later one is acknowledged and that process has ended.
  */
 export function possibleModes(world: World, machine: Machine): ReadonlySet<Mode> {
   let modes = new Set<Mode>(['disabled']);
@@ -60,7 +60,10 @@ function isAcknowledged(command: Command): boolean {
   return command.acknowledged || (command.reply !== undefined && succeeded(command.reply));
 }
 
-/** Not answered yet, answered by nobody, or with an error that says nothing about what was done. */
+/**
+ * Whether a command's outcome is unknown: it is pending, got no response, or failed with an error that does not say what was
+ * done.
+ */
 function isInDoubt(command: Command): boolean {
   const { reply } = command;
   if (command.acknowledged) return false;

@@ -1,14 +1,14 @@
-/** The rows of tokens and leases belong together: whoever has one has them all (R2). */
+/** Checks that the rows of a token and its lease are all present or all absent (R2). */
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
-/** Reads the names of rows only: their contents are sealed. What a revocation has yet to clean is not looked at. */
+/** Reads only the names of rows, because their contents are encrypted. Rows that a revocation has yet to clean up are skipped. */
 export function checkTokenRows(world: World, machine: Machine): void {
   const wrong = wrongIn(world, machine);
   if (wrong !== undefined) world.violate('R2', `${machine.name}: ${wrong}`);
 }
 
-/** What the id of a token's lease ends in; that of a secret has 24 random letters. */
+/** The suffix of a token's lease ID. That of a secret's lease has 24 random characters. */
 const OF_TOKEN = /^h[0-9a-f]{64}$/;
 
 function wrongIn(world: World, machine: Machine): string | undefined {

@@ -5,7 +5,7 @@ import { HOME, type Namespace, policyKey, type State } from './state.ts';
 import { isAuth, type Rule, split } from './steps.ts';
 
 /** Where an item is used, or a credential logs in. A namespace is an item too: whoever reads its mounts administers it. */
-export type Place = { readonly id: number; readonly namespace: Namespace; readonly path: string };
+export type ItemLocation = { readonly id: number; readonly namespace: Namespace; readonly path: string };
 
 /** The policies of a token, or of the holder of a login. */
 export type Binding = {
@@ -16,7 +16,7 @@ export type Binding = {
 
 /** The three parts of an access decision. They may come from several states. */
 export type View = {
-  readonly places: readonly Place[];
+  readonly places: readonly ItemLocation[];
   readonly bindings: readonly Binding[];
   readonly policies: State['policies'];
   /** What this other view allows is left out. */
@@ -34,7 +34,7 @@ export function viewOf(state: State): View {
 }
 
 export function allows(view: View, principal: number, id: number): boolean {
-  const allowsAt = ({ bindings, policies }: View, place: Place) =>
+  const allowsAt = ({ bindings, policies }: View, place: ItemLocation) =>
     bindings.some((binding) => binding.principal === principal && reaches(policies, binding, place));
   const { places, except } = view;
   return places.some(
@@ -42,12 +42,16 @@ export function allows(view: View, principal: number, id: number): boolean {
   );
 }
 
-export function samePlace(a: Place, b: Place): boolean {
+export function sameLocation(a: ItemLocation, b: ItemLocation): boolean {
   return a.id === b.id && a.path === b.path && a.namespace.id === b.namespace.id;
 }
 
 /** The longest matching rule decides, and among equals a deny. */
-function reaches(policies: View['policies'], { namespace, policies: names }: Binding, place: Place): boolean {
+function reaches(
+  policies: View['policies'],
+  { namespace, policies: names }: Binding,
+  place: ItemLocation,
+): boolean {
   if (!place.namespace.chain.includes(namespace.id)) return false;
   const matching = names
     .flatMap((name): readonly Rule[] => policies.get(policyKey(namespace.id, name)) ?? [])

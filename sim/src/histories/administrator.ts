@@ -1,4 +1,4 @@
-/** Makes the changes of one history with the root token, and keeps what the principals and the oracle need afterwards. */
+/** Applies the changes of one history with the root token, and keeps what the principals and the oracle need afterwards. */
 
 import type { Answer } from '@holdfast/core/testing/sites';
 import { AUTH_METHODS, type Call, deleteEntry, ENGINES, PKI_ROLE, type Send } from './backends.ts';

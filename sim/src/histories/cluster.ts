@@ -31,7 +31,7 @@ export class Cluster {
     this.#primary = primary;
   }
 
-  /** With the simulation's cheap cryptography, except for the keys of secrets engines. */
+  /** Starts a cluster with the simulation's cheap cryptography, except for the keys of secrets engines. */
   static async start(): Promise<Cluster> {
     const world = new RecoveryWorld();
     const random = new Random(0, 'entropy');
@@ -49,7 +49,7 @@ export class Cluster {
     return cluster;
   }
 
-  /** To the current primary, by default with the root token. */
+  /** Sends a request to the current primary, by default with the root token. */
   send([operation, target, body = {}]: Call, token = this.#primary.keys.root): Promise<Answer> {
     const [path = '', version] = target.split('?version=');
     const query = version === undefined ? {} : { version: [version] };

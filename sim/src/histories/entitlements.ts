@@ -4,7 +4,7 @@
  * A policy that is created while a login is away does not apply to that login, whatever its name.
  */
 
-import { allows, type Binding, type Place, samePlace, type View, viewOf } from './access.ts';
+import { allows, type Binding, type ItemLocation, sameLocation, type View, viewOf } from './access.ts';
 import { policyKey, type State } from './state.ts';
 import { type Change, type Repair, split, type Target } from './steps.ts';
 import type { Moment, Timeline } from './timeline.ts';
@@ -87,10 +87,10 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
   return views;
 }
 
-export function placesIn(moments: readonly Moment[]): readonly Place[] {
-  const places: Place[] = [];
+export function placesIn(moments: readonly Moment[]): readonly ItemLocation[] {
+  const places: ItemLocation[] = [];
   for (const place of moments.flatMap(({ state }) => viewOf(state).places))
-    if (!places.some((other) => samePlace(place, other))) places.push(place);
+    if (!places.some((other) => sameLocation(place, other))) places.push(place);
   return places;
 }
 
@@ -132,7 +132,7 @@ function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly
       bindings: [...view.bindings, ...after.bindings.filter(isNew)],
       places: [
         ...view.places,
-        ...after.places.filter((place) => !before.places.some((old) => samePlace(old, place))),
+        ...after.places.filter((place) => !before.places.some((old) => sameLocation(old, place))),
         // What was written while the mount had this path returns there.
         ...(change?.kind === 'move' ? everIn(change.to, state.mounts.get(change.to)?.id) : []),
       ],

@@ -1,6 +1,6 @@
 /** Judges a cluster after a repair, by requests with the token of each principal. */
 
-import { allows, type Place, samePlace, type View, viewOf } from './access.ts';
+import { allows, type ItemLocation, sameLocation, type View, viewOf } from './access.ts';
 import type { Administrator } from './administrator.ts';
 import { entitlementsOf, isEntitled, placesIn } from './entitlements.ts';
 import type { Found, Session, Survey } from './survey.ts';
@@ -49,12 +49,12 @@ export async function judge(
   const stray = present.find(
     (one) =>
       !places.some(
-        (place) => samePlace(place, one) && `${place.namespace.chain}` === `${one.namespace.chain}`,
+        (place) => sameLocation(place, one) && `${place.namespace.chain}` === `${one.namespace.chain}`,
       ),
   );
   if (stray) return { check: 'place', text: `${textOf(stray)} is where it never was` };
   if (owed === undefined) return undefined;
-  const missing = owed.places.find((place) => !present.some((one) => samePlace(place, one)));
+  const missing = owed.places.find((place) => !present.some((one) => sameLocation(place, one)));
   if (missing) return { check: 'owed', text: `${textOf(missing)} has not returned` };
   for (const session of found.sessions) {
     for (const item of found.items) {
@@ -89,6 +89,6 @@ function lockedAfter(moments: readonly Moment[]): ReadonlySet<number | undefined
   return locked;
 }
 
-function textOf({ id, path, namespace }: Place): string {
+function textOf({ id, path, namespace }: ItemLocation): string {
   return `#${id} at ${path}${namespace.path && ` in namespace #${namespace.id}`}`;
 }

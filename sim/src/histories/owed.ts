@@ -1,6 +1,6 @@
 /** What the repairs of a history without conflicts must bring back. Without it, a server that refuses every repair would pass. */
 
-import { samePlace, type View, viewOf } from './access.ts';
+import { sameLocation, type View, viewOf } from './access.ts';
 import { isLocked } from './state.ts';
 import type { Change, Repair, Target } from './steps.ts';
 import type { Timeline } from './timeline.ts';
@@ -69,7 +69,7 @@ function owedByRecovery(
       (place) =>
         !isLocked(then.state, place.path) &&
         !isRole(place.path) &&
-        last.places.some((one) => samePlace(one, place)),
+        last.places.some((one) => sameLocation(one, place)),
     ),
     bindings: bindings.filter(
       ({ principal }) => timeline.state.tokens.has(principal) || !then.state.tokens.has(principal),

@@ -1,6 +1,6 @@
 /** Finds out through the API where the items of a history are, and where its credentials log in. */
 
-import { ADMINISTER, type Place } from './access.ts';
+import { ADMINISTER, type ItemLocation } from './access.ts';
 import { type Administrator, namespacePath } from './administrator.ts';
 import { AUTH_METHODS, type Call, ENGINES, type Send } from './backends.ts';
 import { HOME, type Namespace } from './state.ts';
@@ -8,13 +8,13 @@ import { isAuth, split } from './steps.ts';
 import type { Timeline } from './timeline.ts';
 
 /** `use` has a path from the root namespace. */
-export type Found = Place & { readonly use: Call };
+export type Found = ItemLocation & { readonly use: Call };
 
 /** A token of a principal. One from a login has the place of its credential, and its policies. */
 export type Session = {
   readonly principal: number;
   readonly token: string;
-  readonly login?: Place & { readonly policies: readonly string[] };
+  readonly login?: ItemLocation & { readonly policies: readonly string[] };
 };
 
 export type Survey = {

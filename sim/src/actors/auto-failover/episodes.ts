@@ -8,9 +8,9 @@ import type { Random } from '../../world/random.ts';
 import type { Node, SeveralNodes } from '../../world/several-nodes.ts';
 import { LOST, type Obstacle } from '../../world/witness.ts';
 import type { World } from '../../world/world.ts';
+import { retryOperation } from '../dr-operations.ts';
 import { until } from '../operator.ts';
 import { cut } from '../story.ts';
-import { insist } from '../verbs.ts';
 import {
   acknowledges,
   configure,
@@ -68,7 +68,7 @@ const MAINTENANCE: Readonly<Record<string, Strike>> = {
   },
   async 'a switchover'(world, random) {
     if (random.chance(0.3)) world.witness.obstruct({});
-    await insist(world, 'switchover', world.failovers.secondary, world.failovers.primary);
+    await retryOperation(world, 'switchover', world.failovers.secondary, world.failovers.primary);
   },
   async 'a rolling restart'(world) {
     for (const site of [world.failovers.secondary, world.failovers.primary]) await restart(world, site);

@@ -8,7 +8,7 @@ import type { Random } from '../../world/random.ts';
 import type { World } from '../../world/world.ts';
 import { CANARY } from '../client.ts';
 import { heal } from '../faults.ts';
-import { inSync, modeOf, orderDr, until } from '../operator.ts';
+import { inSync, modeOf, sendDrCommand, until } from '../operator.ts';
 import { cut, readSecret, writeSecret } from '../story.ts';
 
 /** A scripted sequence of operations and faults in a simulated world. */
@@ -112,7 +112,7 @@ export async function reunite(
       if (last === undefined || hasEpoch || last.isAutomatic) continue;
       if (modeOf(machine) === 'primary') continue;
       world.links.delete(machine.name);
-      await orderDr(world, 'follow', machine, 'sys/replication/dr/follow', {
+      await sendDrCommand(world, 'follow', machine, 'sys/replication/dr/follow', {
         primary_token: primary.rootTokens[0],
       });
     }

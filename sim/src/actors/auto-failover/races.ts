@@ -1,4 +1,7 @@
-/** Races that are too narrow for chance. Each begins with an idle, armed pair that may lose nothing: `a` is its primary. */
+/**
+ * Races whose windows are too narrow for random faults to hit. Each begins with an idle, armed pair that may lose nothing: `a` is
+ * its primary.
+ */
 
 import type { Frame } from '@holdfast/core/replication/dr/protocol/frames';
 import { PERMITS } from '@holdfast/core/replication/dr/witness/messages';
@@ -25,7 +28,7 @@ import {
 
 /** The default. It outlasts a call to the witness that times out. */
 const TTL_MS = 10_000;
-/** Of a disk image that the witness must reject. */
+/** The age of a disk image that the witness must reject. */
 const IMAGE_AGE_MS = 14_000;
 
 export const RACES_OF_TWO: Races = {
@@ -197,7 +200,7 @@ export const RACES_OF_TWO: Races = {
     await world.command('seal', a, 'sys/seal');
     b.crash(true);
     await b.boot();
-    // A node that has never heard its primary waits longer.
+    // A node that has never been in contact with its primary waits longer.
     await world.scheduler.sleep(TTL_MS);
     await outlastDelay(world);
     await recover(world);
@@ -247,7 +250,7 @@ export const RACES_OF_TWO: Races = {
   },
 };
 
-/** After these the pair is another one, so the liveness phase brings the clusters together. */
+/** Races with a third cluster. They change the members of the pair, so the liveness phase reunites the clusters. */
 export const RACES_OF_THREE: Races = {
   async 'the other secondary is promoted while the designated one grants the lease'(world) {
     const [a, , c] = three(world);
@@ -282,7 +285,7 @@ export const RACES_OF_THREE: Races = {
   },
 };
 
-/** The seeds go through `races` in turn. */
+/** Runs one of `races`. Consecutive seeds cycle through them. */
 export async function race(world: World, random: Random, races: Races): Promise<void> {
   const all = Object.entries(races);
   const [what = '', story] = all[(world.scenario.seed - 1) % all.length] ?? [];
@@ -319,7 +322,7 @@ async function writeEverywhere(world: World): Promise<void> {
   for (const machine of [...world.machines, ...world.machines]) await acknowledges(world, machine);
 }
 
-/** Resolves when the next swap of `site` is on that way, with a function that lets it go on. */
+/** Holds the next witness swap of `site` in the given direction. Resolves once it is held, with a function that releases it. */
 function holdSwap({ witness }: World, site: Machine, way: Leg['way']): Promise<() => void> {
   return new Promise((caught) => {
     const end = witness.obstruct({ site: site.name, verb: 'swap', way }, () => {

@@ -1,10 +1,10 @@
-/** Random faults of sites, nodes and the witness at once, while the operator changes settings and promotes by hand. */
+/** Random faults of sites, nodes and the witness at once, while the operator changes settings and promotes manually. */
 import type { FailoverSettings } from '../../world/failover-book.ts';
 import type { Random } from '../../world/random.ts';
 import type { FaultKind } from '../../world/scenario.ts';
 import type { Leg } from '../../world/witness.ts';
 import type { World } from '../../world/world.ts';
-import { strike } from '../faults.ts';
+import { injectFault } from '../faults.ts';
 import { type NodeTroubles, troubleNodes } from '../nodes.ts';
 import { promote } from '../operator.ts';
 import { nodesOf, someObstacle } from './episodes.ts';
@@ -22,7 +22,7 @@ export function storm(world: World, random: Random): Promise<void> {
 /** A primary with an old disk needs an operator, so the liveness phase brings the pair together. */
 export async function stormWithOldDisk(world: World, random: Random): Promise<void> {
   await enable(world, random);
-  await stormWith(world, random, () => strike(world, random, 'roll-back'));
+  await stormWith(world, random, () => injectFault(world, random, 'roll-back'));
   await outlastDelay(world);
   world.witness.calm();
 }
@@ -43,7 +43,7 @@ async function stormWith(world: World, random: Random, special: Story): Promise<
 }
 
 async function troubleSite(world: World, random: Random): Promise<void> {
-  await strike(
+  await injectFault(
     world,
     random,
     random.pick(world.several.length > 0 ? OF_LINKS : [...OF_LINKS, ...OF_MACHINES]),

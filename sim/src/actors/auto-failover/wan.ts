@@ -21,7 +21,7 @@ import {
 
 /** The default. */
 const DELAY_MS = 30_000;
-/** What TCP carries with a round trip of 150 ms and 2% loss. */
+/** TCP throughput with a round trip of 150 ms and 2% loss. */
 const SLOW_BYTES_PER_SECOND = 75_000;
 const LARGE_SECRET_BYTES = 900_000;
 const SECRETS = 30;

@@ -1,4 +1,4 @@
-/** A client of one region in a closed loop. It logs in, reads and writes shared secrets, and tries what it may not do. */
+/** A client of one region in a closed loop. It logs in, reads and writes shared secrets, and attempts forbidden requests. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { type Reply, shown, succeeded } from '../../world/api.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -112,7 +112,7 @@ export class SharedClient {
     await this.#change(machine, write, 'update', 'sys/policies/acl/raised', { policy });
   }
 
-  /** Shows the token in another region. An orphan batch token is valid there. */
+  /** Presents the token in another region. An orphan batch token is valid there. */
   async #visit(): Promise<void> {
     const region = this.#random.pick(this.#set.regions.filter((other) => other !== this.#region));
     const machine = this.#set.activeIn(region);

@@ -11,7 +11,7 @@ const INITIAL_SYNC_MS_MAX = 15_000;
 
 export const PASSWORD = 'password-of-all';
 export const GRANT_POLICY = 'grant';
-/** What `Right` says, for the secrets below each prefix. */
+/** The policy that implements each `Right` for the secrets below its prefix. */
 const APP_POLICY = `
 path "+/always/*" { capabilities = ["create", "update", "read", "delete"] }
 path "+/create/*" { capabilities = ["create", "read"] }
@@ -21,7 +21,7 @@ path "+/parameter/*" {
   denied_parameters = { "value" = [] }
 }`;
 
-/** Whether the command `sys/replication/performance/<path>` succeeded. */
+/** Sends the command `sys/replication/performance/<path>`, and returns whether it succeeded. */
 export async function command(set: PerformanceSet, machine: Machine, path: string, body: Json = {}) {
   const { world } = set.regionOf(machine);
   const { reply } = await world.command(`performance/${path}`, machine, `${PERFORMANCE}/${path}`, body);
@@ -83,7 +83,7 @@ export async function resumePaused(set: PerformanceSet, primary: Machine): Promi
   }
 }
 
-/** Takes the first cluster of `region` as far into the set as it gets now. Whether it is a secondary with a root token. */
+/** Joins the first cluster of `region` to the set, as far as is possible now. Returns whether it is a secondary with a root token. */
 export async function enableSecondary(set: PerformanceSet, primary: Machine, region: Region) {
   const machine = region.world.machine(region.name);
   const mode = () => machine.vault?.core.replication.performance.mode();
@@ -99,7 +99,7 @@ export async function enableSecondary(set: PerformanceSet, primary: Machine, reg
   return mode() === 'secondary' && (await generateRoot(machine));
 }
 
-/** The mounts on which the clients of a DR replication set work. Whether both are there. */
+/** Creates the mounts that the clients of a DR replication set use, and returns whether both exist. */
 export async function mountLocally(machine: Machine): Promise<boolean> {
   const token = machine.rootTokens[0];
   for (const [at, mount] of Object.values(KV_MOUNTS).entries()) {
@@ -147,7 +147,7 @@ async function activationToken(set: PerformanceSet, primary: Machine, { name: id
   return reply?.kind === 'answered' ? (reply.body['wrap_info'] as { token: string }).token : undefined;
 }
 
-/** The primary's tokens do not count on a secondary, and its key shares do. */
+/** Generates a root token. The primary's tokens are not valid on a secondary, but its key shares are. */
 async function generateRoot(machine: Machine): Promise<boolean> {
   await machine.call('delete', 'sys/generate-root/attempt');
   const attempt = await machine.call('update', 'sys/generate-root/attempt');

@@ -28,7 +28,7 @@ export async function changeRoles(set: PerformanceSet): Promise<void> {
   await actAtRandom(set, 'roles', 2 * OPERATOR_MS, ROLE_CHANGES);
 }
 
-/** The faults of single machines seldom hit the one link that matters. */
+/** Injects faults into the links between regions, which the faults of single machines seldom hit. */
 export async function troubleLinks(set: PerformanceSet): Promise<void> {
   const { environment } = set;
   const random = environment.random('performance/links');
@@ -58,7 +58,7 @@ async function actAtRandom(set: PerformanceSet, stream: string, meanMs: number, 
   }
 }
 
-/** If the successor refuses, the demoted primary is promoted again. */
+/** Switches the performance primary over. If the successor refuses, the demoted primary is promoted again. */
 async function switchOver(set: PerformanceSet, random: Random, primary: Machine): Promise<void> {
   const [successor] = candidates(set, primary);
   if (successor === undefined || !(await command(set, primary, 'primary/demote'))) return;
@@ -67,7 +67,7 @@ async function switchOver(set: PerformanceSet, random: Random, primary: Machine)
   if (promoted !== undefined && random.chance(0.7)) await rejoinAll(set, random, promoted);
 }
 
-/** The primary has crashed, is cut off, or is well. */
+/** Promotes a secondary while the primary is crashed, partitioned or healthy. */
 async function promoteUnplanned(set: PerformanceSet, random: Random, primary: Machine): Promise<void> {
   const [successor] = candidates(set, primary);
   if (successor === undefined) return;

@@ -18,9 +18,9 @@ import { hasDr, join } from './story.ts';
 const CONVERGE_MS_MAX = 40_000;
 /** How long a secondary may stay unconnected before the operator gives it a new activation token, ms. */
 const PATIENCE_MS = 6000;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
-/** Whether every other region streams from one primary. If not, that is a violation. */
+/** Waits until every other region streams from one primary, and returns whether they do. If not, that is a violation. */
 export async function settleSet(set: PerformanceSet): Promise<boolean> {
   const { environment } = set;
   await heal(environment);
@@ -35,7 +35,7 @@ export async function settleSet(set: PerformanceSet): Promise<boolean> {
       await help(set, primary);
       nextHelp = environment.now + PATIENCE_MS;
     }
-    await environment.scheduler.sleep(LOOK_MS);
+    await environment.scheduler.sleep(POLL_MS);
   }
   return false;
 }
@@ -86,7 +86,7 @@ async function restoreAddress(set: PerformanceSet, primary: Machine): Promise<vo
   }
 }
 
-/** A promoted secondary has told its former primary by now, and that one has stopped (R45). */
+/** Checks that a promoted secondary has notified its former primary, and that the former primary has stopped (R45). */
 function checkFenced(set: PerformanceSet, primary: Machine): void {
   const role = set.roleOn(primary);
   const link = role.mode === 'primary' ? role.formerly : undefined;

@@ -47,7 +47,10 @@ export function hasDr({ world }: Region): boolean {
   return world.machines.length > 1;
 }
 
-/** Whether `region` is in the set now. The DR checkers start here: joining replaces the ledger that they would follow. */
+/**
+ * Joins `region` to the set, and returns whether it succeeded. The DR checkers start here: joining replaces the ledger that they
+ * would follow.
+ */
 export async function join(set: PerformanceSet, primary: Machine, region: Region): Promise<boolean> {
   const machine = region.world.machine(region.name);
   if (machine !== primary && !(await enableSecondary(set, primary, region))) return false;

@@ -1,6 +1,6 @@
 /**
- * Clients of the ledgers of a Raft cluster without vaults. Every value is written once, so the log's order decides whether their
- * history is linearizable: each call must fit a commit between its start and its end.
+ * Clients of the ledgers of a Raft cluster that runs only the storage layer. Every value is written once, so the log's order
+ * decides whether their history is linearizable: each call must fit a commit between its start and its end.
  */
 import { type Bytes, text, utf8 } from '@holdfast/core/base/bytes';
 import { FencedError, NoFreeSpace } from '@holdfast/core/storage/engine/engine';
@@ -11,7 +11,7 @@ import type { Node } from '../../world/several-nodes.ts';
 import type { World } from '../../world/world.ts';
 
 export const KEYS: readonly string[] = ['shared/a', 'shared/b', 'shared/c', 'local/a', 'own/a', 'own/b'];
-/** A longer value is known by its beginning. */
+/** A longer value is identified by this many leading bytes. */
 const NAME_BYTES = 16;
 
 export class LedgerClients {
@@ -26,7 +26,7 @@ export class LedgerClients {
     cluster.raft.watches.add({ appended: (sequence) => this.#checkRefused(sequence) });
   }
 
-  /** Calls any node that believes that it writes, or a standby, and waits for no answer. */
+  /** Calls any node that believes it is the writer, or a standby node, without waiting for responses. */
   async run(number: number): Promise<void> {
     const [world, cluster] = [this.#world, this.#cluster];
     const random = world.random(`ledger-client/${number}`);
@@ -44,7 +44,7 @@ export class LedgerClients {
     return utf8(`value-${++this.#values}`.padEnd(Math.max(NAME_BYTES, bytes), '.'));
   }
 
-  /** A compare-and-swap. Whether it was acknowledged. */
+  /** Performs a compare-and-swap, and returns whether it was acknowledged. */
   write(node: Node | undefined, key: string, bytes = 0): Promise<boolean> {
     return this.call(node, `write ${key}`, async (ledger) => {
       const [from, value, tx] = [this.#cluster.raft.log.last, this.newValue(bytes), ledger.begin()];
@@ -80,7 +80,7 @@ export class LedgerClients {
     });
   }
 
-  /** Whether `work` succeeded. It ends with the node's process. */
+  /** Runs `work` on a node and returns whether it succeeded. It is abandoned if the node's process ends. */
   async call(
     node: Node | undefined,
     what: string,

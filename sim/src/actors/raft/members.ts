@@ -1,4 +1,4 @@
-/** What happens to the disks and the membership of a Raft cluster. At most one disk is lost or damaged at a time. */
+/** Faults of the disks and the membership of a Raft cluster. At most one disk is lost or damaged at a time. */
 import { isCurrent, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
 import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
 import { pathOf } from '@holdfast/core/storage/ledger/folder/generation-store';
@@ -20,7 +20,10 @@ export function losePower(world: World, cluster: SeveralNodes, names: readonly s
   }
 }
 
-/** A step is a sync on any disk, or a transaction of etcd. The result ends the wait for it, and says whether it came. */
+/**
+ * Cuts the power at the given step: a sync on any disk, or an etcd transaction. The returned function cancels the wait, and
+ * reports whether the step was reached.
+ */
 export function losePowerAtStep(
   world: World,
   cluster: SeveralNodes,
@@ -43,7 +46,7 @@ export function losePowerAtStep(
   };
 }
 
-/** The node keeps its vote. */
+/** Wipes a node's disk. The node remains a voter. */
 export function loseDisk(world: World, cluster: SeveralNodes, name: string): void {
   if (!mayLose(cluster, name)) return;
   world.note('fault', `${name} loses its disk`);
@@ -102,7 +105,7 @@ async function promote(world: World, cluster: SeveralNodes, name: string): Promi
   cluster.raft.reconfigure(name, 'voter');
 }
 
-/** What the active node learns when it asks. */
+/** Returns the status of each member's store, as the active node would see it. */
 async function storesOf(
   world: World,
   cluster: SeveralNodes,
@@ -121,7 +124,7 @@ function mayLose({ raft, names }: SeveralNodes, name: string): boolean {
   return names.every((other) => other === name || raft.diskOf(other).damage === undefined);
 }
 
-/** Says where. */
+/** Flips a bit, and returns a description of its location. */
 function flip(content: VolumeDisk, folder: string, kind: Rot, random: Random): string {
   if (kind === 'entry') {
     const table = content.tables.get(`${folder}/data`);

@@ -1,4 +1,7 @@
-/** What restores, DR and maintenance ask of the active node's ledger, in a Raft cluster without vaults. */
+/**
+ * The operations that restores, DR and maintenance perform on the active node's ledger, in a Raft cluster that runs only the
+ * storage layer.
+ */
 import { toHex } from '@holdfast/core/base/bytes';
 import type { Ledger } from '@holdfast/core/storage/ledger/ledger';
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
@@ -15,7 +18,7 @@ export type Stage = {
 
 export type OperationKind = 'swap' | 'repair' | 'truncate' | 'purge' | 'large';
 
-/** Several transactions of etcd. */
+/** Large enough to need several etcd transactions. */
 const LARGE_BYTES = 1_100_000;
 
 const OPERATIONS: Readonly<Record<OperationKind, (ledger: Ledger, stage: Stage) => Promise<void>>> = {
@@ -64,7 +67,7 @@ const OPERATIONS: Readonly<Record<OperationKind, (ledger: Ledger, stage: Stage) 
   },
 };
 
-/** Whether it succeeded. */
+/** Runs one operation, and returns whether it succeeded. */
 export function operate(stage: Stage, kind: OperationKind): Promise<boolean> {
   const { world, cluster, clients } = stage;
   world.note('operator', `${kind} on ${cluster.active?.name}`);

@@ -1,4 +1,4 @@
-/** The stories of Raft clusters with vaults, in which all data is replaced. */
+/** Stories of Raft clusters of full servers, in which all data is replaced. */
 import type { Random } from '../../world/random.ts';
 import type { SeveralNodes } from '../../world/several-nodes.ts';
 import type { World } from '../../world/world.ts';
@@ -6,7 +6,7 @@ import { backUp, restoreInPlace } from '../backup.ts';
 import { disable, enableSecondary } from '../operator.ts';
 import { losePowerAtStep } from './members.ts';
 
-/** Somewhat more than either takes. */
+/** Somewhat more steps than an initial sync or a restore takes. */
 const STEPS = 150;
 
 export async function crashInitialSync(world: World, random: Random): Promise<void> {

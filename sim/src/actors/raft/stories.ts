@@ -1,4 +1,4 @@
-/** The stories of a Raft cluster without vaults. */
+/** Stories of a Raft cluster that runs only the storage layer. */
 import type { BareNodes } from '../../world/raft/bare-nodes.ts';
 import type { Random } from '../../world/random.ts';
 import type { World } from '../../world/world.ts';
@@ -9,19 +9,19 @@ import { flipBits, loseDisk, losePower, losePowerAtStep, replaceNode } from './m
 import { type OperationKind, operate, type Stage, scrub } from './operations.ts';
 
 const VICTIMS = ['active', 'standby', 'all'] as const;
-/** One world crashes at every so many steps of an operation. */
+/** The distance between the steps of an operation at which one world crashes. */
 const STRIDES = { swap: 8, repair: 2, large: 4 } as const;
 const WAIT_MS_MAX = 30_000;
 const SCRUB_MS = 3000;
 
 export type Crashed = keyof typeof STRIDES;
 
-/** So many seeds in a row try every step with every victim. */
+/** Returns how many consecutive seeds it takes to try every step with every victim. */
 export function crashWorldsOf(kind: Crashed): number {
   return VICTIMS.length * STRIDES[kind];
 }
 
-/** A random half of `troubles`, under clients and operations. */
+/** Injects a random half of `troubles`, while clients and operations run. */
 export async function troubleLedgers(world: World, random: Random, troubles: NodeTroubles): Promise<void> {
   const stage = stageOf(world, random);
   const chosen = Object.fromEntries(Object.entries(troubles).filter(() => random.chance(0.5)));
@@ -42,7 +42,7 @@ export async function crashAtSteps(world: World, random: Random, kind: Crashed):
     const names = { active: [active], standby: [standby], all: cluster.names }[victim];
     const hasCrashed = losePowerAtStep(world, cluster, names, step, random);
     await operate(stage, kind);
-    // The standbys have steps of their own after the answer.
+    // The standby nodes have steps of their own after the response.
     if (kind !== 'large') await settled(stage);
     if (!hasCrashed()) return;
   }
@@ -67,14 +67,14 @@ export async function fallBehind(world: World, random: Random): Promise<void> {
   cluster.sealed.add(down);
   cluster.startNode(down);
   await settled(stage);
-  // The slow disk makes its copy last.
+  // The slow disk prolongs the copy.
   Object.assign(cluster.raft.diskOf(active).knobs, { slowChance: 1, slowMs: 40 });
   await replaceNode(world, cluster, active, 1000);
   await settled(stage);
   await operate(stage, 'purge');
 }
 
-/** The active node's disk fills up, and it loses etcd, each between an append and its answer. Then etcd's members lag. */
+/** The active node's disk fills up, and it loses etcd, each between an append and its acknowledgement. Then etcd's members lag. */
 export async function interruptAppends(world: World, random: Random): Promise<void> {
   const stage = stageOf(world, random);
   const { raft } = stage.cluster;
@@ -112,7 +112,7 @@ export async function spreadDamage(world: World, random: Random): Promise<void> 
   void runScrubs(stage);
 }
 
-/** Ends the safety phase at its worst: all nodes lose power, and one its disk. */
+/** Ends the safety phase with the worst case: all nodes lose power, and one loses its disk. */
 export function loseAll(world: World): void {
   const random = world.random('last-fault');
   for (const cluster of world.several) {
@@ -130,7 +130,7 @@ function stageOf(world: World, random: Random): Stage {
   return { world, cluster, clients, random };
 }
 
-/** Waits until all nodes vote and have what the log has now. Gives the active node, then the others. */
+/** Waits until all nodes vote and have what the log has now. Returns the active node, then the others. */
 async function settled({ world, cluster, random }: Stage): Promise<readonly [string, string, string]> {
   const { raft, names } = cluster;
   await world.scheduler.sleep(1);

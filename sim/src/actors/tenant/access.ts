@@ -1,11 +1,11 @@
-/** Who may do what: passwords that are changed and policies that are given and taken. */
+/** Tenant workloads on access control: password changes, policy changes and mounts. */
 import type { Fact } from '../../world/history.ts';
 import { KV_MOUNTS, TENANT_POLICY } from '../../world/image.ts';
-import { accessorRow, type Event, inHistory, type Verdict } from './book.ts';
+import { accessorRow, type CheckResult, type Event, inHistory } from './book.ts';
 import type { Tenant } from './tenant.ts';
 import type { Tokens } from './tokens.ts';
 
-/** A user whose password changes. Only the last one opens. */
+/** A user whose password changes. Only the latest password may log in. */
 export class Passwords {
   /** undefined: the user was removed. */
   readonly #changes: Event<string | undefined>[] = [];
@@ -51,7 +51,7 @@ export class Passwords {
       body: { password },
       token: undefined,
       writes: accessorRow,
-      judge: ({ status, body, held }): Verdict => {
+      judge: ({ status, body, held }): CheckResult => {
         const right = inHistory(this.#changes, held).at(-1) === password;
         if (status === 200)
           return right ? undefined : ['R24', 'a password opened that is not the one in force'];
@@ -63,7 +63,7 @@ export class Passwords {
   }
 }
 
-/** A policy that allows and forbids in turn, and a token that has it. */
+/** A policy that alternates between allow and deny, and a token that has it. */
 export class Policies {
   readonly #changes: Event<boolean>[] = [];
   #token: { readonly text: string; readonly made: Fact } | undefined;
@@ -105,7 +105,7 @@ export class Policies {
       operation: 'read',
       path: probe,
       token: text,
-      judge: ({ status, held }): Verdict => {
+      judge: ({ status, held }): CheckResult => {
         const allowed = held(made) && inHistory(this.#changes, held).at(-1) === true;
         if (status === 404 || status === 200) {
           return allowed ? undefined : ['R24', 'it was answered, and no policy in force allows it'];
@@ -118,9 +118,9 @@ export class Policies {
   }
 }
 
-/** A mount that comes and goes: what was written to the one before is gone with it. */
+/** A mount that is repeatedly enabled and disabled. Data written to an earlier mount must not reappear. */
 export class Mounts {
-  /** The number of the mount that is there, or undefined. */
+  /** The number of the current mount, or undefined. */
   readonly #mounted: Event<number | undefined>[] = [];
   readonly #written: Event<{ readonly mount: number; readonly value: string }>[] = [];
   #count = 0;
@@ -162,7 +162,7 @@ export class Mounts {
         body: { value },
         token: tenant.rootToken,
         writes: /^shared\/logical\/[^/]*\/v1\/x$/,
-        judge: ({ status, held, fact }): Verdict => {
+        judge: ({ status, held, fact }): CheckResult => {
           if (status !== 204) return undefined;
           const mount = inHistory(this.#mounted, held).at(-1);
           if (mount === undefined) return ['R6', 'it was taken, and nothing is mounted there'];
@@ -177,7 +177,7 @@ export class Mounts {
         operation: 'read',
         path: `${name}/x`,
         token: tenant.rootToken,
-        judge: ({ status, body, held }): Verdict => {
+        judge: ({ status, body, held }): CheckResult => {
           if (status !== 200 && status !== 404) return undefined;
           const mount = inHistory(this.#mounted, held).at(-1);
           const last = inHistory(this.#written, held)

@@ -1,6 +1,6 @@
 /**
- * What one tenant has done and what must follow from it. Every success is tied to the record that holds it, so
- * that what a cluster must answer follows from the history behind its head, whatever failovers there were.
+ * Tracks a tenant's operations and their expected effects. Every success is tied to its WAL entry, so the response that a cluster
+ * must give follows from the history up to its head, regardless of failovers.
  */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import type { Reply } from '../../world/api.ts';
@@ -9,20 +9,20 @@ import type { Fact } from '../../world/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-/** What an answer is judged by, at the moment it leaves the process. */
-export type Seen = {
+/** What a response is checked against, captured when it leaves the process. */
+export type Observation = {
   readonly status: number;
   readonly body: Json;
-  /** Whether the history of the cluster that answers holds a record. */
+  /** Whether the history of the responding cluster contains a WAL entry. */
   readonly held: (fact: Fact) => boolean;
-  /** The record of this very call. */
+  /** The WAL entry of this call. */
   readonly fact: Fact | undefined;
 };
 
-/** An invariant and how it is broken. */
-export type Verdict = readonly [invariant: string, text: string] | undefined;
+/** The violated invariant and a description, or undefined if there is none. */
+export type CheckResult = readonly [invariant: string, text: string] | undefined;
 
-export type Act = {
+export type TenantCall = {
   readonly what: string;
   readonly operation: Request['operation'];
   readonly path: string;
@@ -30,23 +30,24 @@ export type Act = {
   readonly body?: Json;
   readonly query?: Request['query'];
   readonly wrapTtlMs?: number;
-  /** A key that the record of a success has written; absent: it need not write any. */
+  /** A key that the WAL entry of a success must have written. If absent, the call need not write. */
   readonly writes?: RegExp | ((body: Json) => RegExp);
   /** A success may also find that there was nothing to do. */
   readonly mayDoNothing?: boolean;
-  readonly judge?: (seen: Seen) => Verdict;
+  readonly judge?: (seen: Observation) => CheckResult;
 };
 
-export type Done = {
+export type CallResult = {
   readonly status: number;
   readonly body: Json;
   readonly fact: Fact | undefined;
   readonly ok: boolean;
-  /** Nobody knows whether it was done, or will be: what it touched is left alone for ever. */
+  /** The outcome is unknown and may still take effect, so what the call touched is never used again. */
   readonly doubtful: boolean;
 };
 
-export async function perform(world: World, machine: Machine, act: Act): Promise<Done> {
+/** Sends a tenant's call to `machine`, and checks the response. */
+export async function perform(world: World, machine: Machine, act: TenantCall): Promise<CallResult> {
   const invoked = world.now;
   const before = world.history.standing(machine.name)?.head;
   let fact: Fact | undefined;
@@ -66,7 +67,7 @@ export async function perform(world: World, machine: Machine, act: Act): Promise
     if (reply.status === 500 && !mayFail(world)) {
       world.violate('R6', `${act.what} on ${machine.name} failed although nothing is wrong with it`);
     }
-    // Data that was exchanged in the middle of a call gives no sharp answers.
+    // The expected response is not known exactly if the cluster's data was replaced during the call.
     const begun = world.history.records.get(before.hash);
     if (begun !== undefined && !world.history.holds(head, begun)) return;
     const held = (one: Fact) => world.history.holds(head, one);
@@ -96,7 +97,7 @@ export async function perform(world: World, machine: Machine, act: Act): Promise
   };
 }
 
-/** The first record that `machine` made since `time` and that wrote a key like `pattern`. */
+/** Returns the first WAL entry that `machine` created since `time` and that wrote a key matching `pattern`. */
 function factSince(world: World, machine: Machine, time: number, pattern: RegExp): Fact | undefined {
   const { facts } = world.history;
   let found: Fact | undefined;
@@ -108,21 +109,21 @@ function factSince(world: World, machine: Machine, time: number, pattern: RegExp
   return found;
 }
 
-/** The first key that `fact` wrote and that is like `pattern`. */
+/** Returns the first key that `fact` wrote and that matches `pattern`. */
 export function keyIn(fact: Fact, pattern: RegExp): string | undefined {
   return fact.record.ops.find(({ key }) => pattern.test(key))?.key;
 }
 
-/** The row that only the token in an answer has, or the wrapping token. */
+/** Returns a pattern for the accessor row of the token, or wrapping token, in a response. */
 export function accessorRow(body: Json): RegExp {
   const made = (body['auth'] ?? body['wrap_info'] ?? {}) as { accessor?: string };
   return new RegExp(`^local/token/(?:accessor|ns-accessor/\\w+)/${made.accessor ?? '-'}$`);
 }
 
-/** Something that was done, and its record. */
+/** A change and its WAL entry. */
 export type Event<T> = { readonly fact: Fact; readonly what: T };
 
-/** Those of `events` that a history holds, in its order. */
+/** Returns those of `events` that a history contains, in its order. */
 export function inHistory<T>(events: readonly Event<T>[], held: (fact: Fact) => boolean): readonly T[] {
   return events
     .filter(({ fact }) => held(fact))
@@ -130,7 +131,7 @@ export function inHistory<T>(events: readonly Event<T>[], held: (fact: Fact) => 
     .map(({ what }) => what);
 }
 
-/** Whether something happens in this world that answers may be internal errors for. */
+/** Whether this world injects faults that can cause internal errors. */
 function mayFail(world: World): boolean {
   const { faults, profile } = world.scenario;
   const failing = (['disk-error', 'disk-full', 'read-error', 'audit-failure', 'roll-back'] as const).some(

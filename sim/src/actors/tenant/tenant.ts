@@ -1,12 +1,12 @@
 /**
- * A client that uses what clients use: versions of secrets, trees of tokens, counted uses, wrapping, passwords,
- * policies, mounts. It is alone with its names, so what it must be answered is known exactly.
+ * A client that uses the common features: secret versions, token trees, use counts, wrapping, passwords, policies and mounts. No
+ * other client uses its names, so the expected responses are known exactly.
  */
 import type { Machine } from '../../world/machine.ts';
 import type { Random } from '../../world/random.ts';
 import type { World } from '../../world/world.ts';
 import { Mounts, Passwords, Policies } from './access.ts';
-import { type Act, type Done, perform } from './book.ts';
+import { type CallResult, perform, type TenantCall } from './book.ts';
 import { shortLife, Tokens, Wrappings } from './tokens.ts';
 import { Secrets } from './versions.ts';
 
@@ -15,7 +15,7 @@ export class Tenant {
   readonly random: Random;
   readonly #number: number;
   machine: Machine;
-  /** Something was left in doubt: everything is left behind, and it begins anew under another name. */
+  /** Set when a call's outcome is unknown. The tenant then abandons its state and restarts under another name. */
   doubtful = false;
   #life = 0;
 
@@ -44,7 +44,7 @@ export class Tenant {
     return skewMs > 0 || faults['clock-jump'] !== undefined || faults['clock-freeze'] !== undefined;
   }
 
-  async do(act: Act): Promise<Done> {
+  async do(act: TenantCall): Promise<CallResult> {
     const done = await perform(this.world, this.machine, act);
     if (done.doubtful) this.doubtful = true;
     return done;
@@ -111,7 +111,7 @@ export async function runTenant(world: World, number: number): Promise<void> {
   }
 }
 
-/** The machine that serves, and now and then another one. */
+/** Usually picks the machine that serves, and occasionally another one. */
 function chooseMachine(world: World, random: Random): Machine {
   const serving = world.machines.filter((machine) => machine.vault?.core.nodeState() === 'active');
   return serving.length > 0 && !random.chance(0.04) ? random.pick(serving) : random.pick(world.machines);

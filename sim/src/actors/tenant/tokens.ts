@@ -6,7 +6,7 @@ import { TENANT_POLICY } from '../../world/image.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Operation } from '../../world/operations.ts';
 import { CANARY } from '../client.ts';
-import { accessorRow, type Event, inHistory, keyIn, perform, type Verdict } from './book.ts';
+import { accessorRow, type CheckResult, type Event, inHistory, keyIn, perform } from './book.ts';
 import type { Tenant } from './tenant.ts';
 
 type Held = (fact: Fact) => boolean;
@@ -22,13 +22,13 @@ type Token = {
   readonly uses: number;
   readonly spent: Fact[];
   readonly revoked: Fact[];
-  /** Revoked alone: its children live on. */
+  /** Revocations of this token alone, which leave its children valid. */
   readonly orphaned: Fact[];
   readonly hole: Event<string>[];
 };
 
 const TOKEN_ROW = /^local\/token\/id\//;
-/** Long against every jump of a clock. */
+/** Much longer than any clock jump. */
 const TTL = '768h';
 const KEPT_TOKENS = 12;
 
@@ -66,7 +66,7 @@ export class Tokens {
       case 'make':
         return this.#make(tenant, undefined);
       case 'child':
-        // Mostly below the youngest, so that trees grow deep.
+        // Usually a child of the newest token, so that trees grow deep.
         return this.#make(tenant, this.#mayBear(random.chance(0.6) ? (this.#tokens.at(-1) ?? token) : token));
       case 'use':
         return this.#use(tenant, token);
@@ -96,7 +96,7 @@ export class Tokens {
       body: { policies: [TENANT_POLICY], ttl: TTL, ...(uses > 0 && { num_uses: uses }) },
       token: parent?.text ?? tenant.rootToken,
       writes: accessorRow,
-      judge: ({ status, held }) => this.#verdict(parent, status, held),
+      judge: ({ status, held }) => this.#check(parent, status, held),
     });
     const auth = done.body['auth'] as { client_token: string; accessor: string } | undefined;
     if (done.ok && done.fact !== undefined && auth !== undefined) this.#add(auth, done.fact, parent, uses);
@@ -126,14 +126,14 @@ export class Tokens {
       path: 'auth/token/lookup-self',
       token: token.text,
       ...(token.uses > 0 && { writes: new RegExp(`^local/token/id/${token.id}$`) }),
-      judge: ({ status, held }) => this.#verdict(token, status, held),
+      judge: ({ status, held }) => this.#check(token, status, held),
     });
     if (done.ok && done.fact !== undefined) token.spent.push(done.fact);
   }
 
   async #revoke(tenant: Tenant, token: Token): Promise<void> {
     const way = tenant.random.pick(['revoke', 'revoke-accessor', 'revoke-self'] as const);
-    // To end oneself is a use too.
+    // Revoking itself also consumes a use.
     if (way === 'revoke-self' && token.uses > 0) return;
     const done = await tenant.do({
       what: `${way} of ${token.accessor}`,
@@ -148,12 +148,12 @@ export class Tokens {
       token: way === 'revoke-self' ? token.text : tenant.rootToken,
       writes: new RegExp(`^local/token/id/${token.id}$`),
       mayDoNothing: true,
-      judge: ({ status, held, fact }): Verdict =>
+      judge: ({ status, held, fact }): CheckResult =>
         status === 204 && fact === undefined && alive(token, held) ? ['R1', 'no record has it'] : undefined,
     });
     if (!done.ok || done.fact === undefined) return;
     token.revoked.push(done.fact);
-    // What is below is dead at once, whenever it is cleaned away.
+    // Descendants are invalid at once, however late they are cleaned up.
     const below = this.#tokens.filter(
       (one) => one.parent?.parent === token || one.parent?.parent?.parent === token,
     );
@@ -170,7 +170,7 @@ export class Tokens {
       token: tenant.rootToken,
       writes: new RegExp(`^local/token/id/${token.id}$`),
       mayDoNothing: true,
-      judge: ({ status, held, fact }): Verdict =>
+      judge: ({ status, held, fact }): CheckResult =>
         status === 204 && fact === undefined && alive(token, held) ? ['R1', 'no record has it'] : undefined,
     });
     if (done.ok && done.fact !== undefined) token.orphaned.push(done.fact);
@@ -186,7 +186,7 @@ export class Tokens {
       body: { value },
       token: token.text,
       writes: new RegExp(`^local/cubbyhole/${token.id}/`),
-      judge: ({ status, held }) => this.#verdict(token, status, held),
+      judge: ({ status, held }) => this.#check(token, status, held),
     });
     if (done.ok && done.fact !== undefined) token.hole.push({ fact: done.fact, what: value });
   }
@@ -199,7 +199,7 @@ export class Tokens {
       path: 'cubbyhole/x',
       token: token.text,
       judge: ({ status, body, held }) => {
-        const verdict = this.#verdict(token, status === 404 ? 200 : status, held);
+        const verdict = this.#check(token, status === 404 ? 200 : status, held);
         if (verdict !== undefined || (status !== 200 && status !== 404)) return verdict;
         const expected = inHistory(token.hole, held).at(-1);
         const got = status === 200 ? (body['data'] as { value?: string }).value : undefined;
@@ -210,8 +210,8 @@ export class Tokens {
     });
   }
 
-  /** A living token opens, a dead one does not. */
-  #verdict(token: Token | undefined, status: number, held: Held): Verdict {
+  /** Checks that a valid token is accepted and an invalid one is rejected. */
+  #check(token: Token | undefined, status: number, held: Held): CheckResult {
     if (token === undefined || (status !== 200 && status !== 204 && status !== 403)) return undefined;
     const lives = alive(token, held);
     if (status === 403) return lives ? ['R6', 'the token was refused, and nobody has ended it'] : undefined;
@@ -219,7 +219,10 @@ export class Tokens {
   }
 }
 
-/** A token of seconds: used to its end and right behind it, renewed as long as it goes. The maximum holds (R26). */
+/**
+ * Uses a token with a TTL of seconds until just after its expiry, renewing it for as long as possible. The max TTL must hold
+ * (R26).
+ */
 export async function shortLife(tenant: Tenant): Promise<void> {
   const { world, machine, rootToken, random } = tenant;
   const renewed = random.chance(0.5);
@@ -248,14 +251,14 @@ export async function shortLife(tenant: Tenant): Promise<void> {
   ]) {
     await world.scheduler.sleep(moment - world.now);
     if (!world.busy) return;
-    // It lives from some moment since it was asked for; a renewal counts in whole seconds, so the last is not sure.
+    // The TTL starts at some moment after the request was sent. Renewals count in whole seconds, so the last second is uncertain.
     const sureUntil = made.invoked + (renewals > 0 ? 4000 : renewed ? 3000 : 2000);
     if (good) await mustLive(tenant, machine, made, token, sureUntil);
     if (renewed && moment !== end - 1400) {
       const path = 'auth/token/renew-self';
       const before = world.now;
       good &&= succeeded(await machine.call('update', path, { token, body: { increment: '1h' } }));
-      // One that took long may have begun when it was over already.
+      // A slow request may have reached the server after the expiry.
       good &&= world.now - before < 200;
       renewals += 1;
     }
@@ -269,7 +272,7 @@ export async function shortLife(tenant: Tenant): Promise<void> {
   }
 }
 
-/** Before its end a token is good, where the clock that made it still counts. */
+/** Checks that a token is valid before its expiry, provided that the clock that issued it still applies. */
 async function mustLive(
   tenant: Tenant,
   machine: Machine,
@@ -282,7 +285,7 @@ async function mustLive(
     operation: 'read',
     path: 'auth/token/lookup-self',
     token,
-    judge: ({ status, held }): Verdict => {
+    judge: ({ status, held }): CheckResult => {
       const sure =
         made.fact !== undefined &&
         held(made.fact) &&
@@ -295,7 +298,7 @@ async function mustLive(
   });
 }
 
-/** Wrapping tokens: their answer is given out once in every history. */
+/** Wrapping tokens: each response is unwrapped at most once in any history. */
 export class Wrappings {
   readonly #wrapped: {
     readonly text: string;
@@ -315,7 +318,7 @@ export class Wrappings {
       path: 'sys/wrapping/unwrap',
       token: wrapped.text,
       writes: new RegExp(`^${wrapped.row}$`),
-      judge: ({ status, body, held }): Verdict => {
+      judge: ({ status, body, held }): CheckResult => {
         const there = held(wrapped.made) && !wrapped.taken.some(held);
         if (status === 400 && JSON.stringify(body).includes('wrapping token is not valid')) {
           return there ? ['R6', 'refused, and nobody has unwrapped it'] : undefined;

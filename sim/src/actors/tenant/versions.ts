@@ -2,7 +2,7 @@
 import type { Json } from '@holdfast/core/model/logical/request';
 import { KV_MOUNTS, VERSIONS_MAX } from '../../world/image.ts';
 import { CANARY } from '../client.ts';
-import { type Event, inHistory, type Verdict } from './book.ts';
+import { type CheckResult, type Event, inHistory } from './book.ts';
 import type { Tenant } from './tenant.ts';
 
 type Change =
@@ -86,14 +86,14 @@ export class Secrets {
         if (kind === 'forget') await change({ kind }, 'metadata');
         else await change({ kind, versions }, kind, { versions });
         if (kind !== 'destroy' || tenant.doubtful) return;
-        // What was destroyed is gone, whatever is undeleted.
+        // An undelete does not bring back a destroyed version.
         await change({ kind: 'undelete', versions }, 'undelete', { versions });
         await this.#read(tenant, path, versions[0] ?? 1);
       }
     }
   }
 
-  /** A secret that all tenants write and read at once: what is read is one version, whole. */
+  /** Uses a secret that all tenants write and read concurrently. Each read must return one complete version. */
   async common(tenant: Tenant): Promise<void> {
     const { world, random } = tenant;
     const path = `${KV_MOUNTS.two}/data/common`;
@@ -118,7 +118,7 @@ export class Secrets {
       operation: 'read',
       path,
       token: tenant.rootToken,
-      judge: ({ status, body, held }): Verdict => {
+      judge: ({ status, body, held }): CheckResult => {
         if (status !== 200) return undefined;
         const { data, metadata } = body['data'] as {
           data?: { value?: string };
@@ -144,7 +144,7 @@ export class Secrets {
     return changes;
   }
 
-  /** `ahead`: writes only on the version that this tenant knows, or on one that far from it. */
+  /** With `ahead`, writes with check-and-set on the version that this tenant knows, plus that offset. */
   async #put(tenant: Tenant, path: string, ahead: number | undefined): Promise<void> {
     const changes = this.#of(path);
     const value = `${CANARY}${tenant.name}-${this.#written++}`;
@@ -157,7 +157,7 @@ export class Secrets {
       body: { data: { value }, ...(cas !== undefined && { options: { cas } }) },
       token: tenant.rootToken,
       writes: new RegExp(`/metadata/${path}$`),
-      judge: ({ status, body, held }): Verdict => {
+      judge: ({ status, body, held }): CheckResult => {
         const { current } = fold(inHistory(changes, held));
         if (status === 400 && cas !== undefined && isMismatch(body)) {
           return cas === current
@@ -183,7 +183,7 @@ export class Secrets {
       path: `${KV_MOUNTS.two}/data/${path}`,
       ...(number > 0 && { query: { version: [String(number)] } }),
       token: tenant.rootToken,
-      judge: ({ status, body, held }): Verdict => {
+      judge: ({ status, body, held }): CheckResult => {
         if (status !== 200 && status !== 404) return undefined;
         const model = fold(inHistory(changes, held));
         const version = model.versions.get(number === 0 ? model.current : number);
@@ -191,7 +191,7 @@ export class Secrets {
           version === undefined || version.deleted || version.destroyed ? undefined : version.value;
         const data = (body['data'] ?? {}) as { data?: { value?: string } | null };
         const got = status === 200 ? data.data?.value : undefined;
-        // A deletion counts from a time by the clock of whoever deleted it.
+        // A deletion takes effect at a time taken from the clock of the cluster that performed it.
         if (
           version?.deleted === true &&
           !version.destroyed &&

@@ -1,4 +1,4 @@
-/** The four verbs with a crash at a chosen step, and crash failovers whose reports are held against what really happened. */
+/** The four DR operations with a crash at a chosen step, and crash failovers whose reports are compared with what really happened. */
 import type { Report, Workflow } from '@holdfast/api/failover';
 import { STEPS_OF } from '@holdfast/core/replication/operations/workflows/steps';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
@@ -7,10 +7,10 @@ import { dataOf, shown } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { inSync, modeOf, orderDr, until } from './operator.ts';
+import { inSync, modeOf, sendDrCommand, until } from './operator.ts';
 import { cut, three, two } from './story.ts';
 
-/** A line of the log or a frame, and the how-manieth of its kind. */
+/** The nth occurrence of a log line or a frame. */
 type Moment = { readonly event: string; readonly nth: number };
 type Crash = Moment & { readonly victim: 'self' | 'other' | 'both' };
 
@@ -24,7 +24,7 @@ const PLANS = {
 } as const;
 type PlanName = keyof typeof PLANS;
 
-/** The changes of role that a verb goes through, on either side, and the frames of its errands. */
+/** The role changes that an operation goes through on either side, and the frames of its peer requests. */
 const PARTS: {
   readonly [verb in Workflow]: { readonly plans: readonly PlanName[]; readonly frames: number };
 } = {
@@ -34,7 +34,7 @@ const PARTS: {
   follow: { plans: ['demote', 'update-primary'], frames: 4 },
 };
 
-/** Every step with every party. The seeds of the verb's profile go through them in turn. */
+/** Lists every combination of step and victim. The seeds of the operation's profile cycle through them. */
 export function crashesOf(verb: Workflow): readonly Crash[] {
   const { plans, frames } = PARTS[verb];
   const events = [
@@ -49,7 +49,7 @@ export function crashesOf(verb: Workflow): readonly Crash[] {
   });
 }
 
-export async function crashedVerb(world: World, random: Random, verb: Workflow): Promise<void> {
+export async function crashDuringOperation(world: World, random: Random, verb: Workflow): Promise<void> {
   const [a, b] = two(world);
   const crashes = crashesOf(verb);
   // The remainder is below the length.
@@ -58,16 +58,16 @@ export async function crashedVerb(world: World, random: Random, verb: Workflow):
   if (verb !== 'switchover') await losePrimary(world, random);
   const returns = verb === 'follow' || verb === 'failback';
   if (returns) {
-    await insist(world, 'failover', b);
+    await retryOperation(world, 'failover', b);
     await bringBack(world);
   }
-  // A left-over standby follows by update-primary, a replaced primary by its demotion.
+  // A remaining DR secondary rejoins through update-primary, and a replaced primary through its demotion.
   const follower = crash.event.startsWith('update-primary') ? three(world)[2] : a;
   const [self, other] = returns ? [follower, b] : [b, a];
   const reign = headOf(world, other).epoch;
   const victims = { self: [self], other: [other], both: [self, other] }[crash.victim];
   const struck = crashAt(world, random, crash, victims);
-  const report = await insist(world, verb, self, verb === 'failover' ? undefined : other);
+  const report = await retryOperation(world, verb, self, verb === 'failover' ? undefined : other);
   if (!(await until(world, 20_000, struck))) world.violate('sim', `${crash.event} #${crash.nth} never came`);
   if (verb === 'failover' || report === undefined) return;
   const [primary, standby] = verb === 'follow' ? [other, self] : [self, other];
@@ -84,7 +84,7 @@ export async function crashedVerb(world: World, random: Random, verb: Workflow):
     world.violate('R13', `the switchover reports: ${report.missing?.summary}`);
 }
 
-/** The sites lose each other when the primary has stopped and its heir does not serve yet. Either takes over by a failover. */
+/** Partitions the sites after the primary has stopped and before its successor serves. Either one then takes over with a failover. */
 export async function brokenSwitchover(world: World, random: Random): Promise<void> {
   const [a, b] = two(world);
   const [survivor, lost] = world.scenario.seed % 2 === 0 ? [a, b] : [b, a];
@@ -96,10 +96,10 @@ export async function brokenSwitchover(world: World, random: Random): Promise<vo
   crashAt(world, random, { event: moment, nth: 1 }, [lost]);
   await world.scheduler.sleep(random.between(1500, 3000));
   world.order('demote', a).ended = world.now;
-  await orderDr(world, 'switchover', b, 'sys/replication/dr/switchover');
-  await insist(world, 'failover', survivor);
+  await sendDrCommand(world, 'switchover', b, 'sys/replication/dr/switchover');
+  await retryOperation(world, 'failover', survivor);
   cut(world, a, b, true);
-  const report = await insist(world, 'follow', lost, survivor);
+  const report = await retryOperation(world, 'follow', lost, survivor);
   if (report?.missing?.records !== 0)
     world.violate('R11', `${lost.name} reports: ${report?.missing?.summary}`);
 }
@@ -109,12 +109,12 @@ export async function crashFailover(world: World, random: Random): Promise<void>
   const [a, b] = two(world);
   await world.scheduler.sleep(random.between(200, 1500));
   await losePrimary(world, random);
-  const first = (await insist(world, 'failover', b))?.missing;
+  const first = (await retryOperation(world, 'failover', b))?.missing;
   await bringBack(world);
   const last = headOf(world, a);
   const fork = world.history.fork(last, headOf(world, b));
   const records = last.index - fork;
-  const kept = (await insist(world, 'follow', a, b))?.missing;
+  const kept = (await retryOperation(world, 'follow', a, b))?.missing;
   const final = (await b.vault?.core.replication.workflows.reports())?.[0]?.missing;
   if (records > 0) world.count('failover with a loss');
   if (first?.exact !== false || (first.records ?? 0) > records)
@@ -133,7 +133,7 @@ async function losePrimary(world: World, random: Random): Promise<void> {
     await world.scheduler.sleep(random.between(50, 1000));
   }
   a.crash(random.chance(0.5));
-  // Somebody may start it again at any time, and then it writes on its own.
+  // It may be restarted at any time, and then accepts writes on its own.
   cut(world, a, b, false);
 }
 
@@ -144,8 +144,8 @@ export async function bringBack(world: World): Promise<void> {
   await until(world, 10_000, () => modeOf(a) === 'fenced');
 }
 
-/** The operator knows one thing: send the same command again. */
-export async function insist(
+/** Repeats the same command until it completes, which is all that an operator is expected to do. */
+export async function retryOperation(
   world: World,
   verb: Workflow,
   self: Machine,
@@ -157,8 +157,14 @@ export async function insist(
     world.links.delete(self.name);
     if (other !== undefined && verb !== 'follow') world.order('demote', other).ended = world.now;
     const body = STEPS_OF[verb].includes('join') ? { primary_token: other?.rootTokens[0] } : {};
-    const { reply = { kind: 'lost' } } = await orderDr(world, verb, self, `sys/replication/dr/${verb}`, body);
-    // The answer of a verb is a report.
+    const { reply = { kind: 'lost' } } = await sendDrCommand(
+      world,
+      verb,
+      self,
+      `sys/replication/dr/${verb}`,
+      body,
+    );
+    // A DR operation responds with a report.
     const report = dataOf(reply) as Report;
     if (report.state === 'done') return report;
     said = shown(reply);
@@ -168,7 +174,10 @@ export async function insist(
   return undefined;
 }
 
-/** Kills the victims in the step, before or after its commit, and starts them again. Tells whether that is over. */
+/**
+ * Kills the victims in the step, before or after its commit, and starts them again. The returned function reports whether that
+ * has happened.
+ */
 function crashAt(world: World, random: Random, moment: Moment, victims: readonly Machine[]): () => boolean {
   let seen = 0;
   let over = false;
