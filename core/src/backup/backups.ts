@@ -20,7 +20,7 @@ import { type Deleted, existedAt } from '../model/mounts/recently-deleted.ts';
 import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
 import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { incompleteText } from '../replication/skeleton/stranded/set.ts';
-import type { Follower } from '../replication/sync/retention.ts';
+import type { WalFollower } from '../replication/sync/retention.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type Archiver, keptFilesText } from './archiver.ts';
@@ -437,7 +437,7 @@ export class Backups {
   }
 
   /** The log is kept for increments as for secondaries, and within the same bounds. */
-  async logReaders(): Promise<readonly Follower[]> {
+  async logReaders(): Promise<readonly WalFollower[]> {
     if (!this.#isActive) return this.#readersOfStandby();
     return [...this.#schedules.values()]
       .filter(({ archiver }) => archiver.isIncremental)
@@ -445,7 +445,7 @@ export class Backups {
   }
 
   /** Once promoted, a standby continues from the last increment of its primary. The times are those of the records. */
-  async #readersOfStandby(): Promise<readonly Follower[]> {
+  async #readersOfStandby(): Promise<readonly WalFollower[]> {
     const { barrier } = this.#deps;
     if (barrier.sealed() || barrier.ledger.repairing()) return [];
     // The standby repairs a row that it cannot read, and its log is trimmed meanwhile.

@@ -1,4 +1,7 @@
-/** What a root key rotation has yet to replace in both kinds of replication, and its last step: the salt of rotated passwords. */
+/**
+ * Tracks what a root key rotation has yet to replace in both kinds of replication, and runs its last step: renewing the salt of
+ * rotated passwords.
+ */
 
 import { toHex, utf8 } from '../base/bytes.ts';
 import type { Scope } from '../base/scope.ts';
@@ -20,7 +23,7 @@ import { loadRole, SECONDARIES } from './performance/rows.ts';
 import { noteRotationTime } from './rotation-times.ts';
 import { followRotations, type RenewalDeps } from './skeleton/renewal/follow-up.ts';
 
-/** Each one is another chain of passwords to try after a failover. */
+/** The number is limited because each salt is another chain of passwords to try after a failover. */
 const SALTS_MAX = 4;
 const SALT_LABEL = utf8('holdfast password salt v1');
 
@@ -32,7 +35,7 @@ export async function pendingCredentials(barrier: BarrierControl, tx: ReadTx): P
   return [...(await pendingLinks(tx, rotation)), ...(isSalted ? [] : ['password-seeds'])];
 }
 
-/** Until `scope` ends. Call the result when the role or the data has changed. */
+/** Renews the salts after each rotation, until `scope` ends. Call the returned function when the role or the data has changed. */
 export function renewPasswordSalts(deps: RenewalDeps, scope: Scope): () => void {
   const { barrier } = deps;
   return followRotations(deps, scope, 'the seeds of rotated passwords', (rotation) =>

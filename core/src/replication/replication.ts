@@ -1,4 +1,4 @@
-/** DR and performance replication of one cluster, wired. DESIGN.md tells how the parts fit. */
+/** Wires DR and performance replication for one cluster. DESIGN.md explains how the parts fit. */
 
 import { createScope, type Scope } from '../base/scope.ts';
 import { Activations } from './activations.ts';

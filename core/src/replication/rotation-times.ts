@@ -1,4 +1,4 @@
-/** Since when this cluster has each rotated root key. A backup file with a later date must prove that key. */
+/** Records when this cluster received each rotated root key. A backup file with a later date must prove that key. */
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { isInSet } from '../storage/barrier/set-keys.ts';

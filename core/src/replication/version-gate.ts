@@ -25,7 +25,7 @@ export type VersionGateDeps = {
   readonly dr: DrContext;
   /** Present on a member of a Raft cluster. */
   readonly raft: Pick<RaftCluster, 'nodeId' | 'nodeIds'> | undefined;
-  /** The latest of a performance secondary since this primary started. */
+  /** The latest session of a performance secondary since this primary started. */
   readonly performanceSession: (id: string) => SessionView | undefined;
 };
 
@@ -38,7 +38,7 @@ type Reader = {
   readonly isIndirect?: boolean;
 };
 
-/** It answers a leak, so a reader that is away counts with the version that it last reported. */
+/** This feature is the response to a leak, so a disconnected reader counts with the version that it last reported. */
 const URGENT: Feature = 'root-key-rotation';
 /** The IDs of the readers that supported it when they were last seen. */
 const SEEN_KEY = 'own/replication/rotation-ready';
@@ -62,7 +62,7 @@ export class VersionGate {
   /** One sentence for each node or secondary that keeps this cluster from using `feature`. */
   async blockers(tx: ReadTx, feature: string): Promise<readonly string[]> {
     const row = this.#deps.dr.state.row();
-    // Clients end lost items while the former primary is away. Its handshake checks it.
+    // Clients delete lost items while the former primary is absent. Its handshake checks its version.
     const former = feature === MARKS_FEATURE && row.mode === 'primary' && row.formerly?.primaryClusterId;
     return this.#blockers(
       tx,
@@ -71,7 +71,7 @@ export class VersionGate {
     );
   }
 
-  /** `seen` has the IDs of the readers that may be away. */
+  /** `seen` has the IDs of the readers that may be disconnected. */
   async #blockers(tx: ReadTx, feature: string, seen: readonly string[]): Promise<readonly string[]> {
     const readers = [
       ...this.#nodes(),
@@ -87,7 +87,7 @@ export class VersionGate {
       );
   }
 
-  /** Refusal 400 with the blockers, unless `feature` is in use already. */
+  /** Throws Refusal 400 with the blockers, unless `feature` is already in use. */
   async check(tx: ReadTx, feature: string): Promise<void> {
     if ((await tx.get(featureKey(feature))) !== undefined) return;
     const blockers = await this.blockers(tx, feature);
@@ -109,7 +109,7 @@ export class VersionGate {
       await storeFirstUse(this.#deps.dr.deps, tx, feature);
   }
 
-  /** What another node of this cluster lacks. A DR secondary tells its primary. */
+  /** The features that another node of this cluster lacks. A DR secondary reports them to its primary. */
   nodesLack(): Features {
     const heard = this.#deps.dr.deps.otherNodes?.() ?? [];
     const hasUnseen = this.#isUrgentGated() && anyUnseen(this.#nodes(), this.#seen);
@@ -118,7 +118,7 @@ export class VersionGate {
     );
   }
 
-  /** What a node or DR secondary of this cluster lacks. A performance secondary tells its primary. */
+  /** The features that a node or DR secondary of this cluster lacks. A performance secondary reports them to its primary. */
   async readersLack(): Promise<Features> {
     const { deps, state } = this.#deps.dr;
     const hasUnseen =
@@ -136,7 +136,7 @@ export class VersionGate {
     );
   }
 
-  /** Stores who supports the rotation of the root key, for the next active node. It writes only when that has changed. */
+  /** Stores which readers support the rotation of the root key, for the next active node. It writes only when that has changed. */
   async remember(): Promise<void> {
     const { dr, raft } = this.#deps;
     const { barrier, otherNodes } = dr.deps;

@@ -1,6 +1,6 @@
 import { type Bytes, concat } from '@holdfast/core/base/bytes';
 import { HELD_MOUNTS_KEY } from '@holdfast/core/model/mounts/mount-set';
-import type { Progress } from '@holdfast/core/replication/performance/rows';
+import type { SecondaryProgress } from '@holdfast/core/replication/performance/rows';
 import { KEY_ENTRIES } from '@holdfast/core/replication/skeleton/root-key/entries';
 import { isSetKey, STAGED_WRITES_PREFIX } from '@holdfast/core/storage/barrier/set-keys';
 import { decodeRecord } from '@holdfast/core/storage/ledger/wal/record';
@@ -98,7 +98,7 @@ function wrongRead(
   if (got === undefined && held.includes(false)) return undefined;
   const isWhole = set
     .valuesDuring(read, PROGRESS_KEY)
-    .map((stored) => set.entries.document<Progress>(stored)?.partial !== true);
+    .map((stored) => set.entries.document<SecondaryProgress>(stored)?.partial !== true);
   if (mayBeForwarded && [...held, ...isWhole].includes(false)) return undefined;
   if (!held.includes(true)) return `${what}, a mount that it does not hold in full`;
   if (!isWhole.includes(true)) return `${what} from a mixture`;

@@ -13,7 +13,7 @@ import {
 } from '@holdfast/core/model/mounts/mount-set';
 import { filterKey, type PathsFilter } from '@holdfast/core/model/mounts/paths-filter';
 import type { EnrolledSecondary } from '@holdfast/core/replication/link/enroll/registry';
-import type { Progress, RoleRow, StoredEpoch } from '@holdfast/core/replication/performance/rows';
+import type { RoleRow, SecondaryProgress, StoredEpoch } from '@holdfast/core/replication/performance/rows';
 import { isSetKey } from '@holdfast/core/storage/barrier/set-keys';
 import type { Checker, SetInvariant } from '../checkers/checker.ts';
 import { Entries, type Version, versionsOf } from './entries.ts';
@@ -202,8 +202,8 @@ export class PerformanceSet {
     );
   }
 
-  progressOn(machine: Machine): Progress | undefined {
-    return this.#documentOn<Progress>(machine, PROGRESS_KEY);
+  progressOn(machine: Machine): SecondaryProgress | undefined {
+    return this.#documentOn<SecondaryProgress>(machine, PROGRESS_KEY);
   }
 
   epochOn(machine: Machine): StoredEpoch | undefined {

@@ -10,7 +10,7 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
 import type { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
-import type { Follower } from '../sync/retention.ts';
+import type { WalFollower } from '../sync/retention.ts';
 import type { SiteBinaries } from './protocol/heartbeat.ts';
 import type { SafetySettings } from './safety/settings.ts';
 import type { SourceReader } from './source/follower.ts';
@@ -73,7 +73,7 @@ export type ReplicationDeps = SkeletonDeps & {
   /** Reports to the node's fitness check whether automatic failover's periodic commit is overdue. */
   readonly commitChecked?: (isOverdue: boolean) => void;
   /** The WAL positions that backups still need. */
-  readonly logReaders?: () => Promise<readonly Follower[]>;
+  readonly logReaders?: () => Promise<readonly WalFollower[]>;
   /** Deletes the mounts that a paths filter withholds from the stranded sets. Returns whether there were any. */
   readonly purgeStranded?: () => Promise<boolean>;
   /** Identity of this cluster, known while it is unsealed. */

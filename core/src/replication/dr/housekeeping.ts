@@ -4,7 +4,7 @@ import { Jobs } from '../../base/jobs.ts';
 import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import { eraseDiscarded, purgeWhenDue } from '../sync/purge.ts';
-import type { Follower } from '../sync/retention.ts';
+import type { WalFollower } from '../sync/retention.ts';
 import { trimLog } from '../sync/trim-log.ts';
 import { saveLastQuorum } from './keys/last-quorum.ts';
 import type { DrParts } from './parts.ts';
@@ -15,7 +15,7 @@ const HOUSEKEEPING_MS = 5000;
 export function runHousekeeping(
   { deps, log, guard, keys, stranded }: DrParts,
   scope: Scope,
-  followers: () => Promise<readonly Follower[]>,
+  followers: () => Promise<readonly WalFollower[]>,
 ): void {
   const { env, barrier, config } = deps;
   const jobs = new Jobs(env, 'replication', scope);
@@ -25,13 +25,13 @@ export function runHousekeeping(
     if (hadAny) await stranded.recount();
     return hadAny;
   };
-  const purgeAll = async (readers: readonly Follower[]) => {
+  const purgeAll = async (readers: readonly WalFollower[]) => {
     const result = await eraseDiscarded(barrier);
     if (result !== undefined) log.write('info', 'purged the data of an unfinished initial sync', { result });
     return purgeWhenDue(barrier, readers, deleteCopies);
   };
   // Runs concurrently, so that the other work does not wait for a compaction.
-  const purge = (readers: readonly Follower[]) => {
+  const purge = (readers: readonly WalFollower[]) => {
     isPurging = true;
     jobs.once({
       name: 'purge the WAL',

@@ -80,7 +80,7 @@ export function maintainRoster(dr: DrParts, scope: Scope): void {
   });
 }
 
-/** In the transaction of a revocation. */
+/** Removes a secondary from the roster, in the transaction that revokes it. */
 export async function removeFromRoster(tx: Tx, id: string, epochId: string): Promise<void> {
   const roster = await getJson<Roster>(tx, ROSTER_KEY);
   if (roster === undefined) return;

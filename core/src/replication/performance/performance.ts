@@ -6,7 +6,7 @@ import type { Json, Response } from '../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { SecondaryTokenOptions } from '../link/enroll/issue.ts';
 import type { ConnectOptions } from '../link/enroll/unwrap.ts';
-import type { Follower } from '../sync/retention.ts';
+import type { WalFollower } from '../sync/retention.ts';
 import { disable } from './commands/disable.ts';
 import { demote, enablePrimary, revokeSecondary, secondaryToken } from './commands/primary.ts';
 import { type PromoteOptions, promote } from './commands/promote.ts';
@@ -27,7 +27,7 @@ import { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { NoPrimary } from './secondary/calls.ts';
 import type { CallResult } from './secondary/secondary-role.ts';
-import { healthOf, statusOf } from './status.ts';
+import { performanceHealthOf, performanceStatusOf } from './status.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
 export class Performance {
@@ -96,7 +96,7 @@ export class Performance {
 
   /** The fields that sys/health adds. On a secondary they describe the link to its primary. */
   health(): Json {
-    return healthOf(this.roles);
+    return performanceHealthOf(this.roles);
   }
 
   /** Call it after the ledger's Merkle index was rebuilt. */
@@ -106,7 +106,7 @@ export class Performance {
   }
 
   /** What the secondaries still need of the WAL. */
-  async followers(): Promise<readonly Follower[]> {
+  async followers(): Promise<readonly WalFollower[]> {
     return this.roles.primary()?.server.followers() ?? [];
   }
 
@@ -120,7 +120,7 @@ export class Performance {
   }
 
   async status(): Promise<PerformanceStatus> {
-    const status = await statusOf(this.roles);
+    const status = await performanceStatusOf(this.roles);
     if (status.mode === 'disabled' || status.mode === 'bootstrapping' || this.isPartial()) return status;
     const conflicts = await this.#conflicts.list();
     const { barrier } = this.roles.deps;

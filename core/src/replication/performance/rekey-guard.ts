@@ -6,8 +6,8 @@ import { REPLICATION_TEXT } from '../skeleton/texts.ts';
 import type { PerformanceRoleMachine } from './role-machine.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-/** `ofDr` with the rules of performance replication. */
-export function guardRekey(roles: PerformanceRoleMachine, ofDr: RekeyGuard): RekeyGuard {
+/** Extends DR's rekey guard with the rules of performance replication. */
+export function guardRekey(roles: PerformanceRoleMachine, drGuard: RekeyGuard): RekeyGuard {
   const warnings = async (text: (ids: string) => string): Promise<readonly string[]> => {
     const ids = (await roles.primary()?.server.drain(ROTATION_WAIT_MS)) ?? [];
     return ids.length === 0 ? [] : [text(ids.map((id) => `"${id}"`).join(', '))];
@@ -19,11 +19,11 @@ export function guardRekey(roles: PerformanceRoleMachine, ofDr: RekeyGuard): Rek
         throw badRequest(PERFORMANCE_TEXT.rekeyOnSecondary);
     },
     admit: async (probes, only) => [
-      ...(await ofDr.admit(probes, only)),
+      ...(await drGuard.admit(probes, only)),
       ...(only ? [] : await warnings(PERFORMANCE_TEXT.rekeyWillLack)),
     ],
     confirm: async (only) => [
-      ...(await ofDr.confirm(only)),
+      ...(await drGuard.confirm(only)),
       ...(await warnings(only ? REPLICATION_TEXT.lacksRootKey : PERFORMANCE_TEXT.keepOldShares)),
     ],
   };

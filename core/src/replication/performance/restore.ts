@@ -1,6 +1,6 @@
 /**
- * Snapshots in a performance replication set. The role is part of the data, so that DR secondaries have it, and therefore
- * part of every snapshot. It must not come back with one:
+ * Snapshots in a performance replication set. The role is part of the data, so that DR secondaries have it, and therefore part of
+ * every snapshot. A restore must not bring it back:
  *
  *   on the same cluster  the present role, secondaries, epochs, filters and keys of the set replace those of the snapshot
  *   on another server    the copy becomes a secondary without a primary, until an operator promotes or connects it
@@ -58,12 +58,12 @@ export function restoreHooks(deps: PerformanceDeps): RestoreHooks {
     },
     async preserve(restored) {
       if ((await barrier.read(isInSet)) || (await restored.read(isInSet)))
-        await carryMembership(deps, restored);
+        await preserveMembership(deps, restored);
     },
   };
 }
 
-/** Before the role starts on a cluster that is a second copy of a member. */
+/** Detaches a cluster that is a second copy of a member. It runs before the role starts. */
 export async function detachCopy({ barrier, env, dr }: PerformanceDeps): Promise<void> {
   if (barrier.ledger.features().length === 0) return;
   await barrier.transact(async (tx) => {
@@ -86,7 +86,7 @@ export async function detachCopy({ barrier, env, dr }: PerformanceDeps): Promise
   });
 }
 
-async function carryMembership(
+async function preserveMembership(
   { barrier: present, env }: PerformanceDeps,
   restored: BarrierControl,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * The owner of the running performance role. The role runs inside the node's active role: the node stops it for every role
- * change, and starts whichever one is stored afterwards. So a promoted DR secondary takes it up like any other.
+ * change, and starts whichever one is stored afterwards. So a promoted DR secondary starts it like any other.
  *
  * Invariant: a command, or the running role, changes the role only under the command lock and as `role.ts` allows.
  */
@@ -42,7 +42,7 @@ export class PerformanceRoleMachine {
     this.#fencer = new SharedDataFencer(deps);
   }
 
-  /** As it was last loaded. A secondary's link changes without a reload. */
+  /** The role row as last loaded. A secondary's link changes without a reload. */
   row(): RoleRow {
     const { role, last } = this.#runner.state;
     return (role ?? last)?.row ?? DISABLED;
@@ -77,7 +77,7 @@ export class PerformanceRoleMachine {
     return this.#runner.role('secondary');
   }
 
-  /** For the status, which is served during a role change too. */
+  /** The most recent role, for the status, which is served during a role change too. */
   latest(): RunningRole | undefined {
     const { role, last } = this.#runner.state;
     return last?.after === 'outage' ? undefined : (role ?? last?.after);
@@ -142,7 +142,7 @@ export class PerformanceRoleMachine {
     return this.#runner.command(work);
   }
 
-  /** How the role `from` ends itself. */
+  /** Returns the function with which the role `from` ends itself. */
   #ownChange(from: RoleRow['mode']): ChangeRole {
     const { barrier, changeRole } = this.deps;
     return (reason, isDue, commit) =>

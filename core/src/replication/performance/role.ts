@@ -49,7 +49,7 @@ export const OWN_CHANGES: { readonly [mode in Mode]?: readonly Mode[] } = {
   bootstrapping: ['secondary', 'disabled'],
 };
 
-/** The mode that `command` stores. Throws its Refusal otherwise, with `reason` if the caller knows a more exact one. */
+/** Returns the mode that `command` stores, or throws its Refusal, with `reason` if the caller knows a more exact one. */
 export function mustAllow(role: Role, command: Command, reason?: string): Mode {
   const row: { readonly [role in Role]?: Decision } & { readonly other: Decision } = TABLE[command];
   const decision = row[role] ?? row.other;

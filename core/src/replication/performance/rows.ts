@@ -20,12 +20,12 @@ import type { PrimaryLink } from '../link/primary-link.ts';
 
 export const FEATURE: Feature = 'performance-replication';
 
-/** What a cluster stores about its place in the set. A restore keeps these rows as they are. */
+/** The rows that describe a cluster's membership in the replication set. A restore leaves them unchanged. */
 export const ROWS_PREFIX = 'local/replication/performance/';
 export const ROLE_KEY = `${ROWS_PREFIX}role`;
 const APPLIED_FILTER_KEY = `${ROWS_PREFIX}filter`;
 const FORMER_FILTER_KEY = `${ROWS_PREFIX}former-filter`;
-/** Apart from the role: the ledger of a cluster that is joining accepts only own entries. */
+/** Stored apart from the role, because the ledger of a joining cluster accepts only `own/` entries. */
 const BOOTSTRAP_KEY = 'own/replication/performance/bootstrap';
 export const EPOCHS_KEY = 'shared/core/performance/epochs';
 export const SECONDARIES_PREFIX = 'local/replication/performance/secondaries/';
@@ -45,7 +45,7 @@ export type KnownSecondary = EnrolledSecondary & {
 export const SECONDARIES: SecondaryRegistry<KnownSecondary> = new SecondaryRegistry(SECONDARIES_PREFIX);
 
 export const FORMER_SECONDARIES_PREFIX = 'local/replication/performance/former-secondaries/';
-/** Those that this cluster had when it stopped being the primary. They get no data, and may still announce a promotion. */
+/** The secondaries that this cluster had when it stopped being the primary. They get no data, and may still announce a promotion. */
 export const FORMER_SECONDARIES: SecondaryRegistry<EnrolledSecondary> = new SecondaryRegistry(
   FORMER_SECONDARIES_PREFIX,
 );
@@ -76,7 +76,7 @@ export type SecondaryRow = Membership & {
   readonly isCopy?: true | undefined;
   /** The link that it was told to forget. A promotion is announced over it. */
   readonly forgotten?: PrimaryLink | undefined;
-  /** Of a former primary, until it follows another. It keeps answering on its cluster port. */
+  /** The certificates of a former primary, until it follows another. It keeps serving its cluster port. */
   readonly former?: Certificates | undefined;
   /** The link to the primary that this cluster once replaced, if that one has not rejoined. */
   readonly formerly?: PrimaryLink | undefined;
@@ -87,7 +87,7 @@ export type RoleRow = { readonly mode: 'disabled' } | PrimaryRow | SecondaryRow 
 export const DISABLED: RoleRow = { mode: 'disabled' };
 
 /** How far a secondary has followed its primary. It is stored in the same commit as the entries. */
-export type Progress = {
+export type SecondaryProgress = {
   /** In the primary's WAL. Undefined before the first entry. */
   readonly position?: Position | undefined;
   /** The epoch of that primary. */
@@ -98,11 +98,14 @@ export type Progress = {
   readonly partial: boolean;
   /** The primary's position when it last staged writes that are not complete yet. This cluster follows no older primary. */
   readonly staging?: { readonly epoch: SetEpoch; readonly position: Position } | undefined;
-  /** The hash of `position` while the staged writes, which lead there, are applied. An older release keeps the field, and moves on. */
+  /**
+   * The hash of `position` while the staged writes that lead there are applied. An older release keeps the field while it
+   * advances.
+   */
   readonly applying?: string | undefined;
-  /** Unix time in ms before which the primary wrote nothing that is missing here. */
+  /** Every write that the primary made before this Unix time in ms is here. */
   readonly completeAt?: number | undefined;
-  /** Of a former primary: its own WAL has no shared write after this. */
+  /** On a former primary: its own WAL has no shared write after this. */
   readonly stoppedAt?: WalPoint | undefined;
   /** This cluster's timeline (`gap.ts`) when its Merkle root last matched; '' after `breakTimeline`. */
   readonly timeline?: string | undefined;
@@ -110,7 +113,7 @@ export type Progress = {
   readonly siblings?: readonly string[] | undefined;
 };
 
-export const NO_PROGRESS: Progress = { lastShared: 0, partial: false };
+export const NO_PROGRESS: SecondaryProgress = { lastShared: 0, partial: false };
 
 /** The term of one performance primary, and of the DR secondaries that take its place. */
 export type SetEpoch = {
@@ -124,7 +127,7 @@ export type StoredEpoch = SetEpoch & {
   readonly time: number;
   /** The last position in the former primary's WAL that this primary had at its promotion. */
   readonly from?: Position | undefined;
-  /** It had every shared write of that primary. Releases up to 0.4.0 do not say. */
+  /** It had every shared write of that primary. Releases up to 0.4.0 do not record this. */
   readonly isLossless?: true;
 };
 
@@ -140,27 +143,30 @@ export function storeRole(tx: Tx, row: RoleRow): void {
   else putJson(tx, ROLE_KEY, row);
 }
 
-/** Leaves the set. A cluster whose initial sync never finished has only its own data, so older versions may read it again. */
+/**
+ * Leaves the replication set. A cluster whose initial sync never finished has only its own data, so older versions may read it
+ * again.
+ */
 export async function storeDisabled(tx: Tx): Promise<void> {
   storeRole(tx, DISABLED);
   if ((await tx.get(SET_KEYRING_KEY)) === undefined) tx.delete(featureKey(FEATURE));
 }
 
-export async function loadProgress(tx: ReadTx): Promise<Progress> {
-  return (await getJson<Progress>(tx, PROGRESS_KEY)) ?? NO_PROGRESS;
+export async function loadProgress(tx: ReadTx): Promise<SecondaryProgress> {
+  return (await getJson<SecondaryProgress>(tx, PROGRESS_KEY)) ?? NO_PROGRESS;
 }
 
-export function storeProgress(tx: Tx, progress: Progress | undefined): void {
+export function storeProgress(tx: Tx, progress: SecondaryProgress | undefined): void {
   if (progress === undefined) tx.delete(PROGRESS_KEY);
   else putJson(tx, PROGRESS_KEY, progress);
 }
 
-/** Until it has followed a primary again, this cluster's report does not show that no filter was lost. */
+/** Clears the timeline. Until it has followed a primary again, this cluster's report does not prove that no filter was lost. */
 export async function breakTimeline(tx: Tx): Promise<void> {
   storeProgress(tx, { ...(await loadProgress(tx)), timeline: '' });
 }
 
-/** The filter that this secondary was last told. It arrives ahead of its shared entry. */
+/** Loads the filter that this secondary last received. It arrives ahead of its shared entry. */
 export function loadAppliedFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
   return getFrozenJson<PathsFilter>(tx, APPLIED_FILTER_KEY);
 }
@@ -170,7 +176,10 @@ export function storeAppliedFilter(tx: Tx, filter: PathsFilter | undefined): voi
   else putJson(tx, APPLIED_FILTER_KEY, filter);
 }
 
-/** A secondary that leaves its set may have the only copy of its filter, and reports that if it is enabled again. */
+/**
+ * Keeps the filter of a secondary that leaves its replication set. It may be the only copy, and is reported if the secondary is
+ * enabled again.
+ */
 export async function retireAppliedFilter(tx: Tx, setId: string): Promise<void> {
   const filter = await loadAppliedFilter(tx);
   if (filter !== undefined) putJson(tx, FORMER_FILTER_KEY, { setId, filter });
@@ -185,8 +194,8 @@ export async function loadFormerFilter(tx: ReadTx, setId: string): Promise<Paths
   return former?.setId === setId ? former.filter : undefined;
 }
 
-/** How old the shared data is at most, ms; undefined when that is unknown. */
-export function stalenessOf({ completeAt }: Progress, now: number): number | undefined {
+/** The maximum age of the shared data in ms; undefined when that is unknown. */
+export function stalenessOf({ completeAt }: SecondaryProgress, now: number): number | undefined {
   return completeAt === undefined || isFarFuture(completeAt, now)
     ? undefined
     : Math.max(0, Math.round(now - completeAt));
@@ -214,7 +223,7 @@ export function openEpoch(
   putJson(tx, EPOCHS_KEY, [...before, epoch]);
 }
 
-/** Negative when `a` is the older epoch, 0 when they are the same. It also orders the epochs of a WAL. */
+/** Compares two epochs: negative when `a` is older, 0 when they are the same. It also orders the epochs of a WAL. */
 export function compareEpochs(a: SetEpoch, b: SetEpoch): number {
   return a.counter - b.counter || Number(a.id > b.id) - Number(a.id < b.id);
 }

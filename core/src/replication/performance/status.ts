@@ -20,7 +20,7 @@ import type { PerformanceFollower } from './secondary/follower.ts';
 import type { PerformanceSecondaryRole } from './secondary/secondary-role.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-export async function statusOf(roles: PerformanceRoleMachine): Promise<PerformanceStatus> {
+export async function performanceStatusOf(roles: PerformanceRoleMachine): Promise<PerformanceStatus> {
   const { deps } = roles;
   const role = roles.latest();
   if (role === undefined) return { mode: 'disabled' };
@@ -35,7 +35,7 @@ export async function statusOf(roles: PerformanceRoleMachine): Promise<Performan
   };
 }
 
-export function healthOf(roles: PerformanceRoleMachine): Json {
+export function performanceHealthOf(roles: PerformanceRoleMachine): Json {
   const role = roles.running();
   if (role?.kind !== 'secondary') return {};
   const heartbeat = role.follower?.session?.heartbeat;
@@ -46,7 +46,7 @@ export function healthOf(roles: PerformanceRoleMachine): Json {
   };
 }
 
-/** Empty once the role has stopped, which closes its Merkle indexes. */
+/** The Merkle root for the status. Empty once the role has stopped, which closes its Merkle indexes. */
 async function rootOf(
   roles: PerformanceRoleMachine,
   role: PerformancePrimaryRole | PerformanceSecondaryRole,

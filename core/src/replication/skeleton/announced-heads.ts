@@ -17,7 +17,7 @@ export class AnnouncedHeads<Moment> {
     return this.#pending.length === 0;
   }
 
-  /** `asked` is when the request was sent. */
+  /** Queues an announced head. `asked` is when its request was sent. */
   add(index: number, asked: Moment): void {
     if (this.#pending.length < PENDING_MAX) this.#pending.push({ index, asked });
   }

@@ -1,9 +1,9 @@
 /**
- * Tells a former primary of a promotion (R8), with the credentials that this cluster had there as a secondary. It goes on for as
- * long as the role runs, because a fenced primary that is reset to an old disk has forgotten its fence.
+ * Notifies a former primary of a promotion (R8), with the credentials that this cluster had there as a secondary. It continues
+ * for as long as the role runs, because a fenced primary that is reset to an old disk has forgotten its fence.
  *
- * Invariant: no attempt waits for another. One may hang in a network partition or at a load balancer, and the former primary
- * must still be reached before its startup check times out.
+ * Invariant: no attempt waits for another. One may hang in a network partition or at a load balancer, and the former primary must
+ * still be reached before its startup check times out.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { ANNOUNCE_MS, ANNOUNCEMENTS_MAX, RECONNECT_MS_MAX } from '../../base/limits.ts';
@@ -12,16 +12,16 @@ import { addressesOf, type PrimaryLink } from '../link/primary-link.ts';
 
 export interface Announcement {
   readonly link: PrimaryLink;
-  /** Nobody is dialled while this is false. */
+  /** No address is dialled while this is false. */
   isDue(): boolean;
-  /** Exchanges epochs with the peer at `address`, and applies the fencing rules of its kind. Throws if nobody answers. */
-  tell(address: string, signal: Signal): Promise<Told>;
+  /** Exchanges epochs with the peer at `address`, and applies the fencing rules of its kind. Throws if there is no response. */
+  announceTo(address: string, signal: Signal): Promise<AnnounceResult>;
   /** The former primary has confirmed it for the first time. */
   confirmed?(): void;
 }
 
-/** `intervalMs` is the time between attempts at this address, for as long as it answers. */
-type Told = { readonly isConfirmed: boolean; readonly intervalMs: number };
+/** The result of one attempt. `intervalMs` is the time between attempts at this address, for as long as it responds. */
+type AnnounceResult = { readonly isConfirmed: boolean; readonly intervalMs: number };
 
 export function announce(env: Env, scope: Scope, announcement: Announcement): void {
   const log = env.log.named('replication');
@@ -30,11 +30,11 @@ export function announce(env: Env, scope: Scope, announcement: Announcement): vo
   let isConfirmed = false;
   for (const address of addressesOf(announcement.link)) {
     let running = 0;
-    let last: Told | undefined;
+    let last: AnnounceResult | undefined;
     const attempt = async (signal: Signal) => {
       running += 1;
       try {
-        last = await announcement.tell(address, signal);
+        last = await announcement.announceTo(address, signal);
         if (last.isConfirmed && !isConfirmed) announcement.confirmed?.();
         isConfirmed ||= last.isConfirmed;
       } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * The role of a new secondary during its initial sync. Each attempt fetches the root key, copies the primary's data into a staged
- * ledger, and swaps that in. A kind of replication says how it dials, copies and changes its role.
+ * ledger, and swaps that in. Each kind of replication defines how it dials, copies and changes its role.
  *
  * Invariants
  *   R14  The cluster's own data is intact until one commit swaps the ledgers. Giving up only discards the staged one.
@@ -19,15 +19,15 @@ import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../storage/seal/seal-config.ts';
 import { RefusedByPrimary } from '../link/dial.ts';
 import { NotConverging } from '../sync/merkle-sync.ts';
-import { carryOwnRows, carryRootKeys } from './carry-own-rows.ts';
+import { copyOwnRows, copyRootKeys } from './copy-own-rows.ts';
 import type { SkeletonDeps } from './deps.ts';
 import { sealRowsFor } from './own-seal.ts';
-import { type Next, reconnect } from './reconnect.ts';
+import { type RetryDecision, reconnect } from './reconnect.ts';
 import { putOwn } from './rows.ts';
 import { StagedLedger } from './staged-ledger.ts';
 import { REPLICATION_TEXT } from './texts.ts';
 
-/** The steps of the last role change, in their order. */
+/** The steps of the final role change, in order. */
 export type Swap = {
   readonly reason: string;
   /** Under the command lock. False when an operator's command has stopped this role first. */
@@ -51,9 +51,9 @@ export abstract class Bootstrap {
   readonly #deps: SkeletonDeps;
   readonly #log: Log;
   readonly #scope: Scope;
-  /** The primary's, until an attempt fails: it may have been rotated. */
+  /** The primary's root key. It is dropped when an attempt fails, because it may have been rotated. */
   #rootKey: Bytes | undefined;
-  /** A swap stops this role on its way, so it owns the staged ledger and the root key until it ends. */
+  /** A swap stops this role, so the swap owns the staged ledger and the root key until it ends. */
   #isSwapping = false;
 
   constructor(deps: SkeletonDeps, scope: Scope, rootKey?: Bytes) {
@@ -75,7 +75,7 @@ export abstract class Bootstrap {
   /** Changes the role to disabled, if `isDue` holds under the command lock. */
   protected abstract abandon(reason: string, isDue: () => boolean): Promise<void>;
 
-  /** For the status. */
+  /** Records an error for the status. */
   protected abstract failed(error: unknown): void;
 
   async start(): Promise<void> {
@@ -103,7 +103,7 @@ export abstract class Bootstrap {
     this.#log.write('error', 'this cluster could not become a secondary; it keeps its own data', { error });
   }
 
-  async #attempt(signal: Signal): Promise<Next> {
+  async #attempt(signal: Signal): Promise<RetryDecision> {
     this.#rootKey ??= await this.fetchRootKey(signal);
     const staged = await this.copy(signal, this.#rootKey);
     const rootKey = await this.#rootKeyOf(staged, signal);
@@ -139,8 +139,8 @@ export abstract class Bootstrap {
         prepare: async (write) => {
           assert(this.#isSwapping, 'a swap claims the staged ledger first');
           await beside.unseal(rootKey);
-          await carryOwnRows(barrier, beside);
-          await carryRootKeys(barrier, beside, rootKey);
+          await copyOwnRows(barrier, beside);
+          await copyRootKeys(barrier, beside, rootKey);
           if (sealRows.length > 0) await putOwn(staged, sealRows);
           await write(beside);
         },
@@ -161,7 +161,7 @@ export abstract class Bootstrap {
     }
   }
 
-  async #afterFailure(error: unknown): Promise<Next> {
+  async #afterFailure(error: unknown): Promise<RetryDecision> {
     const { signal } = this.#scope;
     this.#wipeRootKey();
     this.failed(error);

@@ -20,11 +20,12 @@ import type { AlternateIdentity, Connection, Listener, ReplicationNetwork } from
 
 const LISTEN_RETRY_MS = 2000;
 
-export type Caller<F extends AnyFrame> = {
+/** A peer that has connected to the cluster port. */
+export type IncomingPeer<F extends AnyFrame> = {
   readonly channel: FrameChannel<F>;
   /** Undefined when it closed the connection without a frame. */
   readonly first: F | undefined;
-  /** Of its certificate. */
+  /** The pin of its certificate. */
   readonly pin: string;
   /** False after `hangUp`. */
   readonly isCurrent: () => boolean;
@@ -35,8 +36,8 @@ export type ServerProtocol<F extends AnyFrame> = {
   readonly codec: FrameCodec<F>;
   readonly certificates: () => Certificates;
   readonly alternate?: AlternateIdentity | undefined;
-  /** The connection is closed afterwards. */
-  serve(caller: Caller<F>, signal: Signal): Promise<void>;
+  /** Serves one connection, which is closed afterwards. */
+  serve(caller: IncomingPeer<F>, signal: Signal): Promise<void>;
 };
 
 type Deps = { readonly env: Env; readonly network: ReplicationNetwork; readonly barrier: BarrierControl };
@@ -66,7 +67,7 @@ export class ClusterPort<F extends AnyFrame> {
     return this.#problem;
   }
 
-  /** Resolves after the first attempt. Further ones run in the background. */
+  /** Starts listening, and resolves after the first attempt. Further attempts run in the background. */
   open(): Promise<void> {
     return new Promise((tried, failed) =>
       this.#scope.run(async (signal) => {
@@ -79,7 +80,7 @@ export class ClusterPort<F extends AnyFrame> {
     );
   }
 
-  /** After the end of the scope, in which the listener may be about to open. */
+  /** Call it after the scope has ended, because the listener may be about to open until then. */
   async close(): Promise<void> {
     await this.#listener?.close();
   }

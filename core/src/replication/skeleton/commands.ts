@@ -16,19 +16,22 @@ export function checkClusterAddr(address: string): void {
   if (address !== '') parseClusterAddrs([address]);
 }
 
-/** `host:port` of each. Refusal 400 if one cannot be dialled. */
+/** Returns `host:port` for each address. Refusal 400 if one cannot be dialled. */
 export function parseClusterAddrs(given: readonly string[]): readonly string[] {
   const addresses = given.flatMap((address) => dialAddress(address) ?? []);
   if (addresses.length < given.length) throw badRequest(ENROLL_TEXT.badClusterAddr);
   return addresses;
 }
 
-/** The pair is stored at `key` until an activation token that was sealed to it has been used. */
+/**
+ * The response to `generate-public-key`. The pair is stored at `key` until an activation token that was sealed to it has been
+ * used.
+ */
 export async function publicKeyResponse({ barrier, env }: SkeletonDeps, key: string): Promise<Response> {
   return { data: { secondary_public_key: await generateKeyPair(barrier, key, env.crypto) } };
 }
 
-/** The activation token of `secondary/enable`. It works once, so this cluster's seal is tried before it is spent. */
+/** Returns the activation token of `secondary/enable`. It works once, so this cluster's seal is tested before it is spent. */
 export async function tokenToSpend(
   { seal }: SkeletonDeps,
   { token }: ConnectOptions,

@@ -16,7 +16,7 @@ export type ReplicationConfig = {
   readonly apiLevel?: string;
   /** Bytes per second that a sync may fetch; 0 or absent is unlimited. */
   readonly syncBytesPerSecond?: number;
-  /** Bound of the log that is kept for secondaries, bytes. */
+  /** The limit on the WAL that is retained for secondaries, in bytes. */
   readonly logRetainedBytesMax?: number;
   /** Bounds the grace of tokens. */
   readonly maxLeaseTtlMs?: number;

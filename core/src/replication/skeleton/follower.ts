@@ -1,6 +1,6 @@
 /**
- * Keeps a secondary connected to its primary: dials, runs one receiver until its connection ends, and dials again. A kind of
- * replication says how to connect, and what a failure means.
+ * Keeps a secondary connected to its primary: dials, runs one receiver until its connection ends, and dials again. Each kind of
+ * replication defines how to connect, and what a failure means.
  *
  * Invariant: at most one receiver runs, so replicated data has one writer.
  */
@@ -8,7 +8,7 @@ import { messageOf } from '@holdfast/api/values';
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { RECONNECT_MS_MAX } from '../../base/limits.ts';
-import { type Next, reconnect } from './reconnect.ts';
+import { type RetryDecision, reconnect } from './reconnect.ts';
 
 /** A secondary's work on one connection. */
 export interface Receiver {
@@ -32,7 +32,7 @@ export abstract class Follower<R extends Receiver> {
   protected abstract connect(signal: Signal): Promise<R>;
 
   /** `error` is undefined when the primary closed the connection. What this throws ends `run`. */
-  protected abstract disconnected(error: unknown): Next | Promise<Next>;
+  protected abstract disconnected(error: unknown): RetryDecision | Promise<RetryDecision>;
 
   /** The receiver of the latest session, connected or not. */
   get lastSession(): R | undefined {
@@ -49,7 +49,7 @@ export abstract class Follower<R extends Receiver> {
     return this.session === undefined ? this.#problem : undefined;
   }
 
-  /** Until `signal` is aborted, or `disconnected` stops it. */
+  /** Runs until `signal` is aborted, or `disconnected` stops it. */
   run(signal: Signal): Promise<void> {
     const failed = (error: unknown) => {
       this.#report(error instanceof AssertionError ? 'error' : 'warn', error);
@@ -58,7 +58,7 @@ export abstract class Follower<R extends Receiver> {
     return reconnect(this.#env, { attempt: () => this.#follow(signal), failed }, signal);
   }
 
-  async #follow(signal: Signal): Promise<Next> {
+  async #follow(signal: Signal): Promise<RetryDecision> {
     const { clock } = this.#env;
     assert(this.session === undefined, 'a secondary has one connection to its primary');
     this.#latest = await this.connect(signal);
@@ -71,7 +71,7 @@ export abstract class Follower<R extends Receiver> {
     return this.disconnected(undefined);
   }
 
-  /** A problem is news only once, until a connection has lasted. */
+  /** Reports a problem only once, until a connection has stayed up. */
   #report(level: 'info' | 'warn' | 'error', error: unknown): void {
     const isRepeated = messageOf(error) === this.#problem;
     this.#problem = messageOf(error);

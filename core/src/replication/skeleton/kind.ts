@@ -1,2 +1,2 @@
-/** As in the API's paths and the names of metrics. */
+/** A kind of replication, as named in API paths and metrics. */
 export type ReplicationKind = 'dr' | 'performance';

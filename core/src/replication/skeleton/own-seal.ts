@@ -1,10 +1,10 @@
 /**
- * This cluster's seal, as replication sees it. Each cluster of a replication set has its own: the key shares are replicated,
- * and the wrapped root key is not.
+ * This cluster's seal, as replication sees it. Each cluster of a replication set has its own: the key shares are replicated, and
+ * the wrapped root key is not.
  *
  * Invariants
  *   R37  Data that replaces this cluster's data contains its root key under this cluster's seal before the swap.
- *   -    A cluster with a Shamir seal never takes data whose recovery keys are strict: nothing could unseal it.
+ *   -    A cluster with a Shamir seal never accepts data whose recovery keys are strict: nothing could unseal it.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -38,7 +38,7 @@ export function mayBecomeStrict(seal: OwnSeal | undefined): boolean {
   return health?.kind === 'auto' && hasAutoSeal(seal) && (health.strict || health.canUnseal !== false);
 }
 
-/** The own rows with which this cluster's seal opens data under `rootKey`. Refusal 503 when the key service fails. */
+/** Returns the `own/` rows with which this cluster's seal opens data under `rootKey`. Refusal 503 when the key service fails. */
 export async function sealRowsFor(
   seal: OwnSeal | undefined,
   rootKey: Bytes,
@@ -51,7 +51,7 @@ export async function sealRowsFor(
   }
 }
 
-/** Tries the seal with a key that protects nothing, before a command spends or changes anything. Throws as `sealRowsFor`. */
+/** Tests the seal with a throwaway key, before a command spends or changes anything. Throws as `sealRowsFor`. */
 export async function mustBeAbleToWrap(seal: OwnSeal | undefined, signal: Signal): Promise<void> {
   await sealRowsFor(seal, new Uint8Array(KEY_BYTES), signal);
 }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../base/scope.ts';
 import { testEnv } from '../../base/testing/env.ts';
-import { type Next, reconnect } from './reconnect.ts';
+import { type RetryDecision, reconnect } from './reconnect.ts';
 
 test('the backoff is reset by an attempt that lasted, and not by an orderly end', async () => {
   const env = testEnv();
   const pauses: number[] = [];
   let ended = env.clock.monotonic();
-  const attempt = async (): Promise<Next> => {
+  const attempt = async (): Promise<RetryDecision> => {
     const count = pauses.push(env.clock.monotonic() - ended);
     if (count === 4) await env.timers.sleep(2000);
     ended = env.clock.monotonic();

@@ -4,13 +4,13 @@ import { backoffMs } from '@holdfast/api/retry';
 import type { Env, Signal } from '../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN } from '../../base/limits.ts';
 
-/** What follows an attempt. */
-export type Next = 'stop' | 'back-off' | { readonly pauseMs: number };
+/** What to do after an attempt. */
+export type RetryDecision = 'stop' | 'back-off' | { readonly pauseMs: number };
 
 export type Attempts = {
-  attempt(signal: Signal): Promise<Next>;
-  /** What this throws ends the loop. */
-  failed(error: unknown): Next | Promise<Next>;
+  attempt(signal: Signal): Promise<RetryDecision>;
+  /** Handles a failed attempt. If this throws, the loop ends. */
+  failed(error: unknown): RetryDecision | Promise<RetryDecision>;
 };
 
 /**
@@ -18,7 +18,8 @@ export type Attempts = {
  * that accepts each connection and drops it is not dialled ten times a second.
  */
 export async function reconnect({ clock, timers }: Env, attempts: Attempts, signal: Signal): Promise<void> {
-  const failed = async (error: unknown): Promise<Next> => (signal.aborted ? 'stop' : attempts.failed(error));
+  const failed = async (error: unknown): Promise<RetryDecision> =>
+    signal.aborted ? 'stop' : attempts.failed(error);
   for (let retry = 0; !signal.aborted; retry++) {
     const started = clock.monotonic();
     const next = await attempts.attempt(signal).catch(failed);

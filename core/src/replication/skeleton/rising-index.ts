@@ -1,4 +1,4 @@
-/** A WAL index that only rises, and those who wait for it. */
+/** A WAL index that only increases, and that callers can wait for. */
 import type { Signal, Timers } from '../../base/env.ts';
 import { createScope } from '../../base/scope.ts';
 

@@ -18,7 +18,7 @@ interface Role {
   stop(): Promise<void>;
 }
 
-/** `last` is what the next role, and the status until then, know of the time before. */
+/** `last` is the state that the previous role left for the next one, and for the status until then. */
 type State<R, Last> =
   | { readonly kind: 'closed' | 'idle'; readonly role?: undefined; readonly last: Last | undefined }
   | { readonly kind: 'running' | 'stopping'; readonly role: R; readonly last?: undefined };
@@ -61,14 +61,14 @@ export class RoleRunner<R extends Role, Last> {
     this.#scope = createScope();
   }
 
-  /** Replaces what is known of the time before the next role. */
+  /** Replaces the state that is passed to the next role. */
   remember(last: Last | undefined): void {
     const { kind } = this.#state;
     assert(kind === 'closed' || kind === 'idle', 'a role that runs has its own state');
     this.#state = { kind, last };
   }
 
-  /** `role` counts as running from now on, even if `begin` fails: its `stop` ends whatever has begun. */
+  /** Starts `role`. It counts as running from now on, even if `begin` fails: its `stop` ends whatever has begun. */
   async start(role: R, begin: () => Promise<void>): Promise<void> {
     assert(!this.#scope.signal.aborted, 'no role starts after an abort');
     this.#move('idle', { kind: 'running', role });
@@ -87,7 +87,7 @@ export class RoleRunner<R extends Role, Last> {
     }
   }
 
-  /** Ahead of `close`: ends the waits of a command that is under way. */
+  /** Call it before `close`: it ends the waits of a running command. */
   abort(): void {
     void this.#scope.end();
   }

@@ -3,13 +3,13 @@
  *
  * Invariants
  *   -    A secondary has at most one connected session, and a revoked one has none.
- *   R8   Two clones of one secondary do not take turns under one identity.
+ *   R8   Two clones of one secondary do not alternate under one identity.
  */
 import { AssertionError } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { AnyFrame } from '../link/frames/codec.ts';
-import { type Follower, followerOf } from '../sync/retention.ts';
+import { followerOf, type WalFollower } from '../sync/retention.ts';
 import { type Session, SILENT_MS } from './session.ts';
 import type { StrandedRows } from './stranded/rows.ts';
 
@@ -93,7 +93,7 @@ export class SessionTable<S extends Sender<View>, View extends Seen> {
     return [...this.#entries.values()].map(viewOf);
   }
 
-  /** The sender that serves another process of this secondary, unless that process has fallen silent. */
+  /** The sender that serves another process of this secondary, unless that process has gone silent. */
   elsewhere({ secondaryId, instanceId }: Sender<View>['hello']): S | undefined {
     const other = this.connected(secondaryId);
     if (!other?.view().connected || other.hello.instanceId === instanceId) return undefined;
@@ -101,12 +101,12 @@ export class SessionTable<S extends Sender<View>, View extends Seen> {
   }
 
   /** What each of these secondaries still needs of the WAL. */
-  followers(secondaries: readonly { readonly id: string }[]): readonly Follower[] {
+  followers(secondaries: readonly { readonly id: string }[]): readonly WalFollower[] {
     const now = this.#env.clock.monotonic();
     return secondaries.map(({ id }) => followerOf(this.view(id), this.#startedMonotonic, now));
   }
 
-  /** The stranded sets that a secondary keeps. Reading them throws Fault when it cannot be asked. */
+  /** The stranded sets that a secondary keeps. Reading them throws Fault when it is unreachable. */
   strandedRows(id: string): StrandedRows {
     return (prefix, after) =>
       this.connected(id)?.strandedRows(prefix, after) ?? Promise.reject(new Fault('it is not connected'));

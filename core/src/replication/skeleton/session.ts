@@ -28,10 +28,10 @@ import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Connection } from '../link/network.ts';
 import { Requests } from '../link/requests.ts';
 
-/** A peer that has missed this much of its heartbeats is probably gone, ms. */
+/** A peer that has been silent for this many ms is probably gone. */
 export const SILENT_MS: number = 3 * HEARTBEAT_MS;
 
-/** Requests that wait for their turn. A file copy has the most in flight. */
+/** The most queued requests. A file copy has the most in flight. */
 const RESPONSES_MAX = 32;
 
 const PEERS = {
@@ -90,7 +90,7 @@ export class Session<F extends AnyFrame> {
     return this.#lastHeardMonotonic;
   }
 
-  /** The time in which this side handles a frame does not count, nor that in which the bytes of a large one arrive. */
+  /** Whether the peer is silent. Time that this side spends handling a frame, or receiving a large one, does not count. */
   get isSilent(): boolean {
     this.#noteBytes();
     return this.#reader.kind === 'waiting' && this.#env.clock.monotonic() - this.#reader.since > SILENT_MS;
@@ -118,25 +118,31 @@ export class Session<F extends AnyFrame> {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Before `run`, if the peer does the same. Frames of these kinds then let the others pass, and `take` also gets the `LANE_FRAMES`. */
+  /**
+   * Enables the bulk lane. Call it before `run`, if the peer does the same. Other frames may then overtake those of `kinds`, and
+   * `take` also receives the `LANE_FRAMES`.
+   */
   interleave(kinds: ReadonlySet<F['kind']>): void {
     // Only a protocol that has the lane's frames interleaves.
     const channel = this.#channel as FrameChannel<F | LaneFrame>;
     this.#bulk = { lane: new BulkLane<F>(this.#env, channel, this.#peer.frameBytesMax, this.signal), kinds };
   }
 
-  /** Towards the peer. Undefined without `interleave`. */
+  /** The throughput towards the peer. Undefined without `interleave`. */
   throughput(): Throughput | undefined {
     return this.#bulk?.lane.throughput();
   }
 
-  /** The reader must not wait for a bulk frame to be sent: it uses `respond`. */
+  /** Sends a frame. The reader must not wait for a bulk frame to be sent, and uses `respond` instead. */
   send(frame: F): Promise<void> {
     if (this.#bulk?.kinds.has(frame.kind)) return this.#bulk.lane.send(frame);
     return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX, 'silence');
   }
 
-  /** For a response without an ID, which `take` passes to `deliver`. Throws Fault when no part of it arrives in time. */
+  /**
+   * Sends a request whose response has no ID, and which `take` passes to `deliver`. Throws Fault when no part of it arrives in
+   * time.
+   */
   request<K extends F['kind']>(frame: F, kind: K): Promise<Extract<F, { readonly kind: K }>> {
     const { responseMs, late } = this.#peer;
     const wait = createScope();
@@ -152,7 +158,7 @@ export class Session<F extends AnyFrame> {
     ]).finally(() => void wait.end());
   }
 
-  /** For the reader: runs `work` beside it, in the order of the requests. Only a peer that floods it makes the reader wait. */
+  /** For the reader: runs `work` concurrently, in the order of the requests. The reader waits only if the peer floods it. */
   async respond(work: () => Promise<void>): Promise<void> {
     const isFull = this.#responding >= RESPONSES_MAX;
     if (isFull && this.#bulk !== undefined) throw new MalformedFrame('too many requests at once');
@@ -174,7 +180,7 @@ export class Session<F extends AnyFrame> {
     return owned;
   }
 
-  /** Runs `task` beside the reader. */
+  /** Runs `task` concurrently with the reader. */
   spawn(task: (signal: Signal) => Promise<void>): void {
     this.#scope.run(task, (error) => this.fail(error));
   }
@@ -190,7 +196,10 @@ export class Session<F extends AnyFrame> {
     });
   }
 
-  /** `run` throws the first failure. Later ones follow from it or from the end, unless they are bugs. */
+  /**
+   * Ends the session with `error`. `run` throws the first failure. Later ones follow from it or from the end, unless they are
+   * bugs.
+   */
   fail(error: unknown): void {
     if (error instanceof AssertionError) this.#failure = error;
     else if (!this.signal.aborted) this.#failure ??= error;

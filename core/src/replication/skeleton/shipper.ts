@@ -4,8 +4,8 @@
  * Invariants
  *   -    acknowledged ≤ sent ≤ the durable head, and neither index decreases.
  *   R20  One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
- *   -    A root key rotation is shipped alone, and nothing follows until the secondary has taken it. That may need a key service,
- *        so the secondary does it beside its reader, and heartbeats go on.
+ *   -    A root key rotation is shipped alone, and nothing follows until the secondary has committed it. That may need a key service,
+ *        so the secondary does it concurrently with its reader, and heartbeats continue.
  */
 import { assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -32,15 +32,18 @@ export interface Feed<F> {
   lastIndex(): number;
   /** Resolves when `lastIndex` is above `index`. */
   advanced(index: number, signal: Signal): Promise<unknown>;
-  /** Of the first of `entries`, and as many more as fit. The last of them is at `index`. If it `rotates`, it is the only one. */
+  /**
+   * Builds a frame from the first of `entries`, and as many more as fit. The last of them is at `index`. If it `rotates`, it is
+   * the only one.
+   */
   batchOf(entries: readonly EncodedRecord[], index: number, rotates: boolean): Batch<F> | Promise<Batch<F>>;
   send(frame: F): Promise<void>;
-  /** Whether the secondary gets a write of `key`. Without this it gets all. */
+  /** Whether the secondary gets a write of `key`. If absent, it gets all writes. */
   includes?(key: string): boolean;
 }
 
 /** Whether the WAL continues a secondary's position, no longer reaches back to it, or has another history. */
-export async function locate(
+export async function locateInWal(
   ledger: Reading,
   { index, hash }: Pick<Position, 'index' | 'hash'>,
 ): Promise<'following' | 'behind' | 'diverged'> {
@@ -57,7 +60,7 @@ export class Shipper<F> {
   readonly #signal: Signal;
   readonly #order = new Mutex();
   readonly #acknowledged = new RisingIndex(NONE);
-  /** Counts the rotations that the secondary has taken. */
+  /** Counts the rotations that the secondary has committed. */
   readonly #taken = new RisingIndex(0);
   readonly #written: Meter;
   #rotations = 0;
@@ -107,12 +110,12 @@ export class Shipper<F> {
     }
   }
 
-  /** Holds the stream while `work` runs, so that its frames have an exact place in it. */
+  /** Pauses the stream while `work` runs, so that its frames have an exact position in it. */
   inOrder<T>(work: (shipUntil: (index: number) => Promise<void>) => Promise<T>): Promise<T> {
     return this.#order.run(() => work((index) => this.#ship(index, index)));
   }
 
-  /** Throws MalformedFrame for an index that would break the invariant. */
+  /** Records an acknowledgement. Throws MalformedFrame for an index that would break the invariant. */
   acknowledge(index: number): void {
     if (index < this.#acknowledged.value || index > this.#sent)
       throw new MalformedFrame('acknowledged what was not sent');
@@ -124,7 +127,7 @@ export class Shipper<F> {
     return this.#acknowledged.reachedWithin(index, ms, this.#env.timers, this.#signal);
   }
 
-  /** Sends a `rotation` frame, and resolves when the secondary has taken it. The caller holds the order. */
+  /** Sends a `rotation` frame, and resolves when the secondary has committed it. The caller runs inside `inOrder`. */
   async sendRotation(frame: F): Promise<void> {
     this.#rotations += 1;
     await orAborted(this.#feed.send(frame), this.#signal);

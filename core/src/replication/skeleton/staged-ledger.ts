@@ -27,7 +27,7 @@ export class StagedLedger {
     this.#ledger = undefined;
   }
 
-  /** Also waits for a discard that is under way. */
+  /** Discards the staged ledger, or waits for a discard that is under way. */
   async discard(): Promise<void> {
     if (this.#ledger === undefined) return this.#discarded?.catch(() => undefined);
     this.#discarded = this.#live.discard(this.#ledger);

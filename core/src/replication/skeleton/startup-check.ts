@@ -38,7 +38,7 @@ export class StartupCheck {
     this.#askAgain = askAgain;
   }
 
-  /** Detects a pause on an idle primary too. */
+  /** Starts watching for process pauses, so that an idle primary detects one too. */
   watch(): void {
     new Jobs(this.#env, 'replication', this.#scope).every(HEARTBEAT_MS, {
       name: 'check for a newer epoch after a pause',
@@ -47,7 +47,7 @@ export class StartupCheck {
     });
   }
 
-  /** What requests wait for. It first begins a check if the process was paused. */
+  /** Returns the promise that requests wait for. It first starts a check if the process was paused. */
   settled(): Promise<void> | undefined {
     // A role that is stopping leaves the pause to the next one.
     if (!this.#scope.signal.aborted && this.#pauses.detected()) {
@@ -57,7 +57,7 @@ export class StartupCheck {
     return this.#pending;
   }
 
-  /** Undefined when no check is running. */
+  /** The running check, or undefined if there is none. */
   pending(): Promise<void> | undefined {
     return this.#pending;
   }
@@ -82,7 +82,7 @@ export class StartupCheck {
     return this.#round.ended;
   }
 
-  /** The secondary `id` knows of no other primary. */
+  /** Records that the secondary `id` knows of no other primary. */
   answered(id: string): void {
     this.#round?.answered(id);
   }

@@ -15,7 +15,7 @@ export function reasonOf(error: unknown): string {
   return message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
 }
 
-/** `0.4 s`, `12 s`, `5 min`, `3 h`, `2 days`. */
+/** Formats a duration: `0.4 s`, `12 s`, `5 min`, `3 h`, `2 days`. */
 export function durationText(ms: number): string {
   if (ms < 10_000) return `${Math.round(ms / 100) / 10} s`;
   if (ms < 120_000) return `${Math.round(ms / 1000)} s`;

@@ -7,7 +7,7 @@
  *   -    Every write happens in the connection's reader, so in the order of the frames.
  *   -    A response never overwrites a key that was streamed since its request, because the response may be the older one.
  *   -    A key is deleted only when a fetch does not find it. The nodes that were compared may be older than the stream.
- *   -    The queue is bounded however much differs: `run` copies known differences first, and `measure` forgets a long one.
+ *   -    The queue is bounded however much differs: `run` copies known differences first, and `measure` discards a long queue.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -24,7 +24,7 @@ import type { SyncClass, TrieRequest } from './frames.ts';
 import { sizeOf } from './server.ts';
 import { type CopySource, Throttle } from './source.ts';
 
-/** The entries on this side. */
+/** The local entries that the copy updates. */
 export type DifferenceTarget = {
   readonly ledger: Pick<Reading, 'fetch'>;
   /** Names the keys that `node` shows and `ledger` lacks, because they are only staged. */
@@ -45,12 +45,15 @@ type Work =
   | { readonly kind: 'fetch' | 'drop'; readonly keys: readonly string[] }
   | { readonly kind: 'range'; readonly path: string };
 
-/** Of a request that is one step: deletions are not split, and beside a stream the throttle waits only between requests. */
+/**
+ * The key limit of a request that runs as one step: deletions are not split, and during a stream the throttle waits only between
+ * requests.
+ */
 const STEP_KEYS_MAX = 1024;
 /** `measure` keeps this many differences for `run`. With more, the nodes are compared twice. */
 const QUEUED_KEYS_MAX = 200_000;
 
-/** Bytes. `replaced` are the entries on this side that the copy overwrites or deletes. */
+/** Sizes in bytes. `replaced` counts the local entries that the copy overwrites or deletes. */
 export type DifferenceSize = { readonly fetched: number; readonly replaced: number };
 
 export class DifferenceCopy {
@@ -102,7 +105,7 @@ export class DifferenceCopy {
     while (keys.length + paths.length > 0) {
       const step = { keys: keys.splice(0, FETCH_KEYS_MAX), paths: paths.splice(0, TRIE_NODES_MAX) };
       size.fetched += (
-        await this.source.primary.ask({ kind: 'size-request', class: keyClass, ...step })
+        await this.source.primary.request({ kind: 'size-request', class: keyClass, ...step })
       ).bytes;
     }
   }
@@ -125,7 +128,7 @@ export class DifferenceCopy {
     const { clock, metrics } = this.#env;
     const paths = this.#frontier.splice(-TRIE_NODES_MAX);
     const started = clock.monotonic();
-    const { nodes } = await primary.ask({ kind: 'nodes-request', class: this.#target.keyClass, paths });
+    const { nodes } = await primary.request({ kind: 'nodes-request', class: this.#target.keyClass, paths });
     metrics.sample('vault.replication.rpc.client.conflicting_pages', clock.monotonic() - started);
     progress.nodesCompared += paths.length;
     const findings = paths.map((path, at) => compareAt(path, nodes[at], this.#target.node));
@@ -179,7 +182,7 @@ export class DifferenceCopy {
     const started = clock.monotonic();
     const streamed = new Set<Key>();
     this.#streamed.add(streamed);
-    await primary.ask<typeof request.kind>(request, async ({ entries, more }) => {
+    await primary.request<typeof request.kind>(request, async ({ entries, more }) => {
       const writes: StoredWrite[] = [...entries];
       for (const { key } of entries) surplus.delete(key);
       if (!more) for (const key of surplus) writes.push({ key, value: undefined });

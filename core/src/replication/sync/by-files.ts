@@ -25,7 +25,7 @@ const STARTS_MAX = 3;
 export type FileCopyOptions = {
   readonly copies: FileCopies;
   readonly primary: SyncClient<FileRequest['kind']>;
-  /** Of the connection to the primary. */
+  /** The buffers of the connection to the primary. */
   readonly buffers: FrameBuffers | undefined;
   readonly progress: SyncProgress;
   /** The throttle; 0 is unlimited. */
@@ -35,7 +35,7 @@ export type FileCopyOptions = {
 /** The connection ended, as it does when the primary's active node changes. The next one may continue the copy. */
 class FileCopyInterrupted extends Fault {}
 
-/** What one connection supplies, and how it ends the wait of its attempt. */
+/** What one connection supplies to the copy, and how it interrupts its attempt. */
 type Supply = {
   readonly pieces: AsyncGenerator<Bytes, undefined>;
   readonly progress: SyncProgress;
@@ -51,7 +51,7 @@ export class FileCopy {
   #running:
     | { readonly name: string | undefined; readonly scope: Scope; readonly imported: Promise<Ledger> }
     | undefined;
-  /** Bytes that the running import has taken. */
+  /** Bytes that the running import has consumed. */
   #offset = 0;
 
   constructor(env: Env) {
@@ -59,7 +59,10 @@ export class FileCopy {
     this.#supplied = new Wakeup(env.timers);
   }
 
-  /** The staged ledger, at the head of the primary's checkpoint. Undefined when the logical copy has to be used. */
+  /**
+   * Runs the copy, and returns the staged ledger at the head of the primary's checkpoint. Undefined when the copy by rows has to
+   * be used.
+   */
   async run(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
     try {
       return await this.#run(options, signal);
@@ -85,7 +88,7 @@ export class FileCopy {
     const resume = this.#running?.name ? { name: this.#running.name, offset: this.#offset } : undefined;
     if (resume === undefined && !(await this.#mayStart())) return undefined;
     const { checkpoint, name } = await primary
-      .ask({ kind: 'checkpoint-request', format: copies.format, resume })
+      .request({ kind: 'checkpoint-request', format: copies.format, resume })
       .catch(interrupted);
     const isLost = resume !== undefined && name !== resume.name;
     if ((isLost && !(await this.#mayStart())) || checkpoint === undefined) {
@@ -102,7 +105,7 @@ export class FileCopy {
     this.#startsLeft = 0;
     await this.abandon();
     // A request beyond the end releases the checkpoint. Otherwise its timeout does.
-    await primary.ask({ kind: 'piece-request', bytes: 1 }).catch(() => undefined);
+    await primary.request({ kind: 'piece-request', bytes: 1 }).catch(() => undefined);
     return staged;
   }
 
@@ -163,7 +166,7 @@ async function* piecesOf(
   let [position, end] = [offset, 0];
   for (const file of files) {
     for (end += file.bytes; position < end; ) {
-      // An interruption loses the piece in transit, so pieces are large only on a connection that has carried much.
+      // An interruption loses the piece in transit, so pieces are large only on a connection that has already transferred a lot.
       const earned = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / 2));
       const bytes = Math.min(end - position, bytesMax, earned);
       position += bytes;
@@ -176,11 +179,11 @@ async function* piecesOf(
 }
 
 function request(primary: FileCopyOptions['primary'], bytes: number): Promise<Bytes> {
-  const requested = primary.ask({ kind: 'piece-request', bytes }).then(({ piece }) => {
+  const requested = primary.request({ kind: 'piece-request', bytes }).then(({ piece }) => {
     if (piece.length !== bytes) throw new MalformedFrame('a piece differs from the requested size');
     return piece;
   }, interrupted);
-  // When an earlier piece fails, nobody waits for this one.
+  // When an earlier piece fails, nothing awaits this one.
   requested.catch(() => undefined);
   return requested;
 }

@@ -15,7 +15,10 @@ import { type CopySource, Throttle } from './source.ts';
 /** `scans`: whether the primary serves a scan-request. */
 type ScanSource = CopySource<'nodes-request' | 'scan-request'> & { readonly scans?: boolean };
 
-/** False when the ledger has been filled before, or the primary is too old. The copy by differences then has to do the work. */
+/**
+ * Runs the copy. Returns false if the ledger was filled before or the primary is too old, and the copy by differences then has to
+ * do the work.
+ */
 export async function copyByRows(
   { clock, metrics, timers }: Env,
   source: ScanSource,
@@ -31,7 +34,7 @@ export async function copyByRows(
     return false;
   }
   for (const keyClass of classes) {
-    const { nodes } = await primary.ask({ kind: 'nodes-request', class: keyClass, paths: [''] });
+    const { nodes } = await primary.request({ kind: 'nodes-request', class: keyClass, paths: [''] });
     progress.total += nodes[0]?.count ?? 0;
   }
   progress.phase = 'sync';
@@ -40,7 +43,9 @@ export async function copyByRows(
   const scan: RowSource = async (after, take) => {
     if (filling.isFull) return false;
     const started = clock.monotonic();
-    const last = await primary.ask({ kind: 'scan-request', after, bytes }, ({ entries }) => take(entries));
+    const last = await primary.request({ kind: 'scan-request', after, bytes }, ({ entries }) =>
+      take(entries),
+    );
     metrics.sample('vault.replication.fetchRemoteKeys', clock.monotonic() - started);
     await throttle.wait();
     return last.entries.length > 0;

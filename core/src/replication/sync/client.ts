@@ -28,10 +28,10 @@ export type Unnumbered<K extends Kind> = Omit<Extract<Request, { kind: K }>, 'id
 
 export interface SyncClient<Kinds extends Kind = SyncRequest['kind']> {
   /**
-   * Resolves with the response, or with its last part when there are several: `onPart` gets every part. Rejects with
-   * Fault when the connection ends.
+   * Sends a request and resolves with the response, or with its last part if there are several. `onPart` receives every part.
+   * Rejects with Fault when the connection ends.
    */
-  ask<K extends Kinds>(
+  request<K extends Kinds>(
     request: Unnumbered<K>,
     onPart?: (part: ResponseTo<K>) => Promise<void>,
   ): Promise<ResponseTo<K>>;
@@ -47,7 +47,7 @@ export class SyncRequests<R extends Request = SyncRequest> implements SyncClient
     this.#send = send;
   }
 
-  ask<K extends R['kind']>(
+  request<K extends R['kind']>(
     request: Unnumbered<K>,
     onPart?: (part: ResponseTo<K>) => Promise<void>,
   ): Promise<ResponseTo<K>> {

@@ -5,7 +5,7 @@
 import { FETCH_RANGE_ENTRIES_MAX } from '../../base/limits.ts';
 import type { TrieNode } from '../../storage/ledger/ledger.ts';
 
-export type Findings = {
+export type TrieDifferences = {
   /** Paths whose nodes must be compared next. */
   readonly descend: string[];
   /** Subtries that are empty here, small enough to be fetched whole. */
@@ -18,8 +18,8 @@ export type Findings = {
 
 type LocalNode = (path: string) => TrieNode | undefined;
 
-export function compareAt(path: string, remote: TrieNode | undefined, local: LocalNode): Findings {
-  const findings: Findings = { descend: [], ranges: [], fetch: [], drop: [] };
+export function compareAt(path: string, remote: TrieNode | undefined, local: LocalNode): TrieDifferences {
+  const findings: TrieDifferences = { descend: [], ranges: [], fetch: [], drop: [] };
   const mine = local(path);
   if (remote === undefined) {
     for (const pair of pairsBelow(path, local)) findings.drop.push(pair.key);
@@ -32,7 +32,7 @@ export function compareAt(path: string, remote: TrieNode | undefined, local: Loc
   return findings;
 }
 
-function takeWhole(remote: TrieNode, findings: Findings): void {
+function takeWhole(remote: TrieNode, findings: TrieDifferences): void {
   if (remote.count <= FETCH_RANGE_ENTRIES_MAX || remote.children === undefined) {
     findings.ranges.push({ path: remote.path, count: remote.count });
     return;
@@ -40,7 +40,10 @@ function takeWhole(remote: TrieNode, findings: Findings): void {
   for (const child of remote.children) takeChild(child, findings);
 }
 
-function takeChild(child: { readonly path: string; readonly count: number }, findings: Findings): void {
+function takeChild(
+  child: { readonly path: string; readonly count: number },
+  findings: TrieDifferences,
+): void {
   if (child.count <= FETCH_RANGE_ENTRIES_MAX) findings.ranges.push({ path: child.path, count: child.count });
   else findings.descend.push(child.path);
 }
@@ -49,7 +52,7 @@ function compareChildren(
   path: string,
   children: NonNullable<TrieNode['children']>,
   local: LocalNode,
-  findings: Findings,
+  findings: TrieDifferences,
 ): void {
   for (let digit = 0; digit < 16; digit++) {
     const below = path + digit.toString(16);
@@ -68,7 +71,7 @@ function compareChildren(
 function compareLeaf(
   remote: TrieNode,
   mine: Iterable<{ readonly key: string; readonly value: string }>,
-  findings: Findings,
+  findings: TrieDifferences,
 ): void {
   const theirs = new Map((remote.leaf ?? []).map((pair) => [pair.key, pair.value]));
   for (const { key, value } of mine) {

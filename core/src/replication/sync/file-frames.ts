@@ -36,18 +36,18 @@ const CHECKPOINT_REQUEST = frame(28, 'checkpoint-request', {
 });
 export type CheckpointRequest = Of<typeof CHECKPOINT_REQUEST>;
 /** No checkpoint: the primary has another storage engine or format, or could not take one. */
-const CHECKPOINT_ANSWER = frame(29, 'checkpoint-answer', {
+const CHECKPOINT_RESPONSE = frame(29, 'checkpoint-answer', {
   id: number,
   checkpoint: optional(CHECKPOINT),
-  /** That of `resume` if the pieces continue from its offset. Releases up to 0.4.0 send none. */
+  /** The name from `resume`, if the pieces continue from its offset. Releases up to 0.4.0 send none. */
   name: appended(text, ''),
 });
 
 const PIECE_REQUEST = frame(30, 'piece-request', { id: number, bytes: PIECE_BYTES });
 export type PieceRequest = Of<typeof PIECE_REQUEST>;
-const PIECE_ANSWER = frame(31, 'piece-answer', { id: number, piece: bytes });
+const PIECE_RESPONSE = frame(31, 'piece-answer', { id: number, piece: bytes });
 
 export type FileRequest = CheckpointRequest | PieceRequest;
-export type FileResponse = Of<typeof CHECKPOINT_ANSWER | typeof PIECE_ANSWER>;
+export type FileResponse = Of<typeof CHECKPOINT_RESPONSE | typeof PIECE_RESPONSE>;
 
-export const FILE_FRAMES = [CHECKPOINT_REQUEST, CHECKPOINT_ANSWER, PIECE_REQUEST, PIECE_ANSWER] as const;
+export const FILE_FRAMES = [CHECKPOINT_REQUEST, CHECKPOINT_RESPONSE, PIECE_REQUEST, PIECE_RESPONSE] as const;

@@ -1,7 +1,7 @@
 /**
- * The primary's end of the transport of a copy by files. A connection gets one checkpoint, and one piece is in memory at a time (R20).
- * A checkpoint outlives its connection, so that the secondary can resume. It keeps replaced files on the disk, so a secondary has at
- * most one, and one that nobody reads is released.
+ * The primary's end of the transport of a copy by files. A connection gets one checkpoint, and one piece is in memory at a time
+ * (R20). A checkpoint outlives its connection, so that the secondary can resume. It keeps replaced files on the disk, so a
+ * secondary has at most one, and an idle one is released.
  */
 import { messageOf } from '@holdfast/api/values';
 import { toHex } from '../../base/bytes.ts';
@@ -19,7 +19,7 @@ const IDLE_MS_MAX = 300_000;
 const POLL_MS = 1000;
 
 /** `reader` is the connection that may read it, and `lastRequest` is monotonic. */
-type Held = {
+type HeldCheckpoint = {
   readonly name: string;
   readonly files: Checkpoint & ResumableExport;
   /** A piece of the former connection may still be being read. */
@@ -30,14 +30,17 @@ type Held = {
 
 export type FileConnection = {
   /** Whether this connection has requested a checkpoint. */
-  hasAsked(): boolean;
+  hasRequested(): boolean;
   /** The WAL index of the checkpoint that `request` resumes, if that is still held. */
   heldAt(request: CheckpointRequest): number | undefined;
-  /** It may wait for a rewrite of the index pages, and so take longer than a connection may be silent. */
+  /**
+   * Takes or resumes a checkpoint. It may wait for a rewrite of the index pages, and so take longer than a connection may be
+   * silent.
+   */
   checkpoint(request: CheckpointRequest): Promise<FileResponse>;
-  /** Throws Fault when a file cannot be read. */
+  /** Reads the next piece. Throws Fault when a file cannot be read. */
   piece(request: PieceRequest): Promise<FileResponse>;
-  /** The secondary needs no checkpoint any more. Never rejects. */
+  /** Releases the checkpoint that the secondary no longer needs. Never rejects. */
   release(): Promise<void>;
 };
 
@@ -47,7 +50,7 @@ export class FileServer {
   readonly #ledger: Pick<Ledger, 'fileCopies' | 'hasFreeSpace'>;
   readonly #scope: Scope;
   /** By the ID of the secondary. */
-  readonly #held = new Map<string, Held>();
+  readonly #held = new Map<string, HeldCheckpoint>();
 
   /** The end of `scope` releases every checkpoint. */
   constructor(env: Env, ledger: Pick<Ledger, 'fileCopies' | 'hasFreeSpace'>, scope: Scope) {
@@ -64,7 +67,7 @@ export class FileServer {
       return held?.name === resume?.name ? held : undefined;
     };
     return {
-      hasAsked: () => reader.hasAsked,
+      hasRequested: () => reader.hasAsked,
       heldAt: (request) => resumedBy(request)?.files.head.index,
       checkpoint: async (request) => {
         if (reader.hasAsked) throw new MalformedFrame('requested a second checkpoint');
@@ -86,7 +89,11 @@ export class FileServer {
     };
   }
 
-  async #resume(held: Held | undefined, reader: object, offset: number): Promise<Held | undefined> {
+  async #resume(
+    held: HeldCheckpoint | undefined,
+    reader: object,
+    offset: number,
+  ): Promise<HeldCheckpoint | undefined> {
     if (held === undefined) return undefined;
     Object.assign(held, { reader, lastRequest: this.#env.clock.monotonic() });
     return (await held.turn.run(() => held.files.rewind(offset))) ? held : undefined;
@@ -106,7 +113,7 @@ export class FileServer {
     }
   }
 
-  async #export(secondary: string, reader: object, format: number): Promise<Held | undefined> {
+  async #export(secondary: string, reader: object, format: number): Promise<HeldCheckpoint | undefined> {
     await this.#release(secondary, this.#held.get(secondary));
     const copies = this.#ledger.fileCopies();
     if (copies?.format !== format) return undefined;
@@ -142,7 +149,7 @@ export class FileServer {
     return held;
   }
 
-  async #whileWanted(secondary: string, held: Held, signal: Signal): Promise<void> {
+  async #whileWanted(secondary: string, held: HeldCheckpoint, signal: Signal): Promise<void> {
     const { clock, timers } = this.#env;
     do await timers.sleep(POLL_MS, signal);
     while (
@@ -152,8 +159,8 @@ export class FileServer {
     );
   }
 
-  /** It may be called again. */
-  async #release(secondary: string, held: Held | undefined): Promise<void> {
+  /** Idempotent. */
+  async #release(secondary: string, held: HeldCheckpoint | undefined): Promise<void> {
     if (this.#held.get(secondary) === held) this.#held.delete(secondary);
     await held?.turn
       .run(() => held.files.release())

@@ -53,11 +53,11 @@ const id = number;
 
 /** The primary's current head. Later trie nodes are of this index or a later one. */
 const HEAD_REQUEST = frame(13, 'head-request', { id });
-const HEAD_ANSWER = frame(14, 'head-answer', { id, head: HEAD, oldest: number });
+const HEAD_RESPONSE = frame(14, 'head-answer', { id, head: HEAD, oldest: number });
 
 const NODES_REQUEST = frame(15, 'nodes-request', { id, class: CLASS, paths: list(TRIE_NODES_MAX, PATH) });
 /** In the order requested; undefined where the primary has nothing. */
-const NODES_ANSWER = frame(16, 'nodes-answer', { id, nodes: list(TRIE_NODES_MAX, optional(NODE)) });
+const NODES_RESPONSE = frame(16, 'nodes-answer', { id, nodes: list(TRIE_NODES_MAX, optional(NODE)) });
 
 const FETCH_REQUEST = frame(17, 'fetch-request', { id, class: CLASS, keys: list(FETCH_KEYS_MAX, hash) });
 /** Everything below a trie path, for a secondary that has nothing there. It saves sending the hashes first. */
@@ -66,7 +66,11 @@ const RANGE_REQUEST = frame(18, 'range-request', { id, class: CLASS, path: PATH 
 const SCAN_REQUEST = frame(24, 'scan-request', { id, after: key, bytes: number });
 export type ScanRequest = Of<typeof SCAN_REQUEST>;
 /** Entries that the primary has now; keys it no longer has are absent. `more`: another part follows. */
-const ENTRIES_ANSWER = frame(19, 'entries-answer', { id, entries: list(FETCH_KEYS_MAX, ENTRY), more: flag });
+const ENTRIES_RESPONSE = frame(19, 'entries-answer', {
+  id,
+  entries: list(FETCH_KEYS_MAX, ENTRY),
+  more: flag,
+});
 
 /** The size of what a fetch-request for `keys` and a range-request for each of `paths` would return, bytes. */
 const SIZE_REQUEST = frame(35, 'size-request', {
@@ -75,34 +79,43 @@ const SIZE_REQUEST = frame(35, 'size-request', {
   keys: list(FETCH_KEYS_MAX, hash),
   paths: list(TRIE_NODES_MAX, PATH),
 });
-const SIZE_ANSWER = frame(36, 'size-answer', { id, bytes: number });
+const SIZE_RESPONSE = frame(36, 'size-answer', { id, bytes: number });
 
 /** WAL entries from `index` on, outside of streaming: the writes made while the tries were compared. */
 const LOG_REQUEST = frame(20, 'log-request', { id, index: number });
 /** `retained` is false when the WAL entry at `index` was truncated. */
-const LOG_ANSWER = frame(21, 'log-answer', { id, retained: flag, records: WAL_ENTRIES });
+const LOG_RESPONSE = frame(21, 'log-answer', { id, retained: flag, records: WAL_ENTRIES });
 
 /** Hash of the WAL entry at `index`, to find where two WALs diverge. */
 const HASH_REQUEST = frame(22, 'hash-request', { id, index: number });
-const HASH_ANSWER = frame(23, 'hash-answer', { id, hash: optional(hash) });
+const HASH_RESPONSE = frame(23, 'hash-answer', { id, hash: optional(hash) });
 
-/** Those that reveal nothing of the WAL. */
+/** The frames that reveal nothing of the WAL. */
 export const ENTRY_FRAMES = [
   NODES_REQUEST,
-  NODES_ANSWER,
+  NODES_RESPONSE,
   FETCH_REQUEST,
   RANGE_REQUEST,
   SCAN_REQUEST,
-  ENTRIES_ANSWER,
+  ENTRIES_RESPONSE,
   SIZE_REQUEST,
-  SIZE_ANSWER,
+  SIZE_RESPONSE,
 ] as const;
-const WAL_FRAMES = [HEAD_REQUEST, HEAD_ANSWER, LOG_REQUEST, LOG_ANSWER, HASH_REQUEST, HASH_ANSWER] as const;
+const WAL_FRAMES = [
+  HEAD_REQUEST,
+  HEAD_RESPONSE,
+  LOG_REQUEST,
+  LOG_RESPONSE,
+  HASH_REQUEST,
+  HASH_RESPONSE,
+] as const;
 export const SYNC_FRAMES = [...ENTRY_FRAMES, ...WAL_FRAMES] as const;
 
 export type TrieRequest = Of<
   typeof NODES_REQUEST | typeof FETCH_REQUEST | typeof RANGE_REQUEST | typeof SIZE_REQUEST
 >;
-export type TrieResponse = Of<typeof NODES_ANSWER | typeof ENTRIES_ANSWER | typeof SIZE_ANSWER>;
-export type SyncResponse = TrieResponse | Of<typeof HEAD_ANSWER | typeof LOG_ANSWER | typeof HASH_ANSWER>;
+export type TrieResponse = Of<typeof NODES_RESPONSE | typeof ENTRIES_RESPONSE | typeof SIZE_RESPONSE>;
+export type SyncResponse =
+  | TrieResponse
+  | Of<typeof HEAD_RESPONSE | typeof LOG_RESPONSE | typeof HASH_RESPONSE>;
 export type SyncRequest = Exclude<Of<(typeof SYNC_FRAMES)[number]>, SyncResponse>;

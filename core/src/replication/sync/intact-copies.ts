@@ -10,8 +10,8 @@ export type EntrySource = SyncClient<'fetch-request'>;
 /** The peer's reader is busy until it has sent them all. */
 const KEYS_PER_REQUEST = 64;
 
-/** Returns how many entries were repaired. */
-export async function healFrom(
+/** Repairs damaged entries from `peer`, and returns how many. */
+export async function repairFromPeer(
   ledger: Reading & Repairing,
   peer: EntrySource,
   classes = REPLICATED_CLASSES,
@@ -26,13 +26,13 @@ export async function healFrom(
       .flatMap((one) => (one.keyClass === keyClass ? [one.keyHash] : []));
     for (let at = 0; at < hashes.length; at += KEYS_PER_REQUEST) {
       const keys = hashes.slice(at, at + KEYS_PER_REQUEST);
-      await peer.ask({ kind: 'fetch-request', class: keyClass, keys }, take);
+      await peer.request({ kind: 'fetch-request', class: keyClass, keys }, take);
     }
   }
   return healed;
 }
 
-/** A peer's view for such requests: an entry that is damaged here too is left out. */
+/** The view with which a peer serves such requests: an entry that is damaged there too is left out. */
 export function intactEntriesOf(ledger: Reading & Repairing): Pick<Ledger, 'node' | 'fetch'> {
   return {
     node: () => undefined,
@@ -40,7 +40,7 @@ export function intactEntriesOf(ledger: Reading & Repairing): Pick<Ledger, 'node
   };
 }
 
-export function reportHealed(
+export function reportRepaired(
   { log, metrics }: Pick<Env, 'log' | 'metrics'>,
   entries: number,
   source: string,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { E1, E2A, E2B, E2C, E3B, history, OTHER } from '../testing/histories.ts';
-import { type History, relate } from './lineage.ts';
+import { compareHistories, type History } from './lineage.ts';
 
 test('the last common index is bounded by every fork and both heads', () => {
   const rows: [History, History, number, number][] = [
@@ -16,9 +16,9 @@ test('the last common index is bounded by every fork and both heads', () => {
     [history(0), history(5, E1), 0, 0],
   ];
   for (const [mine, theirs, shared, limit] of rows) {
-    const there = relate(mine, theirs);
+    const there = compareHistories(mine, theirs);
     assert.deepEqual([there.shared, there.limit], [shared, limit]);
-    const back = relate(theirs, mine);
+    const back = compareHistories(theirs, mine);
     assert.deepEqual([back.shared, back.limit], [shared, limit], 'the relation is symmetric');
   }
 });

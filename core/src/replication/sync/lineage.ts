@@ -1,23 +1,23 @@
 /**
- * What two histories have in common. Pure. A history is the list of epochs, each opened by one writer, and the head of the
- * log. Both are replicated with the data, so any two clusters of a set can compare them when they connect.
+ * What two histories have in common. Pure. A history is the list of epochs, each opened by one writer, and the head of the WAL.
+ * Both are replicated with the data, so any two clusters of a set can compare them when they connect.
  */
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 
 export type History = { readonly epochs: readonly Epoch[]; readonly head: Head };
 
-export type Relation = {
+export type HistoryRelation = {
   /** Length of the common prefix of epochs. */
   readonly shared: number;
-  /** Highest index up to which the logs can be the same, going by the epochs alone. */
+  /** Highest index up to which the WALs can be the same, going by the epochs alone. */
   readonly limit: number;
   /** The first epoch that only one side has. */
   readonly onlyMine: Epoch | undefined;
   readonly onlyTheirs: Epoch | undefined;
 };
 
-/** Compares by epoch ids; `limit` is 0 when there is no epoch in common. */
-export function relate(mine: History, theirs: History): Relation {
+/** Compares two histories by epoch IDs. `limit` is 0 when they have no epoch in common. */
+export function compareHistories(mine: History, theirs: History): HistoryRelation {
   let shared = 0;
   while (
     shared < mine.epochs.length &&

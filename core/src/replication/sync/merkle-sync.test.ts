@@ -22,7 +22,7 @@ function askOf(primary: Cluster, change: (answer: SyncResponse) => Promise<SyncR
     return change(last);
   };
   return {
-    ask: ask as unknown as SyncClient['ask'],
+    request: ask as unknown as SyncClient['request'],
   };
 }
 

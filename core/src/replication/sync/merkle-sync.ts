@@ -3,11 +3,11 @@
  *
  *   1  read the primary's head H0
  *   2  compare, check that the differences fit the disks, fetch them, delete what the primary lacks; an empty ledger copies everything in key order
- *   3  read the primary's head H1, and replay the records H0+1 .. H1 over the result
+ *   3  read the primary's head H1, and replay the WAL entries H0+1 .. H1 over the result
  *   4  settle at H1: the Merkle roots must match H1's, or another round starts
  *
- * What step 2 fetches may be newer than H0. The replay leaves every key that changed after H0 with its value at H1, and
- * every other key is as it was at H0. So step 4 holds however the sync and the writes interleave.
+ * What step 2 fetches may be newer than H0. The replay leaves every key that changed after H0 with its value at H1, and every
+ * other key is as it was at H0. So step 4 holds however the sync and the writes interleave.
  *
  * Live data gets the result only after step 4 has held (R57). An interrupted sync restarts at step 1, and what it has fetched is
  * not sent again (R18). It never locks the primary, and gives up after a bounded number of rounds (R16).
@@ -33,7 +33,10 @@ type SyncOptions = CopySource<SyncRequest['kind']> &
     readonly ledger: Ledger;
     /** Whether the primary serves a scan-request. */
     readonly scans?: boolean;
-    /** Of live data, whose differences are staged. Absent for the new generation of an initial sync, which is written in place. */
+    /**
+     * Present for live data, whose differences are staged. Absent for the new generation of an initial sync, which is written in
+     * place.
+     */
     readonly keyEntries?: KeyEntries;
     /** Where the differences must fit. Absent if the primary serves no size-request. */
     readonly disks?: Disks | undefined;
@@ -50,14 +53,17 @@ export class NotConverging extends Error {
 
 const CLASSES: readonly SyncClass[] = ['shared', 'local'];
 
-/** Resolves with the primary's head at which the ledger now stands. After a failure, call `endRepair` on live data. */
+/**
+ * Runs a Merkle sync, and resolves with the primary's head that the ledger now has. After a failure, call `endRepair` on live
+ * data.
+ */
 export async function runSync(env: Env, options: SyncOptions, signal: Signal): Promise<Head> {
   const { primary, progress } = options;
   let target: Target | undefined;
   for (let round = 1; round <= SYNC_ROUNDS_MAX; round++) {
     progress.round = round;
     progress.phase = 'diff';
-    const before = await primary.ask({ kind: 'head-request' });
+    const before = await primary.request({ kind: 'head-request' });
     // A primary that refuses the sync leaves this ledger as it is.
     target ??= await begin(options);
     const compared = env.clock.monotonic();
@@ -118,11 +124,11 @@ async function transferAll(env: Env, options: SyncOptions, to: Target, signal: S
   for (const copy of copies) await copy.run();
 }
 
-/** Replays the records after `index`. Undefined when the primary no longer retains them. */
+/** Replays the WAL entries after `index`. Undefined when the primary no longer retains them. */
 async function replay({ primary }: SyncOptions, to: Target, index: number): Promise<Head | undefined> {
-  const { head } = await primary.ask({ kind: 'head-request' });
+  const { head } = await primary.request({ kind: 'head-request' });
   for (let next = index + 1; next <= head.index; ) {
-    const response = await primary.ask({ kind: 'log-request', index: next });
+    const response = await primary.request({ kind: 'log-request', index: next });
     const records = response.records.filter((record) => record.index <= head.index);
     const last = records.at(-1);
     if (!response.retained || last === undefined) return undefined;

@@ -6,14 +6,14 @@ import type { FilterPurge } from '@holdfast/api/performance-status';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import type { Follower } from './retention.ts';
+import type { WalFollower } from './retention.ts';
 
 type Purge = { readonly through: number };
 /** Version 0.2.0 stored no result, and may have left data in the files. Its last purge is repeated. */
 type Purged = Purge & { readonly result?: Exclude<FilterPurge, 'pending'> };
 
 export const PURGE_KEY = 'local/core/wal-purge';
-/** The last request that this cluster has carried out. */
+/** The last request that this cluster has completed. */
 const PURGED_KEY = 'own/core/wal-purged';
 /** Counts the attempts at an initial sync. The data that replaces this cluster's does not inherit it. */
 const STAGED_KEY = 'own/replication/staged-rows';
@@ -25,14 +25,14 @@ export function requestPurge(tx: Tx, index: number): void {
   putJson(tx, PURGE_KEY, { through: index } satisfies Purge);
 }
 
-/** Before rows are staged in a storage whose files keep deleted ones. Whether earlier ones wait for `eraseDiscarded`. */
+/** Call it before rows are staged in a storage whose files keep deleted ones. Returns whether earlier rows await `eraseDiscarded`. */
 export async function noteStagedRows(tx: Tx): Promise<boolean> {
   const before = (await getJson<number>(tx, STAGED_KEY)) ?? 0;
   putJson(tx, STAGED_KEY, before + 1);
   return before > 0;
 }
 
-/** Once no initial sync runs, removes the rows of those that did not finish from the files, and gives the result. */
+/** Once no initial sync runs, removes the rows of those that did not finish from the files, and returns the result. */
 export async function eraseDiscarded(barrier: BarrierControl): Promise<Purged['result']> {
   if (barrier.ledger.frozen()) return undefined;
   const attempts = await barrier.read((tx) => getJson<number>(tx, STAGED_KEY));
@@ -44,7 +44,7 @@ export async function eraseDiscarded(barrier: BarrierControl): Promise<Purged['r
   return isErased ? 'erased' : 'deleted';
 }
 
-/** Of the last request; undefined when there was none. */
+/** The state of the last purge request; undefined when there was none. */
 export async function purgeState(tx: ReadTx): Promise<FilterPurge | undefined> {
   const asked = tx.isOutsideSet ? undefined : await getJson<Purge>(tx, PURGE_KEY);
   if (asked === undefined) return undefined;
@@ -53,12 +53,12 @@ export async function purgeState(tx: ReadTx): Promise<FilterPurge | undefined> {
 }
 
 /**
- * Carries out the last request, once no live follower needs its WAL entries, and gives the result. A compaction can take
- * minutes. `deleteCopies` deletes the data from this cluster's own entries, and tells whether there was any.
+ * Runs the last requested purge once no live follower needs its WAL entries, and returns the result. A compaction can take
+ * minutes. `deleteCopies` deletes the data from this cluster's `own/` entries, and returns whether there was any.
  */
 export async function purgeWhenDue(
   barrier: BarrierControl,
-  followers: readonly Follower[],
+  followers: readonly WalFollower[],
   deleteCopies: () => Promise<boolean>,
 ): Promise<Purged['result']> {
   const { ledger } = barrier;

@@ -1,5 +1,5 @@
 /**
- * WAL retention. Pure. Records that a live secondary still needs are retained up to a bound, so a dead one can never fill the
+ * WAL retention. Pure. WAL entries that a live secondary still needs are retained up to a bound, so a dead one can never fill the
  * disk (R19). A minimum is always retained, so that a short outage needs no Merkle sync.
  */
 import {
@@ -8,7 +8,8 @@ import {
   SECONDARY_ABSENT_MS_MAX,
 } from '../../base/limits.ts';
 
-export type Follower = {
+/** A reader of the WAL, such as a secondary or a backup, as retention sees it. */
+export type WalFollower = {
   /** First index that it still needs; undefined when it has not connected since the start. */
   readonly needs: number | undefined;
   /** Time since its last frame, or since the start when it has not connected. */
@@ -16,8 +17,8 @@ export type Follower = {
 };
 
 /**
- * What a secondary needs: during a sync the records since the sync started, afterwards those it has not acknowledged.
- * `seen` is its latest session, undefined when there was none since `started`. Times are monotonic ms.
+ * What a secondary needs: during a sync the WAL entries since the sync started, afterwards those it has not acknowledged. `seen`
+ * is its latest session, undefined when there was none since `started`. Times are monotonic ms.
  */
 export function followerOf(
   seen:
@@ -30,7 +31,7 @@ export function followerOf(
     | undefined,
   started: number,
   now: number,
-): Follower {
+): WalFollower {
   if (seen === undefined) return { needs: undefined, silentMs: now - started };
   const needs = seen.applied === undefined ? seen.pinned : seen.applied + 1;
   return { needs, silentMs: seen.connected ? 0 : now - seen.lastHeardMonotonic };
@@ -39,12 +40,12 @@ export function followerOf(
 export type LogSize = {
   readonly oldest: number;
   readonly head: number;
-  /** Bytes of a record on average; 0 when unknown. */
+  /** The average size of a WAL entry in bytes; 0 when unknown. */
   readonly recordBytes: number;
 };
 
-/** The index before which records may be truncated, never below `log.oldest`. */
-export function retainFrom(log: LogSize, followers: readonly Follower[], bytesMax: number): number {
+/** The index before which WAL entries may be truncated, never below `log.oldest`. */
+export function retainFrom(log: LogSize, followers: readonly WalFollower[], bytesMax: number): number {
   const byBytes = log.recordBytes > 0 ? Math.floor(bytesMax / log.recordBytes) : LOG_RETAINED_RECORDS_MAX;
   const recordsMax = Math.max(1, Math.min(LOG_RETAINED_RECORDS_MAX, byBytes));
   const recordsMin = Math.min(LOG_RETAINED_RECORDS_MIN, recordsMax);

@@ -43,7 +43,7 @@ export async function serveSyncRequest(ledger: Reading, request: SyncRequest, se
   }
 }
 
-/** The requests that compare tries and fetch what differs. */
+/** Serves the requests that compare tries and fetch what differs. */
 export async function serveTrieRequest(
   source: TrieSource,
   request: TrieRequest,
@@ -83,7 +83,7 @@ export async function serveScanRequest(
   }
 }
 
-/** Of the entries with these key hashes, bytes. */
+/** The size in bytes of the entries with these key hashes. */
 export async function sizeOf(
   source: Pick<TrieSource, 'fetch'>,
   keyClass: SyncClass,

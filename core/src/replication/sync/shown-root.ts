@@ -1,4 +1,4 @@
-/** Vault's Merkle roots are SHA-1, 20 bytes; ours are SHA-256, so that many of its first bytes are shown. */
+/** How many leading bytes of a Merkle root are shown. Ours are SHA-256, and Vault's are SHA-1, with 20 bytes. */
 export const ROOT_BYTES = 20;
 
 /** The 40 hex digits that status shows of a Merkle root. */

@@ -1,17 +1,17 @@
-/** Applies the retention rule to the log of this cluster, whatever its role. */
+/** Applies the retention rule to the WAL of this cluster, whatever its role. */
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
 import { LOG_RETAINED_RECORDS_MAX, SHIP_BYTES_MAX } from '../../base/limits.ts';
 import type { Committing, Reading } from '../../storage/ledger/ledger.ts';
-import { type Follower, retainFrom } from './retention.ts';
+import { retainFrom, type WalFollower } from './retention.ts';
 
-/** Records at the end of the log from which the average record size is estimated. */
+/** The number of WAL entries at the end from which the average entry size is estimated. */
 const SAMPLE_RECORDS = 100;
 
 export async function trimLog(
   env: Env,
   ledger: Reading & Committing,
-  followers: readonly Follower[],
+  followers: readonly WalFollower[],
   bytesMax: number,
 ): Promise<void> {
   if (ledger.repairing()) return;

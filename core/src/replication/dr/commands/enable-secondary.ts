@@ -10,7 +10,7 @@ import { hasAutoSeal, isStrict } from '../../skeleton/own-seal.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import { isRotationLost, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { WARNING } from '../../skeleton/texts.ts';
-import { relate } from '../../sync/lineage.ts';
+import { compareHistories } from '../../sync/lineage.ts';
 import type { DrContext } from '../context.ts';
 import type { Dr } from '../dr.ts';
 import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
@@ -87,7 +87,8 @@ async function fetchChecked(dr: DrContext, { token, setId, link }: Activated) {
   const identity = dr.self.identity(setId);
   const fetched = await fetchPackage(env, network, identity, link, ledger, dr.state.signal());
   // A cluster of another lineage always gives up its key shares here, and the response says so.
-  if (relate({ epochs: ledger.epochs(), head: ledger.head() }, fetched.history).shared === 0) return fetched;
+  if (compareHistories({ epochs: ledger.epochs(), head: ledger.head() }, fetched.history).shared === 0)
+    return fetched;
   try {
     const hello = {
       ...helloOf(env, identity, link.secondaryId, 'bootstrap', ledger),

@@ -5,7 +5,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
 import { eachMountInCluster } from '../../../model/mounts/walk.ts';
-import { type History, relate } from '../../sync/lineage.ts';
+import { compareHistories, type History } from '../../sync/lineage.ts';
 import type { DrContext } from '../context.ts';
 import { TEXT } from '../texts.ts';
 
@@ -23,7 +23,7 @@ export async function replacedDataWarning(dr: DrContext, theirs: History): Promi
   // During a partial sync, the writes that only this cluster had are in a stranded set already.
   if (ledger.repairing()) return undefined;
   const head = ledger.head();
-  const relation = relate({ epochs: ledger.epochs(), head }, theirs);
+  const relation = compareHistories({ epochs: ledger.epochs(), head }, theirs);
   const written = rfc3339(head.time);
   if (relation.shared > 0) {
     return head.index > relation.limit

@@ -38,7 +38,7 @@ import { putOwn } from '../../skeleton/rows.ts';
 import { isEmpty } from '../../skeleton/stranded/save.ts';
 import { dropStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
-import { relate } from '../../sync/lineage.ts';
+import { compareHistories } from '../../sync/lineage.ts';
 import { rotatedKeyIdOf, unwrapArchived } from '../archived-seal.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
@@ -284,7 +284,7 @@ async function restoreInPlace(
   const row = dr.state.row();
   const setId = row.mode === 'primary' ? row.setId : '';
   const mine = { epochs: ledger.epochs(), head: ledger.head() };
-  const { onlyTheirs } = relate(mine, { epochs: staged.ledger.epochs(), head });
+  const { onlyTheirs } = compareHistories(mine, { epochs: staged.ledger.epochs(), head });
   if (onlyTheirs !== undefined && row.mode === 'primary') {
     throw badRequest(
       'the snapshot is of a time when another cluster of this replication set had been promoted: restored here it would make a second primary. Restore it there, or disable replication on this cluster first',

@@ -37,7 +37,7 @@ export function announcementOf(deps: AnnounceDeps): Announcement {
   return {
     link,
     isDue: () => !isOutranked,
-    async tell(address, signal) {
+    async announceTo(address, signal) {
       try {
         const dialled = await withAnyCredentials(
           link,

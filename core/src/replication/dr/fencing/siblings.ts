@@ -16,7 +16,7 @@ import type { Identity } from '../../link/identity.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
 import { clientMaterialOf } from '../../link/primary-link.ts';
 import { rotationOf } from '../../link/rotation.ts';
-import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
+import { compareHistories, currentEpoch, type History } from '../../sync/lineage.ts';
 import { ALPN_DR, type Channel, channelOver } from '../protocol/frames.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello, RpcFrame, Welcome } from '../protocol/handshake.ts';
@@ -100,7 +100,7 @@ export async function answerSibling(
 
 /** Returns the epoch of a promoted sibling, or undefined if `mine` already knows of it. */
 export function promotionOf(mine: History, sibling: Welcome): Epoch | undefined {
-  const { shared, onlyTheirs } = relate(mine, sibling);
+  const { shared, onlyTheirs } = compareHistories(mine, sibling);
   const last = currentEpoch(sibling);
   return shared > 0 && onlyTheirs !== undefined && last?.clusterId === sibling.clusterId ? last : undefined;
 }

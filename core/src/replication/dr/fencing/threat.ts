@@ -1,6 +1,6 @@
 /** Decides from two histories whether a primary must fence itself. Pure. */
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
-import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
+import { compareHistories, currentEpoch, type History } from '../../sync/lineage.ts';
 
 /** Whether a history has reached `epoch`, or a later one. */
 export function hasReachedEpoch(epochs: readonly Epoch[], { id, counter }: Epoch): boolean {
@@ -31,7 +31,7 @@ export function threatOf(
   peer: History & { readonly clusterId: string; readonly announces: boolean },
   mineAtPeersHead?: string,
 ): Threat | undefined {
-  const relation = relate(mine, peer);
+  const relation = compareHistories(mine, peer);
   // Unrelated data says nothing about this lineage. Joining it is refused elsewhere.
   if (relation.shared === 0) return undefined;
   const last = currentEpoch(peer);

@@ -94,7 +94,7 @@ export async function checkSharesAt(
 /** Like `checkSharesAt`, for a secondary whose own primary has lost WAL entries, before it repairs its data. */
 export function checkSharesOver(dr: DrContext, link: Link, syncClient: SyncClient): Promise<void> {
   return check(dr, link, undefined, async (keys) => {
-    return (await syncClient.ask({ kind: 'fetch-request', class: 'shared', keys })).entries;
+    return (await syncClient.request({ kind: 'fetch-request', class: 'shared', keys })).entries;
   });
 }
 

@@ -7,7 +7,7 @@ import { pinOf } from '../../link/enroll/credentials.ts';
 import { holdsPin } from '../../link/enroll/registry.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { rotationOf } from '../../link/rotation.ts';
-import type { Caller } from '../../skeleton/cluster-port.ts';
+import type { IncomingPeer } from '../../skeleton/cluster-port.ts';
 import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { rowOfCopy } from '../fencing/copy.ts';
@@ -20,7 +20,7 @@ import { type AdmissionFacts, decideAdmission } from './admission.ts';
 import type { PrimaryDeps } from './deps.ts';
 import { type Admitted, claimActivation, secondaryByPin } from './enrolment.ts';
 
-export type Incoming = Caller<Frame> & { readonly isConnectedElsewhere: (hello: Hello) => boolean };
+export type Incoming = IncomingPeer<Frame> & { readonly isConnectedElsewhere: (hello: Hello) => boolean };
 
 export class Handshake {
   readonly #deps: PrimaryDeps;

@@ -15,7 +15,7 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import { isStrict } from '../../skeleton/own-seal.ts';
 import { StartupCheck } from '../../skeleton/startup-check.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
-import type { Follower } from '../../sync/retention.ts';
+import type { WalFollower } from '../../sync/retention.ts';
 import { openEpochOfCopy } from '../fencing/copy.ts';
 import { ClusterFencer } from '../fencing/fencer.ts';
 import { FormerPeers } from '../fencing/former-peers.ts';
@@ -134,7 +134,7 @@ export class DrPrimaryRole {
     return this.#server.sessions.views();
   }
 
-  async followers(): Promise<readonly Follower[]> {
+  async followers(): Promise<readonly WalFollower[]> {
     return this.#server.sessions.followers(await this.#parts.deps.barrier.read(listSecondaries));
   }
 

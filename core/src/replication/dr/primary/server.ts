@@ -4,9 +4,9 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { serverMaterial } from '../../link/enroll/certificates.ts';
-import { type Caller, ClusterPort, sendLast } from '../../skeleton/cluster-port.ts';
+import { ClusterPort, type IncomingPeer, sendLast } from '../../skeleton/cluster-port.ts';
 import { CredentialIssuer } from '../../skeleton/renewal/issuer.ts';
-import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
+import { serveRootKeyRequest } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
 import { FileServer } from '../../sync/file-server.ts';
@@ -112,7 +112,7 @@ export class DrServer {
     return secondaries.some(({ usedBy }) => usedBy !== undefined);
   }
 
-  async #serve(caller: Caller<Frame>, signal: Signal): Promise<void> {
+  async #serve(caller: IncomingPeer<Frame>, signal: Signal): Promise<void> {
     const { env, barrier } = this.#deps;
     const { channel, first, pin } = caller;
     if (first?.kind === 'renewal') return sendLast(channel, await this.#issuer.answer(first, pin, signal));
@@ -149,7 +149,9 @@ export class DrServer {
       successor,
       encryptedRootKey: (publicKey) => encryptedRootKey(this.#deps, admitted, publicKey),
       answerRootKey: (request) =>
-        answerRootKey(env.crypto, barrier, request, (key) => mayFollowRootKey(this.#deps, admitted, key)),
+        serveRootKeyRequest(env.crypto, barrier, request, (key) =>
+          mayFollowRootKey(this.#deps, admitted, key),
+        ),
     });
   }
 

@@ -19,16 +19,16 @@ import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
-import type { RootKeyAnswer, RootKeyRequest } from '../../skeleton/root-key/frames.ts';
+import type { RootKeyRequest, RootKeyResponse } from '../../skeleton/root-key/frames.ts';
 import type { Session } from '../../skeleton/session.ts';
 import type { Sender } from '../../skeleton/session-table.ts';
-import { type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
+import { type Feed, locateInWal, Shipper } from '../../skeleton/shipper.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
 import type { CheckpointRequest } from '../../sync/file-frames.ts';
 import type { FileConnection } from '../../sync/file-server.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
-import { healFrom, intactEntriesOf, reportHealed } from '../../sync/intact-copies.ts';
+import { intactEntriesOf, repairFromPeer, reportRepaired } from '../../sync/intact-copies.ts';
 import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
 import {
@@ -84,7 +84,7 @@ export type WalSenderDeps = {
   readonly successor: () => ReportedSuccessor | undefined;
   /** Undefined when `publicKey` is not the secondary's package key. */
   readonly encryptedRootKey: (publicKey: Bytes) => Promise<Bytes | undefined>;
-  readonly answerRootKey: (request: RootKeyRequest) => Promise<RootKeyAnswer>;
+  readonly answerRootKey: (request: RootKeyRequest) => Promise<RootKeyResponse>;
 };
 
 type Stage =
@@ -158,7 +158,7 @@ export class WalSender implements Sender<SessionView> {
   run(): Promise<void> {
     // A release up to 0.4.0 does not resume its copy.
     const release = () =>
-      this.#files.hasAsked() && !this.hello.interleaves ? this.#files.release() : undefined;
+      this.#files.hasRequested() && !this.hello.interleaves ? this.#files.release() : undefined;
     return this.#shipper
       .metering(() => this.session.run((frame) => this.#take(frame), this.#deps.connected))
       .finally(release);
@@ -178,7 +178,7 @@ export class WalSender implements Sender<SessionView> {
       () => this.session.close(),
       () => undefined,
     );
-    return healFrom(ledger, this.#entries).finally(() => deadline.end());
+    return repairFromPeer(ledger, this.#entries).finally(() => deadline.end());
   }
 
   /** Waits, bounded, until the secondary has acknowledged `head`. Returns whether it has. */
@@ -353,7 +353,7 @@ export class WalSender implements Sender<SessionView> {
     const { env, ledger } = this.#deps;
     this.session.spawn(() => this.#files.release());
     const head = ledger.head();
-    const result = await locate(ledger, request);
+    const result = await locateInWal(ledger, request);
     const { isDamaged, isIndexLost } = ledger.integrity;
     if (result === 'following' ? isIndexLost : isDamaged) return this.#refuseWhileDamaged();
     env.metrics.increment(
@@ -391,7 +391,7 @@ export class WalSender implements Sender<SessionView> {
     this.#isRefusing = true;
     const { env, ledger } = this.#deps;
     this.session.spawn(async () => {
-      reportHealed(env, await this.repair(), `the DR secondary ${this.#peer.id}`);
+      reportRepaired(env, await this.repair(), `the DR secondary ${this.#peer.id}`);
       if (ledger.integrity.isDamaged)
         await this.#send({ kind: 'refuse', code: 'busy', text: TEXT.primaryDamaged });
       this.session.close();

@@ -11,7 +11,7 @@ import type { KeyEntries } from '../../../storage/ledger/ledger.ts';
 import { KEY_ENTRIES } from '../../skeleton/root-key/entries.ts';
 import { putOwn } from '../../skeleton/rows.ts';
 import type { Quarantine } from '../../skeleton/stranded/quarantine.ts';
-import { keepReplaced, logStranded } from '../../skeleton/stranded/save.ts';
+import { logStranded, saveReplaced } from '../../skeleton/stranded/save.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { Disks } from '../../sync/disk-space.ts';
@@ -129,7 +129,7 @@ async function sync(
       keyEntries: { keys: KEY_ENTRIES, adopt: adoptKeys },
       replaced: (entries) =>
         stranded?.complete === false
-          ? keepReplaced(barrier, stranded.id, entries)
+          ? saveReplaced(barrier, stranded.id, entries)
           : quarantine.keep(entries, index, differed),
     },
     signal,

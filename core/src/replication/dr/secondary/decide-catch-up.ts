@@ -1,6 +1,6 @@
 /** Decides how a secondary catches up with the primary that it has just connected to. Pure. */
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
-import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
+import { compareHistories, currentEpoch, type History } from '../../sync/lineage.ts';
 
 export type CatchUp =
   /** Request the WAL entries after our head. The primary checks that it retains them and that our head matches. */
@@ -26,7 +26,7 @@ export function decideCatchUp(situation: {
   const { mine, theirs } = situation;
   // What the interrupted sync could overwrite was saved before it started.
   if (situation.repairing || mine.epochs.length === 0) return { way: 'compare' };
-  const relation = relate(mine, theirs);
+  const relation = compareHistories(mine, theirs);
   if (relation.shared === 0) return { way: 'stranger' };
   const last = currentEpoch(mine);
   const ahead = relation.onlyMine !== undefined && relation.onlyTheirs === undefined;

@@ -7,7 +7,7 @@ import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import { Divergence } from '../../../storage/ledger/ledger.ts';
 import { retiredLinks } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
-import type { Next } from '../../skeleton/reconnect.ts';
+import type { RetryDecision } from '../../skeleton/reconnect.ts';
 import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
 import { REMEASURE_MS, SyncTooLarge } from '../../sync/disk-space.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
@@ -99,7 +99,7 @@ export class DrFollower extends Follower<WalReceiver> {
     return new WalReceiver(this.#context, dialled, helloMonotonic, signal);
   }
 
-  protected override disconnected(error: unknown): Next {
+  protected override disconnected(error: unknown): RetryDecision {
     if (error instanceof NotConverging) return this.#halt(error);
     if (error instanceof Divergence) return this.#diverged(error);
     const { tracker, succeeded, redial } = this.#context;
@@ -130,7 +130,7 @@ export class DrFollower extends Follower<WalReceiver> {
     inbox?.throwDivergence();
   }
 
-  #diverged(error: Divergence): Next {
+  #diverged(error: Divergence): RetryDecision {
     const { env, log, tracker, divergences } = this.#context;
     divergences.add(env.clock.monotonic());
     if (divergences.tooMany) return this.#halt(error);
@@ -141,7 +141,7 @@ export class DrFollower extends Follower<WalReceiver> {
     return 'back-off';
   }
 
-  #halt(error: unknown): Next {
+  #halt(error: unknown): RetryDecision {
     this.#context.log.write('error', 'replication from the primary has stopped', { error: messageOf(error) });
     this.#context.tracker.halted(error);
     return 'stop';

@@ -9,7 +9,7 @@ import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
 import { isLaneFrame } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import type { AskPrimary } from '../../skeleton/root-key/exchange.ts';
+import type { SendRootKeyRequest } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
@@ -109,7 +109,7 @@ export class PrimaryConnection {
     return this.#request({ kind: 'follow', index, hash }, 'follow-answer');
   }
 
-  readonly askRootKey: AskPrimary = (request) => this.#session.request(request, 'root-key-answer');
+  readonly askRootKey: SendRootKeyRequest = (request) => this.#session.request(request, 'root-key-answer');
 
   /** Throws what ended the session, such as a Divergence. */
   #request<K extends FrameKind>(request: Frame, kind: K): Promise<FrameOf<K>> {

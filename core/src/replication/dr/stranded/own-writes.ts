@@ -10,16 +10,16 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Head, Reading } from '../../../storage/ledger/ledger.ts';
 import {
   isEmpty,
-  type Kept,
-  keepReplaced,
   type LostWrites,
+  type SavedStrandedSet,
   saveLostWrites,
+  saveReplaced,
 } from '../../skeleton/stranded/save.ts';
 import { dropStranded, findStranded } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
-import { relate } from '../../sync/lineage.ts';
+import { compareHistories } from '../../sync/lineage.ts';
 
 /** Saves the WAL entries after `fork`. When the fork is unknown it saves those after `assumed`, or else all that are retained. */
 export function saveStrandedEntries(
@@ -31,7 +31,7 @@ export function saveStrandedEntries(
     readonly now: number;
     readonly cause?: 'restore';
   },
-): Promise<Kept> {
+): Promise<SavedStrandedSet> {
   const { ledger } = barrier;
   const { fork, assumed, now: kept, ...origin } = facts;
   const { epoch, index, hash } = ledger.head();
@@ -85,11 +85,11 @@ export async function saveOwnWrites(options: {
   readonly primary: SyncClient;
   readonly setId: string;
   readonly now: number;
-}): Promise<Kept | undefined> {
+}): Promise<SavedStrandedSet | undefined> {
   const { barrier, staged, primary, setId, now } = options;
   const { ledger } = barrier;
   const head = ledger.head();
-  const relation = relate(
+  const relation = compareHistories(
     { epochs: ledger.epochs(), head },
     { epochs: staged.epochs(), head: staged.head() },
   );
@@ -117,7 +117,7 @@ export async function saveDifferences(barrier: BarrierControl, staged: Reading, 
       for (let at = 0; at < keys.length; at += FETCH_KEYS_MAX) {
         // A damaged entry is of no use, and must not prevent the restore that replaces it.
         const intact = await ledger.fetch(keyClass, keys.slice(at, at + FETCH_KEYS_MAX), () => undefined);
-        await keepReplaced(barrier, id, intact);
+        await saveReplaced(barrier, id, intact);
       }
     }
   }

@@ -24,7 +24,7 @@ export type LaneFrame = Of<(typeof LANE_FRAMES)[number]>;
 
 /** What a link carries, in bytes per second. */
 export type Throughput = {
-  /** While data last waited for the link, or the present rate if that is higher. Undefined until data has waited. */
+  /** The rate while data last waited for the link, or the current rate if that is higher. Undefined until data has waited. */
   readonly capacity: number | undefined;
   /** Data has been waiting for it for `METER_MS`. */
   readonly isSaturated: boolean;

@@ -75,7 +75,7 @@ export function defaulted<T>(field: Field<T>, fallback: NoInfer<T>): Field<T> {
   return { write: field.write, read: (from) => (from.more ? field.read(from) : fallback) };
 }
 
-/** The same for a field that is then absent. An absent one is sent as `none`. */
+/** Like `defaulted`, but the field then reads as undefined. An undefined value is sent as `none`. */
 export function appended<T>(
   field: Field<T>,
   none: NoInfer<T>,

@@ -6,9 +6,9 @@ import { entriesOf } from '../../../storage/ledger/wal/record.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { keyringOf } from '../../dr/stranded/own-writes.ts';
 import type { Performance } from '../../performance/performance.ts';
-import { keepReplaced, setOfEntries } from '../../skeleton/stranded/save.ts';
+import { saveReplaced, setOfEntries } from '../../skeleton/stranded/save.ts';
 import { putStrandedSet, type StrandedSet } from '../../skeleton/stranded/set.ts';
-import { healFrom, reportHealed } from '../../sync/intact-copies.ts';
+import { repairFromPeer, reportRepaired } from '../../sync/intact-copies.ts';
 import { walBetween } from '../../sync/wal-range.ts';
 import type { OperationsDeps } from '../deps.ts';
 
@@ -54,7 +54,7 @@ export class DamageRepairer {
       if (integrity.count === 0 || integrity.isIndexLost || signal.aborted) break;
       try {
         const healed = (await heal()) ?? 0;
-        reportHealed(deps.env, healed, source);
+        reportRepaired(deps.env, healed, source);
         total += healed;
       } catch (error) {
         log.write('warn', 'could not fetch intact copies of damaged entries', {
@@ -77,8 +77,8 @@ export class DamageRepairer {
       ...state
         .sessions()
         .map(({ id }): RepairSource => [`the DR secondary ${id}`, () => roles.primary()?.healFrom(id)]),
-      ['the DR primary', () => primary && healFrom(ledger, primary)],
-      ['the performance primary', () => shared && healFrom(ledger, shared, ['shared'])],
+      ['the DR primary', () => primary && repairFromPeer(ledger, primary)],
+      ['the performance primary', () => shared && repairFromPeer(ledger, shared, ['shared'])],
     ];
   }
 
@@ -111,7 +111,7 @@ export class DamageRepairer {
       await stranded.recount();
       log.write('warn', 'entries that the Merkle tree lacks were moved to a stranded set', { set: set.id });
     }
-    await keepReplaced(barrier, set.id, readable);
+    await saveReplaced(barrier, set.id, readable);
     return set;
   }
 

@@ -36,7 +36,7 @@ export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, a
   announce(deps.env, scope, {
     link,
     isDue: () => !isFollowing?.(),
-    async tell(address, signal) {
+    async announceTo(address, signal) {
       const { channel, welcome } = await withAnyCredentials(link, (one) =>
         dial(deps.env, deps.network, one, protocol, signal, [address]),
       );

@@ -7,7 +7,7 @@ import { allFilters } from '../../../model/mounts/paths-filter.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import type { Progress } from '../rows.ts';
+import type { SecondaryProgress } from '../rows.ts';
 
 export const GAP_KEY = 'shared/core/performance/gap';
 
@@ -84,7 +84,7 @@ export function timelineOf({ barrier, raft }: Pick<PerformanceDeps, 'barrier' | 
 /** Whether this secondary may lack a filter that it has confirmed, or that was written while it was revoked. */
 export function mayLackFilter(
   deps: Pick<PerformanceDeps, 'barrier' | 'raft'>,
-  { timeline }: Progress,
+  { timeline }: SecondaryProgress,
 ): boolean {
   return timeline !== undefined && timeline !== timelineOf(deps);
 }

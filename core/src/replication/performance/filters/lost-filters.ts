@@ -26,7 +26,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Follow, Hello } from '../protocol/frames.ts';
 import { loadAppliedFilter, loadEpochs } from '../rows.ts';
-import { contains, historyOf } from '../stranded/history.ts';
+import { historyContains, historyOf } from '../stranded/history.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
@@ -51,7 +51,7 @@ export async function keepReportedFilters(deps: Deps, hello: Hello, follow: Foll
   const { ledger } = barrier;
   const { applied, filters, position } = follow;
   const history = historyOf(await barrier.read(loadEpochs), ledger.epochs(), ledger.head().index);
-  const isAhead = position !== undefined && !contains(history, { epoch: hello.epoch, position });
+  const isAhead = position !== undefined && !historyContains(history, { epoch: hello.epoch, position });
   for (const filter of applied ? [applied, ...filters] : filters) {
     // Version 0.2.0 records no revisions, so its filters may just be outdated.
     if (filter.revision === undefined && !isAhead) continue;

@@ -12,8 +12,8 @@ import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model/mounts/mount-set.ts';
 import { holdsPackageKey } from '../../link/enroll/registry.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
-import type { RootKeyAnswer, RootKeyRequest } from '../../skeleton/root-key/frames.ts';
+import { serveRootKeyRequest } from '../../skeleton/root-key/exchange.ts';
+import type { RootKeyRequest, RootKeyResponse } from '../../skeleton/root-key/frames.ts';
 import { reportLostRotation } from '../../skeleton/root-key/lost-rotation.ts';
 import type { Session } from '../../skeleton/session.ts';
 import type { Sender } from '../../skeleton/session-table.ts';
@@ -258,8 +258,8 @@ export function rootKeyFor(
   { env, barrier }: PerformanceDeps,
   { secondaryId }: Hello,
   request: RootKeyRequest,
-): Promise<RootKeyAnswer> {
-  return answerRootKey(env.crypto, barrier, request, async (packageKey) => {
+): Promise<RootKeyResponse> {
+  return serveRootKeyRequest(env.crypto, barrier, request, async (packageKey) => {
     const enrolled = await barrier.read((tx) => SECONDARIES.find(tx, secondaryId));
     return enrolled !== undefined && holdsPackageKey(enrolled, toBase64(packageKey));
   });

@@ -31,7 +31,7 @@ import { MalformedFrame } from '../../link/frames/wire.ts';
 import { tooOldText } from '../../link/program.ts';
 import { KEY_ENTRIES, rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
 import type { Session } from '../../skeleton/session.ts';
-import { type Batch, type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
+import { type Batch, type Feed, locateInWal, Shipper } from '../../skeleton/shipper.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import type { ScanRequest, TrieRequest, TrieResponse } from '../../sync/frames.ts';
 import { serveScanRequest, serveTrieRequest } from '../../sync/server.ts';
@@ -77,7 +77,7 @@ export class FilteredFeed implements Feed<Frame> {
   /** Starts the shipper at `position`, or with a restart when the WAL does not continue it. Must end before any other call. */
   async begin({ position, rootKeyIds }: Follow): Promise<void> {
     const ledger = this.#ledger;
-    if (position !== undefined && (await locate(ledger, position)) === 'following') {
+    if (position !== undefined && (await locateInWal(ledger, position)) === 'following') {
       await this.#currentOffer();
       return this.shipper.startAfter(position.index);
     }

@@ -14,7 +14,7 @@ import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
-import type { Follower } from '../../sync/retention.ts';
+import type { WalFollower } from '../../sync/retention.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { FencingState, SharedDataFencer } from '../fencing/fencer.ts';
 import { keepReportedFilters } from '../filters/lost-filters.ts';
@@ -84,7 +84,7 @@ export class PerformanceServer {
   }
 
   /** The secondaries' positions, for WAL retention. */
-  async followers(): Promise<readonly Follower[]> {
+  async followers(): Promise<readonly WalFollower[]> {
     return this.sessions.followers(await this.#activated());
   }
 

@@ -43,7 +43,7 @@ import { MEMBERS } from '../members.ts';
 import { HISTORY_EPOCHS_MAX, type History } from '../stranded/history.ts';
 
 export const PROTOCOL_VERSION = 1;
-/** Of the nodes of a primary and of its DR secondaries. */
+/** The limit on the addresses of a primary's nodes and DR secondaries. */
 export const ADDRESSES_MAX = 64;
 const LISTED_MOUNTS_MAX = 250_000;
 
@@ -97,7 +97,7 @@ const WRITES = list<StoredWrite>(RECORD_OPS_MAX, {
   read: (from) => ({ key: key.read(from), value: VALUE.read(from) }),
 });
 
-/** What each side says of itself. */
+/** The fields with which each side describes itself. */
 const GREETING = {
   version: number,
   setId: text,
@@ -117,14 +117,14 @@ const HELLO = frame(1, 'hello', {
   secondaryId: text,
   packageKey: bytes,
   wantsRootKey: flag,
-  /** Those that its version supports. */
+  /** The features that its version supports. */
   features: NAMES,
   /** The epoch of its own WAL, and its process. A cluster and its DR secondaries have the same credentials. */
   walEpoch: struct(EPOCH_ID),
   instanceId: text,
-  /** Of `epoch`, as in a `EpochClaim`. */
+  /** The proof of `epoch`, as in an `EpochClaim`. */
   proof: bytes,
-  /** As in its link. */
+  /** The `isRevoked` flag of its link. */
   isRevoked: defaulted(flag, false),
   /** It offers the bulk lane. */
   interleaves: appended(flag, false),
@@ -135,7 +135,7 @@ const WELCOME = frame(2, 'welcome', {
   ...GREETING,
   head: POSITION,
   addresses: ADDRESSES,
-  /** A sealed box; empty unless it was asked for. */
+  /** The root key in a sealed box; empty unless it was requested. */
   rootKey: bytes,
   /** The recovery keys cannot open the data. */
   strict: flag,
@@ -162,8 +162,8 @@ const ANNOUNCE = frame(64, 'announce', { secondaryId: text, claim: CLAIM });
 export type Announce = Of<typeof ANNOUNCE>;
 
 /**
- * The newest epoch that the sender knows. It answers an announcement, and is a former primary's last frame to a secondary.
- * `stoppedAt`: the sender's WAL has no shared write after this.
+ * The newest epoch that the sender knows. It is the response to an announcement, and is a former primary's last frame to a
+ * secondary. `stoppedAt`: the sender's WAL has no shared write after this.
  */
 const EPOCH_REPORT = frame(65, 'epoch-report', {
   claim: CLAIM,
@@ -176,12 +176,12 @@ export type EpochReport = Of<typeof EPOCH_REPORT>;
 const FOLLOW = frame(4, 'follow', {
   keyring: bytes,
   position: optional(POSITION),
-  /** The paths filter that it was last told, and those in its shared data. */
+  /** The paths filter that it last received, and those in its shared data. */
   applied: defaulted(optional(FILTER), undefined),
   filters: defaulted(list(FILTERS_MAX, FILTER), []),
-  /** As in `gap.ts`. */
+  /** See `mayLackFilter` in `gap.ts`. */
   mayLackFilter: defaulted(flag, false),
-  /** The set epoch that it last followed, while its hello may name one that it only heard of. '' if it does not say. */
+  /** The set epoch that it last followed, whereas its hello may name one that it has only learned of. '' if it is not sent. */
   epochId: defaulted(text, ''),
   /** Absent during a copy by rows. */
   rootKeyIds: ROOT_KEY_IDS,
@@ -208,7 +208,7 @@ export type Mark = Pick<Changes, keyof typeof MARK>;
 const CHANGES = frame(7, 'changes', { ...MARK, writes: WRITES });
 export type Changes = Of<typeof CHANGES>;
 
-/** The same for one WAL entry that changes the root key. After a restart under another root key, it has all key entries. */
+/** Like `changes`, for one WAL entry that changes the root key. After a restart under another root key, it has all key entries. */
 const ROTATION = frame(83, 'rotation', { ...MARK, writes: WRITES });
 export type Rotation = Of<typeof ROTATION>;
 
@@ -226,7 +226,7 @@ const PING = frame(10, 'ping', {
   roundTripMs: number,
   clockSkewMs: signed,
   lagMs: optional(number),
-  /** At the last check, if it matched. */
+  /** The Merkle root at the last check, if it matched. */
   root: optional(hash),
   /** Batch tokens that it has encrypted under the set keyring since its last ping. */
   encryptions: number,
@@ -235,7 +235,7 @@ const PING = frame(10, 'ping', {
   stagedIndex: defaulted(number, 0),
   /** Features that one of its standby nodes or DR secondaries does not support. */
   readersLack: appended(NAMES, [], (names) => names.length === 0),
-  /** As in `departures/released.ts`. */
+  /** The mounts that it has released (`departures/released.ts`). */
   released: appended(UUIDS, [], (uuids) => uuids.length === 0),
 });
 export type Ping = Of<typeof PING>;
@@ -245,7 +245,7 @@ const PONG = frame(11, 'pong', {
   time: number,
   lastShared: number,
   addresses: ADDRESSES,
-  /** Those of them that belong to its DR secondaries. */
+  /** The addresses among them that belong to its DR secondaries. */
   successors: ADDRESSES,
   verified: appended(VERIFIED, undefined),
   /** It sends no data until an operator has decided on the paths filter. */
@@ -282,7 +282,7 @@ const FRAMES = [
 export type Frame = Of<(typeof FRAMES)[number]>;
 export type Channel = FrameChannel<Frame>;
 
-/** Those that can be large, and those whose place among them matters. */
+/** The frame kinds that can be large, and those that must keep their order relative to them. */
 export const BULK_KINDS: ReadonlySet<Frame['kind']> = new Set<Frame['kind']>([
   ...(['restart', 'mounts', 'changes', 'rotation', 'check', 'epoch-report', 'refuse'] as const),
   ...(['fetch-request', 'size-request', 'nodes-answer', 'entries-answer', 'stranded-answer'] as const),

@@ -1,4 +1,4 @@
-/** What this cluster says of itself in a hello or a welcome. */
+/** Builds this cluster's description for a hello or a welcome. */
 import type { PerformanceDeps } from '../deps.ts';
 import type { SetEpoch } from '../rows.ts';
 import { type Greeting, PROTOCOL_VERSION } from './frames.ts';

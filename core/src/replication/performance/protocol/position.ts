@@ -1,24 +1,24 @@
-/** How far a cluster's shared data has got, in terms that every cluster of its set can compare. */
+/** The position of a cluster's shared data, in terms that every cluster of its replication set can compare. */
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { RunningRole } from '../role-machine.ts';
 import { currentEpoch, loadProgress } from '../rows.ts';
 
-/** It does nothing on the primary. Its reply names the last shared write, as that of every call does. */
+/** The name of a call that does nothing on the primary. Its reply names the last shared write, as every call's does. */
 export const POSITION_CALL = 'position';
 
-/** A place in the WAL of the performance primary of `setEpoch`. `walEpoch` counts that primary's DR failovers. */
+/** A position in the WAL of the performance primary of `setEpoch`. `walEpoch` counts that primary's DR failovers. */
 export type SetPosition = { readonly setEpoch: number; readonly walEpoch: number; readonly index: number };
 
-/** No shared write lies between `lastShared` and `index`. */
-export type Reached = SetPosition & { readonly lastShared: number };
+/** The position that a cluster has reached. No shared write lies between `lastShared` and `index`. */
+export type ReachedPosition = SetPosition & { readonly lastShared: number };
 
-/** `role` is undefined on a standby node, which knows only what is stored. */
-export async function reachedBy(
+/** Returns this cluster's position. `role` is undefined on a standby node, which knows only what is stored. */
+export async function reachedPositionOf(
   tx: ReadTx,
   { ledger }: BarrierControl,
   role: RunningRole | undefined,
-): Promise<Reached> {
+): Promise<ReachedPosition> {
   const { position, epoch, lastShared } =
     role?.kind === 'secondary' ? role.applier.progress : await loadProgress(tx);
   if (position !== undefined && epoch !== undefined)

@@ -35,21 +35,21 @@ import type { Mark } from '../protocol/frames.ts';
 import {
   loadAppliedFilter,
   loadProgress,
-  type Progress,
+  type SecondaryProgress,
   type SetEpoch,
   storeAppliedFilter,
   storeProgress,
 } from '../rows.ts';
 import { bytesOf, type StagedBatch, StagedWrites } from './staged-writes.ts';
 
-/** Room is left for the rows of the commit itself. */
+/** Leaves capacity for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
 const BYTES_MAX = RECORD_BYTES_MAX - 3 * 1024 * 1024;
 /** A position that advances without writes is stored after this many WAL entries, so it stays in the primary's WAL. */
 const UNSTORED_ENTRIES_MAX = 1000;
 
 /** What a commit stores beside the writes. */
-type State = { progress: Progress; held: MountSet; filter: PathsFilter | undefined };
+type State = { progress: SecondaryProgress; held: MountSet; filter: PathsFilter | undefined };
 
 /** `rows` are those of the staged batch that `writes` come from. */
 type Change = Pick<StagedBatch, 'writes'> &
@@ -60,7 +60,7 @@ type CommitHooks = {
   verified?(): void;
 };
 
-export function mustBeOfSet(writes: readonly StoredWrite[]): void {
+export function mustBeSetEntries(writes: readonly StoredWrite[]): void {
   if (!writes.every(({ key }) => isSetKey(key))) throw new MalformedFrame('an entry is not of the set');
 }
 
@@ -76,7 +76,7 @@ export class Applier {
   readonly #barrier: BarrierControl;
   readonly #hooks: CommitHooks | undefined;
   #stored: State;
-  /** After the next commit. */
+  /** The state after the next commit. */
   #next: State;
   #writes: StoredWrite[] = [];
   #bytes = 0;
@@ -99,8 +99,8 @@ export class Applier {
     return new Applier(barrier, await barrier.read(loadState), hooks);
   }
 
-  /** What is durable, or needs no commit to be true. */
-  get progress(): Progress {
+  /** The progress that is durable, or that holds without a commit. */
+  get progress(): SecondaryProgress {
     return (this.#writes.length === 0 && !this.#isStaging ? this.#next : this.#stored).progress;
   }
 
@@ -124,7 +124,10 @@ export class Applier {
     return partial && applying !== undefined && applying === position?.hash;
   }
 
-  /** In the primary's order, with repeated keys. The ledger's listeners see those of the commit that they are told of. */
+  /**
+   * The uncommitted writes in the primary's order, with repeated keys. The ledger's listeners see those of the commit that they
+   * are notified of.
+   */
   get uncommitted(): readonly StoredWrite[] {
     return this.#writes;
   }
@@ -166,9 +169,9 @@ export class Applier {
     if (JSON.stringify(filter) !== JSON.stringify(this.#next.filter)) this.#next.filter = filter;
   }
 
-  /** Adds the writes of one frame. They join the waiting ones if one commit takes both. */
+  /** Adds the writes of one frame. They join the waiting ones if both fit in one commit. */
   async add(writes: readonly StoredWrite[]): Promise<void> {
-    mustBeOfSet(writes);
+    mustBeSetEntries(writes);
     if (writes.length === 0) return;
     const bytes = bytesOf(writes);
     if (!this.#hasRoom(writes.length, bytes)) await this.flush();
@@ -182,7 +185,7 @@ export class Applier {
     this.#update({ position, lastShared, epoch });
   }
 
-  /** The Merkle roots of the data itself match at the last mark. */
+  /** Call it when the Merkle roots of the data itself match at the last mark. */
   verified(timeline: string): void {
     this.#hooks?.verified?.();
     this.#isStaging = false;
@@ -195,7 +198,10 @@ export class Applier {
     return this.#keyEntries;
   }
 
-  /** The staged writes lead to the primary's data at the last mark. One commit writes the key entries, and names that position. */
+  /**
+   * Call it when the staged writes lead to the primary's data at the last mark. One commit writes the key entries, and records
+   * that position.
+   */
   async commitStaged(next: NextRootKey | undefined): Promise<void> {
     await this.flush();
     const writes = await this.stagedKeyEntries();
@@ -205,7 +211,7 @@ export class Applier {
     this.#isStaging = false;
   }
 
-  /** Does nothing unless `isApplying`. If a staged write is damaged, the data stays partial until another Merkle sync. */
+  /** Applies the remaining staged writes, if `isApplying`. If one is damaged, the data stays partial until another Merkle sync. */
   finishApplying(): Promise<void> {
     return this.#applying.run(async () => {
       if (!this.isApplying) return;
@@ -257,7 +263,7 @@ export class Applier {
   }
 
   /** Returns the progress to store, which still describes the data. */
-  async #stageWaiting(): Promise<Progress> {
+  async #stageWaiting(): Promise<SecondaryProgress> {
     const [writes, stored] = [this.#writes, this.#stored.progress];
     this.#writes = [];
     this.#bytes = 0;
@@ -269,7 +275,7 @@ export class Applier {
     return siblings === stored.siblings ? stored : { ...stored, siblings };
   }
 
-  #update(progress: Partial<Progress>): void {
+  #update(progress: Partial<SecondaryProgress>): void {
     this.#next.progress = { ...this.#next.progress, ...progress };
   }
 
@@ -278,7 +284,7 @@ export class Applier {
   }
 
   async #commit(
-    progress: Progress,
+    progress: SecondaryProgress,
     { writes, rows = [], next }: Change = { writes: this.#writes },
   ): Promise<void> {
     const [{ held, filter }, stored] = [this.#next, this.#stored];

@@ -39,11 +39,11 @@ import { ChangeReceiver } from './change-receiver.ts';
 import { connect, followedIn, type Member, NOTHING_FOLLOWED } from './connect.ts';
 import { type FollowerParts, PerformanceFollower } from './follower.ts';
 import type { Contact, PerformanceReceiver } from './receiver.ts';
-import { Copied, RowReceiver } from './row-receiver.ts';
+import { RowCopyState, RowReceiver } from './row-receiver.ts';
 
 /**
- * Wipe the key after use. `link` has the addresses that the primary advertises, which include those of its DR secondaries.
- * Refusal 400 when this cluster's seal could not open the set's data.
+ * Fetches the primary's root key; wipe it after use. The returned `link` has the addresses that the primary advertises, including
+ * those of its DR secondaries. Refusal 400 when this cluster's seal could not open the replication set's data.
  */
 export async function fetchRootKey(
   deps: PerformanceDeps,
@@ -62,9 +62,9 @@ export async function fetchRootKey(
 export class PerformanceBootstrap extends Bootstrap {
   readonly #deps: PerformanceDeps;
   readonly #change: ChangeRole;
-  /** With the latest link, which is stored only with the new role. */
+  /** The role row with the latest link, which is stored only with the new role. */
   #row: BootstrapRow;
-  #copied: Copied | undefined;
+  #copied: RowCopyState | undefined;
   #follower: PerformanceFollower | undefined;
   #problem: string | undefined;
 
@@ -144,13 +144,13 @@ export class PerformanceBootstrap extends Bootstrap {
     this.#problem = messageOf(error);
   }
 
-  async #copyRows(beside: BarrierControl, rootKey: Bytes, signal: Signal): Promise<Copied> {
+  async #copyRows(beside: BarrierControl, rootKey: Bytes, signal: Signal): Promise<RowCopyState> {
     const deps = this.#deps;
     const [{ barrier }, { ledger }, { setId }] = [deps, beside, this.#row];
     // The embedded store stages a folder, which is deleted whole.
     const hasDiscarded =
       barrier.ledger.fileCopies() === undefined && (await barrier.transact(noteStagedRows));
-    const copied = new Copied(
+    const copied = new RowCopyState(
       this.#copied?.filter ?? (await barrier.read((tx) => loadFormerFilter(tx, setId))),
     );
     this.#copied = copied;
@@ -179,7 +179,7 @@ export class PerformanceBootstrap extends Bootstrap {
     return copied;
   }
 
-  async #copyDifferences(barrier: BarrierControl, copied: Copied, signal: Signal): Promise<void> {
+  async #copyDifferences(barrier: BarrierControl, copied: RowCopyState, signal: Signal): Promise<void> {
     const applier = await Applier.load(barrier, {
       around({ writes }, commit) {
         copied.note(writes);

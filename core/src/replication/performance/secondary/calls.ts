@@ -11,7 +11,7 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 
 /** There is no connection, so the primary has not seen the call. */
 export class NoPrimary extends Refusal {
-  /** `lagMs` is how old the shared data here is, if that is known. `reason` says more, as on a fenced primary. */
+  /** `lagMs` is how old the shared data here is, if that is known. `reason` adds detail, as on a fenced primary. */
   constructor(lagMs?: number, reason?: string) {
     const age = lagMs === undefined ? 'of unknown age' : `up to ${Math.ceil(lagMs / 1000)} s old`;
     const why = reason === undefined ? PERFORMANCE_TEXT.noPrimary : `${reason}. The request did nothing`;
@@ -27,22 +27,22 @@ export class OutcomeUnknown extends Refusal {
 }
 
 /** A reply with its body decoded. */
-export type Outcome = Omit<Reply, 'body'> & { readonly body: Json };
+export type CallOutcome = Omit<Reply, 'body'> & { readonly body: Json };
 
 export class Calls {
   readonly #bodies: CallBodies;
   readonly #signal: Signal;
-  readonly #replies: Requests<Outcome>;
+  readonly #replies: Requests<CallOutcome>;
   #nextId = 1;
 
   constructor(env: Env, session: Session<Frame>) {
     this.#bodies = new CallBodies(env, (frame) => session.send(frame));
     this.#signal = session.signal;
-    this.#replies = session.own(new Requests<Outcome>());
+    this.#replies = session.own(new Requests<CallOutcome>());
   }
 
-  /** Rejects with NoPrimary or OutcomeUnknown. */
-  async make(name: string, document: Json): Promise<Outcome> {
+  /** Sends a call, and resolves with its reply. Rejects with NoPrimary or OutcomeUnknown. */
+  async send(name: string, document: Json): Promise<CallOutcome> {
     const body = await this.#bodies.encode(document);
     if (this.#signal.aborted) throw new NoPrimary();
     const id = this.#nextId++;
@@ -59,7 +59,7 @@ export class Calls {
 }
 
 /** The primary's refusal in a reply; undefined for a success. */
-export function refusalIn({ status, body }: Outcome): Refusal | undefined {
+export function refusalIn({ status, body }: CallOutcome): Refusal | undefined {
   if (status === 200) return undefined;
   const errors = Array.isArray(body['errors']) ? body['errors'].map(String) : [];
   return new Refusal(status, errors, isObject(body['with']) ? body['with'] : undefined);

@@ -1,9 +1,10 @@
 /**
- * A performance secondary's work on one connection. The session's reader is the only writer of shared data, but for a root key
- * rotation, during which the primary sends no data, and for staged writes, whose commit takes a turn between two frames.
+ * A performance secondary's work on one connection. The session's reader is the only writer of shared data, except for a root key
+ * rotation, during which the primary sends no data, and for staged writes, whose commit runs between two frames.
  *
  * A Merkle root that differs starts a Merkle sync. If it matches with the staged writes, they are applied. If the data itself
- * matches, the mounts that the primary sends are added to those that this cluster holds. So a mount appears only when all its data is here.
+ * matches, the mounts that the primary sends are added to those that this cluster holds. So a mount appears only when all its
+ * data is here.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -39,7 +40,7 @@ import { MalformedFrame } from '../../link/frames/wire.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
-import { type AskPrimary, requestRootKey } from '../../skeleton/root-key/exchange.ts';
+import { requestRootKey, type SendRootKeyRequest } from '../../skeleton/root-key/exchange.ts';
 import { noteRotation, type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
@@ -55,14 +56,14 @@ import { selectionOf } from '../filters/selection.ts';
 import type { Check, Frame, Mark, Mounts, Pong, Rotation } from '../protocol/frames.ts';
 import { stalenessOf } from '../rows.ts';
 import { filterStrandedSets } from '../stranded/apply-filter.ts';
-import { StrandedKeeper } from '../stranded/keeper.ts';
+import { StrandedWriteSaver } from '../stranded/saver.ts';
 import type { Applier } from './applier.ts';
-import { Calls, type Outcome } from './calls.ts';
+import { type CallOutcome, Calls } from './calls.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
 import { bytesOf } from './staged-writes.ts';
 
 type Target = {
-  /** Of the staged data during the initial sync. */
+  /** During the initial sync, the barrier of the staged data. */
   readonly barrier: BarrierControl;
   readonly applier: Applier;
   /** Only during the initial sync: the Merkle roots have matched. */
@@ -72,7 +73,7 @@ type Target = {
 type Offer = {
   readonly mounts: MountSet;
   readonly selection: Selection;
-  /** Over all shared data here, but for the mounts that the primary itself lacks. */
+  /** The Merkle index of all shared data here, except the mounts that the primary itself lacks. */
   readonly index: FilteredIndex;
   /** The primary has every shared mount, so its Merkle root covers whatever another primary has staged here. */
   readonly isWhole: boolean;
@@ -114,9 +115,9 @@ const DATA_FRAMES: readonly Frame['kind'][] = [
 const WRITTEN_FACTOR = 2;
 
 export class ChangeReceiver extends PerformanceReceiver {
-  /** In the WAL of this connection's primary. It rises only while the data is in step. */
+  /** The applied index in the WAL of this connection's primary. It rises only while the data is in step. */
   readonly applied: RisingIndex = new RisingIndex(-1);
-  readonly #stranded: StrandedKeeper;
+  readonly #stranded: StrandedWriteSaver;
   readonly #parts: Contact & Target;
   readonly #session: Session<Frame>;
   readonly #calls: Calls;
@@ -133,7 +134,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     const { deps, session } = contact;
     this.#parts = { ...contact, ...target };
     this.#session = session;
-    this.#stranded = new StrandedKeeper(deps, target.barrier);
+    this.#stranded = new StrandedWriteSaver(deps, target.barrier);
     this.#calls = new Calls(deps.env, session);
     session.own({ close: () => this.#offer?.index.close() });
   }
@@ -142,7 +143,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     return this.#copy?.source.progress;
   }
 
-  /** The primary has missed several heartbeats. A call that was sent now would probably have an unknown outcome. */
+  /** Whether the primary has missed several heartbeats. A call that was sent now would probably have an unknown outcome. */
   get isSilent(): boolean {
     return this.#session.isSilent;
   }
@@ -178,8 +179,8 @@ export class ChangeReceiver extends PerformanceReceiver {
     this.#offer?.index.reset();
   }
 
-  call(name: string, body: Json): Promise<Outcome> {
-    return this.#calls.make(name, body);
+  call(name: string, body: Json): Promise<CallOutcome> {
+    return this.#calls.send(name, body);
   }
 
   /** The Merkle root of the shared data here; undefined before the primary has named its mounts. */
@@ -251,7 +252,10 @@ export class ChangeReceiver extends PerformanceReceiver {
     return rootKeyIds.includes(this.#parts.barrier.rootKeyInfo().id) ? undefined : rootKeyIds[0];
   }
 
-  /** Never under a root key that both clusters have retired, since that may have leaked. */
+  /**
+   * The set keyring to send to the primary. It is never sent under a root key that both clusters have retired, since that may
+   * have leaked.
+   */
   async #keyringToSend(): Promise<Bytes> {
     const { barrier, deps, packageKey } = this.#parts;
     const stored = await barrier.read((tx) => tx.get(SET_KEYRING_KEY));
@@ -266,7 +270,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     }
   }
 
-  readonly #ask: AskPrimary = (request) => this.#session.request(request, 'root-key-answer');
+  readonly #ask: SendRootKeyRequest = (request) => this.#session.request(request, 'root-key-answer');
 
   protected override async take(frame: Frame): Promise<void> {
     const { applier, barrier } = this.#parts;
@@ -285,7 +289,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       case 'root-key-answer':
         return this.#session.deliver(frame);
       case 'restart':
-        await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
+        await this.#stranded.saveLost(frame.history, this.#strandedMounts(), this.signal);
         return applier.stage({ epochId: this.connected.welcome.epoch.id, isWhole: this.#offered().isWhole });
       case 'epoch-report':
       case 'refuse':
@@ -428,7 +432,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     synced?.();
   }
 
-  /** The reader goes on staging while this reads the staged writes, and waits for another root key or for the seal. */
+  /** The reader keeps staging while this reads the staged writes, and waits for another root key or for the seal. */
   async #commitStaged(offer: Offer): Promise<void> {
     const { applier } = this.#parts;
     await this.#turn.run(async () => {
@@ -515,7 +519,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     this.#announced.add(lastShared, clock.now() - Math.max(0, Math.round(clock.monotonic() - sent)));
   }
 
-  /** Commits what waits, and tells those who wait for it. */
+  /** Commits the pending writes, and notifies their waiters. */
   async #flush(): Promise<void> {
     if (this.#isRotating) return;
     await this.#parts.applier.flush();
@@ -531,7 +535,10 @@ export class ChangeReceiver extends PerformanceReceiver {
     if (reached !== undefined) applier.completeAt(Math.floor(reached));
   }
 
-  /** Not in the reader: the primary's reader waits to send its pongs, so a link that is full both ways would deadlock. */
+  /**
+   * Sends acknowledgements. This runs outside the reader: the primary's reader waits to send its pongs, so a link that is full
+   * both ways would deadlock.
+   */
   async #acknowledge(signal: Signal): Promise<void> {
     for (let index = -1; ; ) {
       await this.applied.reached(index + 1, signal);
@@ -540,7 +547,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     }
   }
 
-  /** 0 while this cluster had everything at the last heartbeat. Otherwise the time since it last had. */
+  /** The lag: 0 if this cluster had every write at the last heartbeat, and otherwise the time since it last did. */
   lagMs(): number | undefined {
     const { applier, deps } = this.#parts;
     const now = deps.env.clock.now();

@@ -22,21 +22,25 @@ import {
   type Welcome,
 } from '../protocol/frames.ts';
 import { greetingOf } from '../protocol/greeting.ts';
-import { compareEpochs, loadProgress, NO_EPOCH, type Progress, type SetEpoch } from '../rows.ts';
+import { compareEpochs, loadProgress, NO_EPOCH, type SecondaryProgress, type SetEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 export type Member = { readonly setId: string; readonly memberId: string; readonly link: PrimaryLink };
 export type Connected = Welcomed<Frame, Welcome>;
 
 /** What a secondary has followed so far, or a newer epoch that it has learned of. It follows nothing older. */
-export type Followed = {
+export type FollowedPosition = {
   readonly epoch: SetEpoch;
-  readonly position: Progress['position'];
-  /** Of its own WAL. */
+  readonly position: SecondaryProgress['position'];
+  /** The epoch of its own WAL. */
   readonly walEpoch: SetEpoch;
 };
 
-export const NOTHING_FOLLOWED: Followed = { epoch: NO_EPOCH, position: undefined, walEpoch: NO_EPOCH };
+export const NOTHING_FOLLOWED: FollowedPosition = {
+  epoch: NO_EPOCH,
+  position: undefined,
+  walEpoch: NO_EPOCH,
+};
 
 /** The cluster at the other end was demoted or fenced. */
 export class PrimaryStopped extends RefusedByPrimary {
@@ -52,7 +56,7 @@ export class PrimaryStopped extends RefusedByPrimary {
   }
 }
 
-export function followedIn(barrier: BarrierControl): Promise<Followed> {
+export function followedIn(barrier: BarrierControl): Promise<FollowedPosition> {
   return barrier.read(async (tx) => {
     const walEpoch = barrier.ledger.head().epoch;
     const newer = await loadNewerPrimary(tx);
@@ -68,16 +72,16 @@ export function followedIn(barrier: BarrierControl): Promise<Followed> {
   });
 }
 
-/** Throws as `dial`. */
+/** Connects to the primary and runs the handshake. Throws as `dial` does. */
 export function connect(
   deps: PerformanceDeps,
   member: Member,
-  followed: Followed,
+  followed: FollowedPosition,
   signal: Signal,
   options: {
     readonly wantsRootKey?: boolean;
     readonly addresses?: readonly string[];
-    /** Told when the primary that this cluster followed has revoked it. */
+    /** Called when the primary that this cluster followed has revoked it. */
     readonly revoked?: () => void;
   } = {},
 ): Promise<Connected> {
@@ -113,8 +117,8 @@ export function connect(
 }
 
 /**
- * Strict recovery keys come back with a primary that lacks the seal migration which ended them. Nothing could then unseal
- * this cluster, or one of its DR secondaries, if it has a Shamir seal.
+ * Whether this cluster may accept strict recovery keys. Strict recovery keys come back with a primary that lacks the seal
+ * migration which ended them. Nothing could then unseal this cluster, or one of its DR secondaries, if it has a Shamir seal.
  */
 async function mayTakeStrictShares({ barrier, seal, dr }: PerformanceDeps): Promise<boolean> {
   if ((await readSealConfig(barrier.ledger))?.strict) return true;
@@ -126,14 +130,14 @@ async function mayTakeStrictShares({ barrier, seal, dr }: PerformanceDeps): Prom
   );
 }
 
-/** Within one epoch of the set, the epochs of the WAL tell a DR primary from the one that it has replaced. */
-function isFormerPrimary({ epoch, head }: Welcome, followed: Followed): boolean {
+/** Whether the peer is a replaced DR primary. Within one set epoch, the WAL epochs distinguish it from its successor. */
+function isFormerPrimary({ epoch, head }: Welcome, followed: FollowedPosition): boolean {
   const order = compareEpochs(epoch, followed.epoch);
   return order === 0 ? compareEpochs(head.epoch, followed.position?.epoch ?? NO_EPOCH) < 0 : order < 0;
 }
 
-/** A primary with another history may never have known this secondary. */
-function isRevocation({ unknownAt }: Refuse, { position }: Followed): boolean {
+/** Whether the refusal is a revocation. A primary with another history may never have known this secondary. */
+function isRevocation({ unknownAt }: Refuse, { position }: FollowedPosition): boolean {
   return (
     position !== undefined && unknownAt?.epoch.id === position.epoch.id && unknownAt.index >= position.index
   );

@@ -8,7 +8,7 @@ import { dialAddress } from '../../link/enroll/address.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
 import { type PrimaryLink, withRenewalOf } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
-import type { Next } from '../../skeleton/reconnect.ts';
+import type { RetryDecision } from '../../skeleton/reconnect.ts';
 import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
 import { Session } from '../../skeleton/session.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
@@ -18,7 +18,7 @@ import type { PerformanceDeps } from '../deps.ts';
 import { isReplicatedToDr } from '../primary/dr-durability.ts';
 import type { EpochReport } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import { type Connected, connect, type Followed, type Member, PrimaryStopped } from './connect.ts';
+import { type Connected, connect, type FollowedPosition, type Member, PrimaryStopped } from './connect.ts';
 import type { Contact, PerformanceReceiver } from './receiver.ts';
 import { findSuccessor } from './successor-search.ts';
 
@@ -27,10 +27,10 @@ const NOT_CONVERGING_MS = 60_000;
 
 export type FollowerParts<R = PerformanceReceiver> = {
   readonly deps: PerformanceDeps;
-  followed(): Promise<Followed>;
+  followed(): Promise<FollowedPosition>;
   receiver(contact: Contact): R;
   storeLink(link: PrimaryLink): Promise<void>;
-  /** The primary has reported that it is none any more. */
+  /** Called when the primary reports that it is no longer the primary. */
   primaryStopped?(report: EpochReport): Promise<void>;
   /** Whether to stop after a failure that would repeat. */
   readonly givesUp: boolean;
@@ -41,7 +41,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
   readonly #log: Log;
   #member: Member;
   #renewer: CredentialRenewer | undefined;
-  /** The only address of the next attempt: the former primary could answer first. */
+  /** The only address of the next attempt: the former primary could respond first. */
   #successor: string | undefined;
 
   constructor(parts: FollowerParts<R>, member: Member) {
@@ -95,7 +95,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     return receiver;
   }
 
-  protected override async disconnected(error: unknown): Promise<Next> {
+  protected override async disconnected(error: unknown): Promise<RetryDecision> {
     // The report comes again with the next attempt.
     if (error instanceof PrimaryStopped)
       await this.#parts.primaryStopped?.(error.report).catch(() => undefined);
@@ -106,7 +106,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     return { pauseMs: isRefused ? RECONNECT_REFUSED_MS : NOT_CONVERGING_MS };
   }
 
-  async #dial(followed: Followed, signal: Signal): Promise<Connected> {
+  async #dial(followed: FollowedPosition, signal: Signal): Promise<Connected> {
     const only = this.#successor === undefined ? {} : { addresses: [this.#successor] };
     this.#successor = undefined;
     const { identity } = this.link;
@@ -123,7 +123,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     }
   }
 
-  /** The address that answered is dialled first from now on. */
+  /** The address that responded is dialled first from now on. */
   #remember({ address, welcome }: Connected, addresses: readonly string[]): Promise<void> {
     return this.#store({
       ...this.link,

@@ -42,11 +42,11 @@ export abstract class PerformanceReceiver implements Receiver {
   readonly connected: Connected;
   readonly signal: Signal;
   readonly members: MemberExchange = new MemberExchange();
-  /** For a copy, and for intact copies of damaged entries. */
+  /** Entry requests, for a copy and for intact copies of damaged entries. */
   readonly entries: SyncRequests<Request>;
-  /** Of the copy that is under way. */
+  /** The progress of the copy that is under way. */
   abstract readonly sync: SyncProgress | undefined;
-  /** As the primary has last said. */
+  /** Whether the link is paused, as the primary last reported. */
   abstract readonly isPaused: boolean;
   /** Whether the last check matched. */
   abstract readonly isVerified: boolean;
@@ -82,7 +82,7 @@ export abstract class PerformanceReceiver implements Receiver {
     return { primary: this.entries, progress, bytesPerSecond: config.syncBytesPerSecond ?? 0 };
   }
 
-  /** The frames that mean the same to every receiver. */
+  /** Handles the frames that are common to every receiver. */
   protected async take(frame: Frame): Promise<void> {
     switch (frame.kind) {
       case 'nodes-answer':

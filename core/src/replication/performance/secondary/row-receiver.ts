@@ -14,19 +14,19 @@ import { copyByRows } from '../../sync/by-rows.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { mountOfKey } from '../filters/selection.ts';
 import type { Frame, Mark } from '../protocol/frames.ts';
-import { NO_EPOCH, NO_PROGRESS, type Progress } from '../rows.ts';
-import { contains } from '../stranded/history.ts';
-import { mustBeOfSet } from './applier.ts';
-import type { Followed } from './connect.ts';
+import { NO_EPOCH, NO_PROGRESS, type SecondaryProgress } from '../rows.ts';
+import { historyContains } from '../stranded/history.ts';
+import { mustBeSetEntries } from './applier.ts';
+import type { FollowedPosition } from './connect.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
 
-/** What is known of the staged entries. It lasts as long as they do, over any number of connections. */
-export class Copied {
+/** The state of the staged entries. It lasts as long as they do, over any number of connections. */
+export class RowCopyState {
   /** The UUIDs of their mounts. */
   readonly mounts: Set<string> = new Set();
-  progress: Progress = { ...NO_PROGRESS, partial: true };
+  progress: SecondaryProgress = { ...NO_PROGRESS, partial: true };
   keyring: Bytes | undefined;
-  /** The one that this cluster was last told. */
+  /** The filter that this cluster last received. */
   filter: PathsFilter | undefined;
   /** The primary has lost writes among them, and perhaps their keys. */
   isLost = false;
@@ -37,7 +37,7 @@ export class Copied {
     this.filter = filter;
   }
 
-  get followed(): Followed {
+  get followed(): FollowedPosition {
     return { epoch: this.progress.epoch ?? NO_EPOCH, position: this.progress.position, walEpoch: NO_EPOCH };
   }
 
@@ -58,10 +58,10 @@ export class RowReceiver extends PerformanceReceiver {
   sync: SyncProgress | undefined;
   readonly #contact: Contact;
   readonly #ledger: Following;
-  readonly #copied: Copied;
+  readonly #copied: RowCopyState;
   readonly #done: () => void;
 
-  constructor(contact: Contact, ledger: Following, copied: Copied, done: () => void) {
+  constructor(contact: Contact, ledger: Following, copied: RowCopyState, done: () => void) {
     super(contact);
     this.#contact = contact;
     this.#ledger = ledger;
@@ -92,7 +92,11 @@ export class RowReceiver extends PerformanceReceiver {
       case 'restart': {
         const { epoch, position, lastShared: index } = copied.progress;
         copied.keyring = frame.keyring;
-        if (!epoch || !position || contains(frame.history, { epoch, position: { ...position, index } }))
+        if (
+          !epoch ||
+          !position ||
+          historyContains(frame.history, { epoch, position: { ...position, index } })
+        )
           return;
         copied.isLost = true;
         return this.#done();
@@ -110,7 +114,7 @@ export class RowReceiver extends PerformanceReceiver {
         return session.respond(() => session.send({ kind: 'stranded-answer', rows: [] }));
       }
       case 'entries-answer':
-        mustBeOfSet(frame.entries);
+        mustBeSetEntries(frame.entries);
         copied.note(frame.entries);
         break;
       case 'pong':

@@ -1,4 +1,7 @@
-/** A performance secondary: it follows its primary, if it has one, and takes calls to it. A former primary is one without. */
+/**
+ * A performance secondary: it follows its primary, if it has one, and sends calls to it. A former primary is a secondary without
+ * a primary.
+ */
 
 import { Jobs } from '../../../base/jobs.ts';
 import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
@@ -37,9 +40,9 @@ export type CallResult = {
   readonly body: Json;
   /** What the call wrote or read is at or before this index of the primary's WAL. */
   readonly index: number;
-  /** This cluster has all of that. */
+  /** Whether this cluster has applied up to that index. */
   readonly isApplied: boolean;
-  /** The same at a later time, also over another connection or after a restart of the role. */
+  /** Re-evaluates `isApplied` later, even over another connection or after a restart of the role. */
   readonly hasArrived: () => boolean;
 };
 
@@ -54,7 +57,7 @@ export class PerformanceSecondaryRole {
   readonly #scope: Scope = createScope();
   readonly #index: FilteredIndex;
   readonly #fencer: SharedDataFencer;
-  /** Of a former primary, which tells every caller the newest epoch. */
+  /** The cluster port of a former primary, which reports the newest epoch to every caller. */
   readonly #port: PerformancePort | undefined;
   /** The last shared write of this secondary's primary, once that has stopped. */
   #primaryStoppedAt: WalPoint | undefined;
@@ -94,7 +97,7 @@ export class PerformanceSecondaryRole {
     const { follower, row } = this;
     const finish = () => this.applier.finishApplying();
     await finish().catch(() => undefined);
-    // A disk that was full needs no primary to go on either.
+    // A disk that was full can also recover without a primary.
     new Jobs(this.#deps.env, 'replication', this.#scope).every(RECONNECT_REFUSED_MS, {
       name: 'finish the interrupted sync',
       failure: ['error', 'could not finish the interrupted sync; retrying'],
@@ -142,7 +145,7 @@ export class PerformanceSecondaryRole {
     return { kind: 'latest', ms: stalenessOf(progress, this.#deps.env.clock.now()) };
   }
 
-  /** How old the shared data is at most; 0 while the last heartbeat found nothing missing. */
+  /** The maximum age of the shared data; 0 while the last heartbeat found nothing missing. */
   lagMs(): number | undefined {
     return this.follower?.session?.lagMs() ?? stalenessOf(this.applier.progress, this.#deps.env.clock.now());
   }
@@ -159,8 +162,8 @@ export class PerformanceSecondaryRole {
   }
 
   /**
-   * Has the primary serve a call, once, then waits up to `waitMs` for its effects to arrive. Rejects with the primary's
-   * Refusal, NoPrimary or OutcomeUnknown. `completeAt` is that of the role that runs when it is called.
+   * Sends a call to the primary, once, then waits up to `waitMs` for its effects to arrive. Rejects with the primary's Refusal,
+   * NoPrimary or OutcomeUnknown. `completeAt` is that of the role that runs when it is called.
    */
   async call(name: string, body: Json, waitMs: number, completeAt: () => number): Promise<CallResult> {
     const { clock, timers } = this.#deps.env;

@@ -48,7 +48,7 @@ export class StagedWrites {
     return this.#next ?? this.#count();
   }
 
-  /** Their size. It covers those of an earlier process once `batches` has read them. */
+  /** The size of the staged writes. It includes those of an earlier process once `batches` has read them. */
   async bytes(): Promise<number> {
     const [first] = await this.#store.read((tx) => tx.scan(STAGED_WRITES_PREFIX, 1));
     const stored = [...this.#sizes].filter(([number]) => first !== undefined && number >= numberOf(first));
@@ -59,7 +59,7 @@ export class StagedWrites {
     return (await this.#store.read((tx) => tx.scan(STAGED_WRITES_PREFIX, 1))).length > 0;
   }
 
-  /** Oldest first, before the number `end`. The caller may delete the rows of each. */
+  /** Yields the batches before the number `end`, oldest first. The caller may delete the rows of each. */
   async *batches(end = Number.POSITIVE_INFINITY): AsyncGenerator<StagedBatch> {
     for (let after: string | undefined; ; ) {
       const batch = await this.#store.read((tx) => batchAfter(tx, after));

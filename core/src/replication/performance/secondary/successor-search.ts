@@ -6,7 +6,7 @@ import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { compareEpochs } from '../rows.ts';
-import { connect, type Followed, type Member } from './connect.ts';
+import { connect, type FollowedPosition, type Member } from './connect.ts';
 import type { PerformanceReceiver } from './receiver.ts';
 
 const SEARCH_MS: number = 2 * HEARTBEAT_MS;
@@ -15,7 +15,7 @@ const SEARCH_MS: number = 2 * HEARTBEAT_MS;
 export async function findSuccessor(
   deps: PerformanceDeps,
   member: () => Member,
-  followed: Followed,
+  followed: FollowedPosition,
   session: PerformanceReceiver,
   signal: Signal,
 ): Promise<string> {

@@ -1,4 +1,4 @@
-/** A mount that a filter takes from this cluster also leaves its stranded and quarantined sets. */
+/** Removes mounts that a filter withholds from this cluster's stranded and quarantined sets too. */
 
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
@@ -6,22 +6,27 @@ import { ALL_MOUNTS, type MountSet, sameMounts } from '../../../model/mounts/mou
 import { MOUNT_TABLES, sharedMountsIn } from '../../../model/mounts/part-search.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import { filterSet } from '../../skeleton/stranded/save.ts';
-import { kindOf, listQuarantined, listStranded, type StrandedSet } from '../../skeleton/stranded/set.ts';
+import {
+  listQuarantined,
+  listStranded,
+  type StrandedSet,
+  strandedKindOf,
+} from '../../skeleton/stranded/set.ts';
 import { awaitsRevocation, findDeparture } from '../departures/rows.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { selectionOf } from '../filters/selection.ts';
 import { ownFilter, withheldMounts } from '../filters/withheld.ts';
 
-/** For the sets that the primary reads, as soon as it has named the filter. */
+/** Applies `filter` to the sets that the primary reads, as soon as the primary has sent it. */
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {
-  // An allow list cannot name the mounts that the primary has lost. The purge takes out those that it withholds.
+  // An allow list cannot name the mounts that the primary has lost. The purge removes those that it withholds.
   if (filter.kind === 'only' || sameMounts(filter, ALL_MOUNTS)) return;
   for (const set of await store.read(allSets))
-    if (kindOf(set) === 'performance' && !sameMounts(set.filter ?? ALL_MOUNTS, filter))
+    if (strandedKindOf(set) === 'performance' && !sameMounts(set.filter ?? ALL_MOUNTS, filter))
       await filterSet(store, { ...set, filter }, selectionOf(filter).includes, pace);
 }
 
-/** For a purge: deletes the shared and local entries of withheld mounts from every set. Whether there were any. */
+/** For a purge: deletes the shared and local entries of withheld mounts from every set. Returns whether there were any. */
 export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Promise<boolean> {
   const sets = await barrier.read(allSets);
   if (sets.length === 0) return false;
@@ -43,7 +48,10 @@ export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Prom
   return hadAny;
 }
 
-/** Until its fate is known, a mount may be one that the primary has lost. It gets a purge of its own. */
+/**
+ * Lists the filtered mounts. Until its outcome is known, a mount may be one that the primary has lost, and it gets a purge of its
+ * own.
+ */
 async function filteredMounts(tx: ReadTx, pace: Pace): Promise<readonly string[]> {
   const uuids: string[] = [];
   for (const { uuid } of await sharedMountsIn(tx, await withheldMounts(tx), pace)) {

@@ -2,10 +2,10 @@
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { compareEpochs, type SetEpoch, type StoredEpoch, type WalPoint } from '../rows.ts';
 
-/** Of each list in a history. Older epochs count as contained. */
+/** The limit of each list in a history. Older epochs count as contained. */
 export const HISTORY_EPOCHS_MAX = 1024;
 
-/** Both lists are oldest first. */
+/** The epochs that a primary has, and how far. Both lists are oldest first. */
 export type History = {
   /** The epochs of the set, each with the last position that its primary had of the one before. */
   readonly epochs: readonly (SetEpoch & { readonly from?: WalPoint | undefined })[];
@@ -14,7 +14,7 @@ export type History = {
 };
 
 /** Where a write was first committed: under which epoch of the set, and where in the WAL of that epoch's primary. */
-export type Origin = { readonly epoch: SetEpoch; readonly position: WalPoint };
+export type WriteOrigin = { readonly epoch: SetEpoch; readonly position: WalPoint };
 
 export function historyOf(epochs: readonly StoredEpoch[], wal: readonly Epoch[], lastIndex: number): History {
   const walEnds = wal.map(({ counter, id }, at) => ({
@@ -24,7 +24,7 @@ export function historyOf(epochs: readonly StoredEpoch[], wal: readonly Epoch[],
   return { epochs: epochs.slice(-HISTORY_EPOCHS_MAX), walEnds: walEnds.slice(-HISTORY_EPOCHS_MAX) };
 }
 
-export function contains({ epochs, walEnds }: History, { epoch, position }: Origin): boolean {
+export function historyContains({ epochs, walEnds }: History, { epoch, position }: WriteOrigin): boolean {
   const at = epochs.findIndex(({ id }) => id === epoch.id);
   if (at < 0) return epoch.counter < (epochs[0]?.counter ?? 0);
   const next = epochs[at + 1];

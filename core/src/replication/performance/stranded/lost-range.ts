@@ -12,15 +12,15 @@ import { isSetKey, PROGRESS_KEY } from '../../../storage/barrier/set-keys.ts';
 import type { EncodedRecord, Position, Reading } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { walBetween } from '../../sync/wal-range.ts';
-import { EPOCHS_KEY, type Progress, type SetEpoch } from '../rows.ts';
-import { contains, type History, type Origin } from './history.ts';
+import { EPOCHS_KEY, type SecondaryProgress, type SetEpoch } from '../rows.ts';
+import { type History, historyContains, type WriteOrigin } from './history.ts';
 
 const WINDOW_ENTRIES = 1024;
 
-export type Search = {
+export type LostRangeSearch = {
   readonly ledger: Reading;
   readonly history: History;
-  readonly progress: Progress;
+  readonly progress: SecondaryProgress;
   /** The epochs in which this cluster was the primary, oldest first. */
   readonly ownEpochs: readonly SetEpoch[];
   readonly open: (key: string, stored: Bytes) => Bytes | undefined;
@@ -35,22 +35,22 @@ export type LostRange = {
   readonly last: Position | undefined;
   /** False when the WAL does not reach back to a write that the primary has, or is damaged behind it. */
   readonly isComplete: boolean;
-  /** Of the last shared write here. */
-  readonly origin: Origin;
+  /** The origin of this cluster's last shared write. */
+  readonly origin: WriteOrigin;
 };
 
 type Summary = Position & {
-  readonly followed: Origin | undefined;
+  readonly followed: WriteOrigin | undefined;
   readonly writesSet: boolean;
   readonly opensEpoch: boolean;
   readonly isKept: boolean;
 };
 
-/** Undefined when the primary has every write. */
-export async function findLostRange(search: Search): Promise<LostRange | undefined> {
+/** Returns the range of lost writes, or undefined if the primary has every write. */
+export async function findLostRange(search: LostRangeSearch): Promise<LostRange | undefined> {
   const { ledger, history, progress } = search;
   const origin = lastOrigin(search);
-  if (origin === undefined || contains(history, origin)) return undefined;
+  if (origin === undefined || historyContains(history, origin)) return undefined;
   const ownEpochs = [...search.ownEpochs];
   let wasPrimary = progress.position === undefined;
   let last: Position | undefined;
@@ -62,7 +62,7 @@ export async function findLostRange(search: Search): Promise<LostRange | undefin
     const isOwn = entry.followed === undefined && (wasPrimary || entry.writesSet);
     const at = isOwn ? own && { epoch: own, position: entry } : entry.followed;
     // Own writes of an epoch that is no longer listed were stranded when another primary's list replaced it.
-    if (at === undefined ? isOwn : contains(history, at))
+    if (at === undefined ? isOwn : historyContains(history, at))
       return last || hasHoles ? { from, last, isComplete: !hasHoles, origin } : undefined;
     from = entry.index;
     if (entry.isKept) last ??= { epoch: entry.epoch, index: entry.index, hash: entry.hash };
@@ -75,7 +75,7 @@ export async function findLostRange(search: Search): Promise<LostRange | undefin
 }
 
 /** Undefined during the initial sync, and on a secondary that was restored from a snapshot. */
-function lastOrigin({ ledger, progress, ownEpochs }: Search): Origin | undefined {
+function lastOrigin({ ledger, progress, ownEpochs }: LostRangeSearch): WriteOrigin | undefined {
   const { position, epoch, lastShared, stoppedAt } = progress;
   if (position !== undefined || epoch !== undefined)
     return epoch && position && { epoch, position: { epoch: position.epoch, index: lastShared } };
@@ -83,7 +83,7 @@ function lastOrigin({ ledger, progress, ownEpochs }: Search): Origin | undefined
   return own && { epoch: own, position: stoppedAt ?? ledger.head() };
 }
 
-async function* backwards(search: Search): AsyncGenerator<Summary> {
+async function* backwards(search: LostRangeSearch): AsyncGenerator<Summary> {
   const { ledger, pace } = search;
   for (let to = ledger.head().index; to >= ledger.oldest(); to -= WINDOW_ENTRIES) {
     const window: Summary[] = [];
@@ -93,11 +93,11 @@ async function* backwards(search: Search): AsyncGenerator<Summary> {
   }
 }
 
-function summaryOf({ open, isKept }: Search, { index, hash, bytes }: EncodedRecord): Summary {
+function summaryOf({ open, isKept }: LostRangeSearch, { index, hash, bytes }: EncodedRecord): Summary {
   const { epoch, ops } = decodeRecord(bytes);
   const stored = ops.find(({ key }) => key === PROGRESS_KEY)?.value;
   const row = stored && open(PROGRESS_KEY, stored);
-  const progress = row && parseJsonEntry<Progress>(row);
+  const progress = row && parseJsonEntry<SecondaryProgress>(row);
   return {
     epoch,
     index,

@@ -18,11 +18,11 @@ import type { RenewalDeps } from './follow-up.ts';
 export const RENEWAL = frame(90, 'renewal', { body: bytes, mac: bytes });
 export type RenewalFrame = Of<typeof RENEWAL>;
 
-export type Call =
+export type RenewalCall =
   | { readonly kind: 'request'; readonly packageKey: string }
   | { readonly kind: 'confirm'; readonly instanceId: string };
 
-export type Answer =
+export type RenewalResponse =
   /** A box with the `LinkCertificates`, in base64. */
   | { readonly kind: 'offer'; readonly sealed: string }
   | { readonly kind: 'confirmed'; readonly awaited: readonly string[] }
@@ -30,12 +30,12 @@ export type Answer =
 
 const NONCE_BYTES = 16;
 
-/** `context` is the caller's pin in a call, and the call's MAC in a response. */
+/** Builds a frame with its MAC. `context` is the caller's pin in a call, and the call's MAC in a response. */
 export function renewalFrame(
   { env, barrier }: RenewalDeps,
   rotation: string,
   context: Bytes,
-  message: Call | Answer,
+  message: RenewalCall | RenewalResponse,
 ): RenewalFrame {
   const body = utf8(JSON.stringify({ ...message, nonce: toHex(env.entropy.bytes(NONCE_BYTES)) }));
   const mac = barrier.rootMac(statementOf(context, body), rotation);
@@ -43,8 +43,8 @@ export function renewalFrame(
   return { kind: 'renewal', body, mac };
 }
 
-/** Undefined unless the sender has the root key of `rotation`. */
-export function messageIn<M extends Call | Answer>(
+/** Verifies and decodes a frame. Undefined unless the sender has the root key of `rotation`. */
+export function messageIn<M extends RenewalCall | RenewalResponse>(
   { barrier }: RenewalDeps,
   rotation: string,
   context: Bytes,

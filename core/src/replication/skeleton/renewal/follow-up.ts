@@ -13,10 +13,10 @@ const RETRY_MS_MAX = 2000;
 
 export type RenewalDeps = Pick<SkeletonDeps, 'env' | 'barrier'>;
 
-/** Resolves with whether all is done for this rotation. Otherwise, or when it throws, it runs again. */
+/** Resolves with whether the work for this rotation is done. Otherwise, or when it throws, it runs again. */
 type Step = (rotation: string | undefined, signal: Signal) => Promise<boolean>;
 
-/** Runs `step` now, after each rotation, and when the result is called, until `scope` ends. */
+/** Runs `step` now, after each rotation, and when the returned function is called, until `scope` ends. */
 export function followRotations(
   { env, barrier }: RenewalDeps,
   scope: Scope,

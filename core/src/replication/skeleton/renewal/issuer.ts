@@ -26,21 +26,30 @@ import {
 } from '../../link/enroll/registry.ts';
 import { type LinkCertificates, RETIRED_MAX } from '../../link/primary-link.ts';
 import { rotationOf } from '../../link/rotation.ts';
-import { type Answer, type Call, messageIn, type RenewalFrame, renewalFrame } from './exchange.ts';
+import {
+  messageIn,
+  type RenewalCall,
+  type RenewalFrame,
+  type RenewalResponse,
+  renewalFrame,
+} from './exchange.ts';
 import { followRotations, type RenewalDeps } from './follow-up.ts';
 
 /** A delayed request must not displace the offer that the secondary has stored. */
 const OFFERS_MAX = 4;
-const LATER: Answer = { kind: 'later' };
+const LATER: RenewalResponse = { kind: 'later' };
 
 export type IssuerParts<Row extends EnrolledSecondary> = {
   readonly registry: SecondaryRegistry<Row>;
   /** Undefined once this cluster is fenced or demoted. */
   stored(tx: ReadTx): Promise<Certificates | undefined>;
   store(tx: Tx, certificates: Certificates): Promise<unknown>;
-  /** For credentials that DR secondaries inherit: whether those have all that is stored, after a bounded wait. */
+  /** For credentials that DR secondaries inherit: whether those have all stored data, after a bounded wait. */
   isInherited?(): Promise<boolean>;
-  /** Any other process of this secondary is connected with credentials that are no longer valid. */
+  /**
+   * Called when a secondary confirms new credentials. Any other process of it is connected with credentials that are no longer
+   * valid.
+   */
   confirmed(id: string, instanceId: string): void;
 };
 
@@ -72,7 +81,7 @@ export class CredentialIssuer<Row extends EnrolledSecondary> {
     const { barrier } = this.#deps;
     const rotation = rotationOf(barrier);
     if (rotation === undefined) return undefined;
-    const call = messageIn<Call>(this.#deps, rotation, utf8(pin), frame);
+    const call = messageIn<RenewalCall>(this.#deps, rotation, utf8(pin), frame);
     const caller = call && (await barrier.read((tx) => this.#callerOf(tx, pin)));
     if (call === undefined || caller === undefined) return undefined;
     let answer = LATER;
@@ -99,7 +108,7 @@ export class CredentialIssuer<Row extends EnrolledSecondary> {
         if (row.primaryPin === undefined)
           registry.save(tx, { ...row, primaryPin: pinOf(env.crypto, before.server) });
       }
-      // A secondary may be away for any number of rotations.
+      // A secondary may be disconnected for any number of rotations.
       const needed = new Set(
         rows.flatMap((row) => [row, ...(row.offers ?? [])].map((one) => one.primaryPin)),
       );
@@ -115,14 +124,14 @@ export class CredentialIssuer<Row extends EnrolledSecondary> {
     return true;
   }
 
-  async #offer(id: string, pin: string, packageKey: string, rotation: string): Promise<Answer> {
+  async #offer(id: string, pin: string, packageKey: string, rotation: string): Promise<RenewalResponse> {
     const { env, barrier } = this.#deps;
     const { authority, server } = this.#certificates;
     const identity = storeCertificate(await createSecondaryLeaf(env, loadCertificate(authority), id));
     const primaryPin = pinOf(env.crypto, server);
     const issued: LinkCertificates = { authority: authority.certificate, primaryPin, identity };
     const sealed = sealTo(env.crypto, loadBytes(packageKey), 'renewal', utf8(JSON.stringify(issued)));
-    return barrier.transact(async (tx): Promise<Answer> => {
+    return barrier.transact(async (tx): Promise<RenewalResponse> => {
       const row = await this.#callerOf(tx, pin);
       if (row === undefined) return LATER;
       const earlier = (row.offers ?? []).toSorted((a, b) => Number(b.pin === pin) - Number(a.pin === pin));
@@ -132,10 +141,10 @@ export class CredentialIssuer<Row extends EnrolledSecondary> {
     });
   }
 
-  #confirm(pin: string, instanceId: string, rotation: string): Promise<Answer> {
+  #confirm(pin: string, instanceId: string, rotation: string): Promise<RenewalResponse> {
     const { env, barrier } = this.#deps;
     const { registry } = this.#parts;
-    return barrier.transact(async (tx): Promise<Answer> => {
+    return barrier.transact(async (tx): Promise<RenewalResponse> => {
       const row = await this.#callerOf(tx, pin);
       if (row === undefined) return LATER;
       const offer = row.offers?.find((one) => one.pin === pin);

@@ -1,6 +1,6 @@
 /**
- * A secondary's part after a root key rotation: once it has the new key, it replaces its certificate, its package key and its pin of
- * the primary. The running session goes on, because its TLS keys do not derive from any of them.
+ * A secondary's part after a root key rotation: once it has the new key, it replaces its certificate, its package key and its pin
+ * of the primary. The running session continues, because its TLS keys do not derive from any of them.
  *
  * Invariant: it confirms credentials only when they are durable, here and on the DR secondaries that inherit them.
  */
@@ -21,7 +21,14 @@ import {
   retiredLinks,
 } from '../../link/primary-link.ts';
 import type { SkeletonDeps } from '../deps.ts';
-import { type Answer, type Call, messageIn, RENEWAL, type RenewalFrame, renewalFrame } from './exchange.ts';
+import {
+  messageIn,
+  RENEWAL,
+  type RenewalCall,
+  type RenewalFrame,
+  type RenewalResponse,
+  renewalFrame,
+} from './exchange.ts';
 import { followRotations } from './follow-up.ts';
 
 const CODEC = new FrameCodec<RenewalFrame>([RENEWAL]);
@@ -57,12 +64,15 @@ export class CredentialRenewer {
     );
   }
 
-  /** The primary may have started from an older disk, and lack the confirmation. */
+  /** Call it after each connect: the primary may have started from an older disk, and lack the confirmation. */
   connected(): void {
     this.#wake?.();
   }
 
-  /** The primary does not know this link. If it was restored from a backup with the present root key, it knows a retired one. */
+  /**
+   * Call it when the primary does not know this link. If it was restored from a backup with the current root key, it knows a
+   * retired one.
+   */
   forgotten(): void {
     this.#isForgotten = true;
     this.#wake?.();
@@ -121,7 +131,12 @@ export class CredentialRenewer {
   }
 
   /** Undefined when the primary has another root key by now. */
-  async #call(link: PrimaryLink, rotation: string, call: Call, signal: Signal): Promise<Answer | undefined> {
+  async #call(
+    link: PrimaryLink,
+    rotation: string,
+    call: RenewalCall,
+    signal: Signal,
+  ): Promise<RenewalResponse | undefined> {
     const { env, network } = this.#deps;
     const sent = renewalFrame(this.#deps, rotation, utf8(pinOf(env.crypto, link.identity)), call);
     const protocol = {
@@ -129,7 +144,7 @@ export class CredentialRenewer {
       codec: CODEC,
       hello: () => sent,
       welcomeIn: (frame: RenewalFrame | undefined) =>
-        frame && messageIn<Answer>(this.#deps, rotation, sent.mac, frame),
+        frame && messageIn<RenewalResponse>(this.#deps, rotation, sent.mac, frame),
     };
     const address = this.#parts.address();
     const { channel, welcome } = await dial(

@@ -5,15 +5,15 @@ import { openBox } from '../../../base/sealed-box.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import { rootKeyId } from '../../../storage/barrier/root-keys.ts';
 import { loadPair, storeKeyPair } from '../../link/enroll/credentials.ts';
-import { type AskPrimary, answerRootKey, requestRootKey } from './exchange.ts';
+import { requestRootKey, type SendRootKeyRequest, serveRootKeyRequest } from './exchange.ts';
 
 const { crypto, entropy } = testEnv();
 const rootKey = entropy.bytes(32);
 const id = rootKeyId(crypto, rootKey);
 const [enrolled, other] = [storeKeyPair(crypto.x25519Generate()), storeKeyPair(crypto.x25519Generate())];
 
-const primary: AskPrimary = (request) =>
-  answerRootKey(
+const primary: SendRootKeyRequest = (request) =>
+  serveRootKeyRequest(
     crypto,
     { heldRootKey: () => rootKey.slice() },
     request,
@@ -39,6 +39,7 @@ test('a connection yields no root key without the private package key', async ()
 
 test('a key with another ID, and a malformed public key, are refused', async () => {
   await assert.rejects(requestRootKey(crypto, enrolled, 'another', primary), /did not send/);
-  const cut: AskPrimary = (request) => primary({ ...request, ephemeralKey: request.ephemeralKey.slice(1) });
+  const cut: SendRootKeyRequest = (request) =>
+    primary({ ...request, ephemeralKey: request.ephemeralKey.slice(1) });
   await assert.rejects(requestRootKey(crypto, enrolled, id, cut), /not an X25519 key/);
 });

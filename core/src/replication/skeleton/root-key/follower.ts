@@ -15,15 +15,15 @@ import type { Entry } from '../../../storage/engine/engine.ts';
 import type { StoredKeyPair } from '../../link/enroll/credentials.ts';
 import type { OwnSeal } from '../own-seal.ts';
 import { rootKeyIdFor, rootKeyIdsOf } from './entries.ts';
-import { type AskPrimary, requestRootKey } from './exchange.ts';
+import { requestRootKey, type SendRootKeyRequest } from './exchange.ts';
 import { type LostRotationDeps, noteRetired, reportLostRotation } from './lost-rotation.ts';
 
 export type RootKeyFollowerDeps = LostRotationDeps & {
   /** Undefined for staged data, which is sealed before its swap. */
   readonly seal: OwnSeal | undefined;
   readonly packageKey: StoredKeyPair;
-  readonly ask: AskPrimary;
-  /** For the status: the ID of the key that the seal cannot wrap, and undefined when that wait ends. */
+  readonly ask: SendRootKeyRequest;
+  /** Reports to the status the ID of the key that the seal cannot wrap, and undefined when that wait ends. */
   waitsFor(id: string | undefined): void;
 };
 
@@ -65,7 +65,7 @@ export async function noteRotation(
   return id;
 }
 
-/** Tries the seal until the connection ends. */
+/** Wraps the key with this cluster's seal and commits, retrying the seal until the connection ends. */
 async function underOwnSeal(
   { env, barrier, seal, waitsFor }: RootKeyFollowerDeps,
   id: string,

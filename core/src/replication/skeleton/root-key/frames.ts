@@ -10,10 +10,10 @@ export const ROOT_KEY_IDS = appended(list(ROOT_KEY_IDS_MAX, text), [], (ids) => 
 const REQUEST = frame(80, 'root-key-request', { rootKeyId: text, packageKey: bytes, ephemeralKey: bytes });
 export type RootKeyRequest = Of<typeof REQUEST>;
 
-const ANSWER = frame(81, 'root-key-answer', { sealed: bytes });
-export type RootKeyAnswer = Of<typeof ANSWER>;
+const RESPONSE = frame(81, 'root-key-answer', { sealed: bytes });
+export type RootKeyResponse = Of<typeof RESPONSE>;
 
 /** The secondary has committed the last `rotation`. Until then the primary sends no further data. */
 const TAKEN = frame(82, 'rotation-taken', {});
 
-export const ROOT_KEY_FRAMES = [REQUEST, ANSWER, TAKEN] as const;
+export const ROOT_KEY_FRAMES = [REQUEST, RESPONSE, TAKEN] as const;

@@ -25,7 +25,7 @@ export async function hasRetiredRootKey(barrier: BarrierControl): Promise<boolea
   return (await barrier.read((tx) => getJson<Retired>(tx, RETIRED_KEY)))?.id === barrier.rootKeyInfo().id;
 }
 
-/** Whether that is news. */
+/** Records a retired root key, and returns whether that is new. */
 export function noteRetired(barrier: BarrierControl, retired: Retired): Promise<boolean> {
   return barrier.transact(async (tx) => {
     const known = await getJson<Retired>(tx, RETIRED_KEY);
@@ -43,7 +43,10 @@ export function isRotationLost(
   return ofSecondary.slice(1).some((id) => id === ofPrimary[0]);
 }
 
-/** On either side, before the secondary goes back to the primary's root key `id`. Does nothing unless that was retired. */
+/**
+ * Reports a lost rotation, on either side, before the secondary returns to the primary's root key `id`. Does nothing unless that
+ * key was retired.
+ */
 export async function reportLostRotation(
   { env, barrier, recordEvent }: LostRotationDeps,
   id: string,

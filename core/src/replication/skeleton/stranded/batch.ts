@@ -2,10 +2,10 @@
 import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 
-/** Rows that one commit adds to a set. */
+/** The most rows that one commit adds to a set. */
 const ROWS_MAX = 128;
 
-export class Batch {
+export class StrandedRowBatch {
   readonly #commit: (rows: readonly Entry[]) => Promise<void>;
   readonly #rowsMax: number;
   #rows: Entry[] = [];

@@ -22,7 +22,7 @@ export type StrandedRecord = {
   readonly time: number | undefined;
   readonly key: string;
   readonly action: 'put' | 'delete' | 'replaced';
-  /** Plaintext; undefined for a deletion, a key that is not `wanted`, and a value that does not open any more. */
+  /** Plaintext; undefined for a deletion, a key that is not `wanted`, and a value that no longer decrypts. */
   readonly value: Bytes | undefined;
 };
 

@@ -14,7 +14,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { Verified } from '../../sync/verification.ts';
-import { keepReplaced, setOfEntries } from './save.ts';
+import { saveReplaced, setOfEntries } from './save.ts';
 import {
   dropStranded,
   findStranded,
@@ -32,17 +32,17 @@ export type QuarantineDeps = {
   readonly setId: string;
   readonly cause: 'damage' | 'performance';
   readonly keyring: (tx: Tx) => Promise<Bytes | undefined>;
-  /** A set has become a stranded set. */
+  /** Called when a quarantined set has become a stranded set. */
   readonly stranded: (set: StrandedSet) => void;
 };
 
 /** For each cause: the primary's last adoption of damage, as of the last verification. */
 const SETTLED_PREFIX = 'own/replication/settled-adoption/';
 
-/** Lasts for one connection. */
+/** Manages the quarantined sets of one connection. */
 export class Quarantine {
   readonly #deps: QuarantineDeps;
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   /** The set of the sync in progress. */
   #filling: StrandedSet | undefined;
   #requests = 0;
@@ -52,25 +52,25 @@ export class Quarantine {
     this.#deps = deps;
   }
 
-  /** For the next ping. */
+  /** The verification request for the next ping. */
   get verifyRequest(): number | undefined {
     return this.#awaited?.request;
   }
 
   /**
-   * Call it before `entries` are replaced. `index` is how far the data had the primary's WAL. If the two `differed` at one
-   * position, no missed write explains the change, and the set is a stranded set from the start.
+   * Saves `entries` before they are replaced. `index` is the data's position in the primary's WAL. If the two `differed` at the
+   * same position, no missed write explains the change, and the set is a stranded set from the start.
    */
   keep(entries: readonly Entry[], index: number, differed = false): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       if (entries.length === 0) return;
       this.#awaited = undefined;
       this.#filling ??= await this.#open(index, differed);
-      await keepReplaced(this.#deps.barrier, this.#filling.id, entries);
+      await saveReplaced(this.#deps.barrier, this.#filling.id, entries);
     });
   }
 
-  /** The data matches the primary's. Sets of earlier connections are settled too. */
+  /** Call it when the data matches the primary's. Sets of earlier connections are settled too. */
   async synced(): Promise<void> {
     const { barrier, primary } = this.#deps;
     if (this.#filling === undefined && this.#requests > 0) return;
@@ -81,7 +81,7 @@ export class Quarantine {
   }
 
   verified({ request, adoptedAt }: Verified, signal: Signal): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       if (this.#awaited?.request !== request) return;
       const { barrier } = this.#deps;
       const { sets } = this.#awaited;

@@ -11,21 +11,34 @@ import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import type { ReplicationKind } from '../kind.ts';
 import { STRANDED_ROWS_MAX } from './frames.ts';
-import { findStranded, kindOf, padded, STRANDED_PREFIX, STRANDED_VERSION, type StrandedSet } from './set.ts';
+import {
+  findStranded,
+  padded,
+  STRANDED_PREFIX,
+  STRANDED_VERSION,
+  type StrandedSet,
+  strandedKindOf,
+} from './set.ts';
 
-/** Serves a `StrandedRequest`. Fault when the cluster that keeps the sets cannot. */
+/** Serves a `StrandedRequest`. Throws Fault when the cluster that keeps the sets cannot respond. */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;
 
 const WHOLE_ID = /^\d{1,16}-[0-9a-f]{16}$/;
 const KEYRING_ROW = /^[^/]+\/keyring$/;
 const PAGE_BYTES = 512 * 1024;
 
-/** With `only`, the sets of the other kind do not exist for the reader. A performance primary must not get DR's local entries. */
+/**
+ * Reads this cluster's sets. With `only`, the sets of the other kind are hidden, because a performance primary must not get DR's
+ * local entries.
+ */
 export function ownStrandedRows(store: Store, only?: ReplicationKind): StrandedRows {
   return (prefix, after) => store.read((tx) => rowsIn(tx, only)(prefix, after));
 }
 
-/** The same for a primary, which lacks the root keys of a lost rotation: each keyring is sent under the present one. */
+/**
+ * Like `ownStrandedRows`, for a primary, which lacks the root keys of a lost rotation: each keyring is sent under the current
+ * one.
+ */
 export function strandedRowsToSend(barrier: BarrierControl, only?: ReplicationKind): StrandedRows {
   return async (prefix, after) =>
     (await ownStrandedRows(barrier, only)(prefix, after)).map((row) =>
@@ -37,7 +50,7 @@ export function rowsIn(tx: ReadTx, only?: ReplicationKind): StrandedRows {
   const view = viewOf(tx, STRANDED_PREFIX);
   const isShown = async (key: string) => {
     const set = only && (await findStranded(tx, key.split('/', 1).join()));
-    return only === undefined || (set !== undefined && kindOf(set) === only);
+    return only === undefined || (set !== undefined && strandedKindOf(set) === only);
   };
   return async (prefix, after) => {
     const rows: Entry[] = [];
@@ -66,7 +79,7 @@ export async function keyringIn(rows: StrandedRows, set: StrandedSet): Promise<B
   return (await rows(`${set.id}/keyring`, ''))[0]?.value;
 }
 
-/** All WAL entries of a set, in order. Fault at the end when some are missing, as when the set is dropped meanwhile. */
+/** All WAL entries of a set, in order. Throws Fault at the end when some are missing, as when the set is dropped meanwhile. */
 export async function* walEntriesIn(rows: StrandedRows, set: StrandedSet): AsyncGenerator<LogRecord> {
   if ((set.version ?? 1) > STRANDED_VERSION)
     throw new Fault(`it has format ${set.version}, which this version does not know: upgrade Holdfast`);
@@ -78,7 +91,7 @@ export async function* walEntriesIn(rows: StrandedRows, set: StrandedSet): Async
   if (count < set.records) throw new Fault(`only ${count} of its ${set.records} records are there`);
 }
 
-/** Those from index `from` on. A set that was narrowed still has the rows of its earlier range, which are skipped. */
+/** The WAL entries from index `from` on. A set that was narrowed still has the rows of its earlier range, which are skipped. */
 export async function* walEntriesFrom(
   rows: StrandedRows,
   set: StrandedSet,

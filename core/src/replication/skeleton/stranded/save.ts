@@ -17,7 +17,7 @@ import type { Entry } from '../../../storage/engine/engine.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord, encodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { walBetween } from '../../sync/wal-range.ts';
-import { Batch } from './batch.ts';
+import { StrandedRowBatch } from './batch.ts';
 import { ownStrandedRows, replacedIn, walEntriesFrom, walEntriesIn } from './rows.ts';
 import {
   deleteChunks,
@@ -47,7 +47,8 @@ export type LostWrites = {
   saving?(tx: Tx, set: StrandedSet): void;
 };
 
-export type Kept = {
+/** The result of saving a stranded set. */
+export type SavedStrandedSet = {
   readonly set: StrandedSet;
   /** The existing set of the same history; identical to `set` when nothing changed. */
   readonly before: StrandedSet | undefined;
@@ -58,7 +59,11 @@ type Contents = Pick<StrandedSet, 'records' | 'operations' | 'firstTime' | 'last
 const NO_CONTENTS: Contents = { records: 0, operations: 0, firstTime: 0, lastTime: 0 };
 const WAL_ENTRIES_PER_COMMIT = 512;
 
-export async function saveLostWrites(barrier: BarrierControl, lost: LostWrites, pace: Pace): Promise<Kept> {
+export async function saveLostWrites(
+  barrier: BarrierControl,
+  lost: LostWrites,
+  pace: Pace,
+): Promise<SavedStrandedSet> {
   const { description, isForkKnown } = lost;
   assert(!isForkKnown || lost.from <= description.to + 1, 'a fork lies at or before the last lost write');
   const before = await barrier.read((tx) => findStranded(tx, description.id));
@@ -79,8 +84,8 @@ export async function saveLostWrites(barrier: BarrierControl, lost: LostWrites, 
 }
 
 /** Adds entries that a sync or a repair is about to replace. */
-export async function keepReplaced(store: Store, id: string, entries: readonly Entry[]): Promise<void> {
-  const batch = new Batch((rows) =>
+export async function saveReplaced(store: Store, id: string, entries: readonly Entry[]): Promise<void> {
+  const batch = new StrandedRowBatch((rows) =>
     store.transact(async (tx) => {
       const kept = await Promise.all(rows.map(({ key }) => tx.get(replacedAt(id, key) + padded(0))));
       for (const { key, value } of rows.filter((_, at) => kept[at] === undefined))
@@ -91,7 +96,10 @@ export async function keepReplaced(store: Store, id: string, entries: readonly E
   await batch.flush();
 }
 
-/** Removes every key that it no longer `includes`, and stores its `filter`. The description changes last, so an interrupted pass is repeated. */
+/**
+ * Filters a set: removes every key that `includes` rejects, and stores its `filter`. The description changes last, so an
+ * interrupted pass is repeated.
+ */
 export async function filterSet(
   store: Store,
   set: StrandedSet,
@@ -112,7 +120,7 @@ export async function filterSet(
       if (ops.length > 0) putChunks(tx, walEntryAt(id, entry.index), encodeRecord({ ...entry, ops }));
     });
   }
-  const batch = new Batch((entries) =>
+  const batch = new StrandedRowBatch((entries) =>
     store.transact(async (tx) => {
       for (const { key } of entries) await deleteChunks(tx, replacedAt(id, key));
     }),
@@ -160,7 +168,7 @@ export function logStranded(log: Log, { id, records, from, to, complete }: Stran
   log.write('warn', 'the primary lacks some writes of this cluster; they are kept as a stranded set', fields);
 }
 
-/** Such a set is not stored. */
+/** Whether a set holds nothing. Such a set is not stored. */
 export function isEmpty({ records, complete }: StrandedSet): boolean {
   return records === 0 && complete;
 }
@@ -184,7 +192,7 @@ async function fill(
     barrier.transact(async (tx) => {
       for (const { key, value } of rows) putChunks(tx, key, value);
     });
-  const batch = new Batch(commit, WAL_ENTRIES_PER_COMMIT);
+  const batch = new StrandedRowBatch(commit, WAL_ENTRIES_PER_COMMIT);
   const last = before === undefined ? to : before.from - 1;
   let unread = last - lost.from + 1;
   for await (const { index, bytes } of walBetween(barrier.ledger, lost.from, last, pace)) {

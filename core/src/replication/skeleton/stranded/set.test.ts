@@ -6,7 +6,7 @@ import { saveStrandedEntries } from '../../dr/stranded/own-writes.ts';
 import { World } from '../../testing/world.ts';
 import { exportStranded, readStranded } from './export.ts';
 import { ownStrandedRows, replacedIn, setsIn, walEntriesIn } from './rows.ts';
-import { keepReplaced } from './save.ts';
+import { saveReplaced } from './save.ts';
 import { dropStranded, listStranded, STRANDED_PREFIX } from './set.ts';
 
 async function tenRecords() {
@@ -86,7 +86,7 @@ test('entries that were replaced come after the records of their set, each on on
   const { world, a, first, last, keep } = await tenRecords();
   const { set } = await keep(undefined, first + 5);
   const keys = ['shared/a', 'shared/b', 'shared/c', 'shared/d', 'shared/e'];
-  await keepReplaced(
+  await saveReplaced(
     a.barrier,
     set.id,
     keys.map((key) => ({ key, value: utf8('sealed') })),
@@ -108,7 +108,7 @@ test('a large replaced entry is read whole when another key sorts between its ch
   const { set } = await keep(undefined, first);
   const sizes = { 'shared/a': 600_000, 'shared/a/0000000000000000': 5, 'shared/b': 7 };
   const entries = Object.entries(sizes).map(([key, size]) => ({ key, value: new Uint8Array(size) }));
-  await keepReplaced(a.barrier, set.id, entries);
+  await saveReplaced(a.barrier, set.id, entries);
   const read: Record<string, number> = {};
   for await (const { key, value } of replacedIn(ownStrandedRows(a.barrier), set)) read[key] = value.length;
   assert.deepEqual(read, sizes);

@@ -8,7 +8,7 @@
  *   <id>/record/<index>/<n>  chunk n of a WAL entry
  *   <id>/entry/<key>/<n>     chunk n of a replaced entry, for which there is no WAL entry
  *
- * Invariant: the row `set` is written after the WAL entries and deleted before them. Rows without a description are no set.
+ * Invariant: the row `set` is written after the WAL entries and deleted before them. Rows without a description are not a set.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -20,10 +20,10 @@ import type { Epoch, Position } from '../../../storage/ledger/ledger.ts';
 import type { ReplicationKind } from '../kind.ts';
 
 export type StrandedSet = {
-  /** Of docs/formats/stranded-set.md. Absent in version 1. */
+  /** The format version (docs/formats/stranded-set.md). Absent in version 1. */
   readonly version?: number;
   readonly id: string;
-  /** ms since 1970 when it was kept. */
+  /** When it was saved, in ms since 1970. */
   readonly kept: number;
   readonly setId: string;
   /** First and last index of the WAL entries, and the position that ended this history. */
@@ -42,11 +42,11 @@ export type StrandedSet = {
   readonly hasHoles?: true;
   /** Absent when this cluster began to follow another DR primary, and in all sets of release 0.1.0. */
   readonly cause?: 'restore' | 'performance' | 'damage';
-  /** Only of a quarantined set: the cluster ID of the primary that has yet to verify its data. */
+  /** Only in a quarantined set: the cluster ID of the primary that has yet to verify its data. */
   readonly awaits?: string | undefined;
-  /** Of a set of performance replication, which has only the WAL entries with shared writes: the epoch of its last write. */
+  /** Only in a set of performance replication, which has just the WAL entries with shared writes: the epoch of its last write. */
   readonly performanceEpoch?: number;
-  /** Of such a set: the paths filter that was last applied to it. */
+  /** Only in such a set: the paths filter that was last applied to it. */
   readonly filter?: MountSet;
 };
 
@@ -61,8 +61,11 @@ export const walEntryAt = (id: string, index: number): string => `${folderOf(id)
 export const replacedAt = (id: string, key: string): string => `${folderOf(id)}entry/${key}/`;
 const folderOf = (id: string): string => `${STRANDED_PREFIX}${id}/`;
 
-/** The sets of a restore and of damage count as DR's: they may hold local entries, and have the cluster's own keyring. */
-export function kindOf({ cause }: StrandedSet): ReplicationKind {
+/**
+ * Returns the kind of a set. The sets of a restore and of damage count as DR's: they may hold local entries, and have the
+ * cluster's own keyring.
+ */
+export function strandedKindOf({ cause }: StrandedSet): ReplicationKind {
   return cause === 'performance' ? 'performance' : 'dr';
 }
 
@@ -77,7 +80,7 @@ export function incompleteText({ id, cause }: StrandedSet): string {
   return `The stranded set ${id} is incomplete: the log did not reach back to ${moment}. For writes older than the retained WAL, the set contains at most the latest value of each key, and no deletions. Most of these values show as conflicts: put each back with its cas. For anything that is still missing, ${remedy}.`;
 }
 
-/** Also a quarantined set. */
+/** Finds a stranded or quarantined set. */
 export async function findStranded(tx: ReadTx, id: string): Promise<StrandedSet | undefined> {
   return (
     (await getJson<StrandedSet>(tx, `${folderOf(id)}set`)) ??
@@ -94,11 +97,11 @@ export function listQuarantined(tx: ReadTx): Promise<readonly StrandedSet[]> {
 }
 
 export async function countStranded(store: Store, kind: ReplicationKind) {
-  const sets = (await store.read(listStranded)).filter((set) => kindOf(set) === kind);
+  const sets = (await store.read(listStranded)).filter((set) => strandedKindOf(set) === kind);
   return { sets: sets.length, records: sets.reduce((sum, set) => sum + set.records, 0) };
 }
 
-/** Its WAL entries must be stored already. */
+/** Stores the description of a set. Its WAL entries must be stored already. */
 export function putStrandedSet(tx: Tx, set: StrandedSet, keyring?: Bytes): void {
   if (keyring !== undefined) tx.put(`${folderOf(set.id)}keyring`, keyring);
   putJson(tx, folderOf(set.id) + (set.awaits === undefined ? 'set' : 'quarantine'), set);
@@ -114,7 +117,10 @@ export async function releaseQuarantined(tx: Tx, id: string): Promise<StrandedSe
   return set;
 }
 
-/** Drops a set for good. Whether there was one. A quarantined set keeps its description to the end, so it may be interrupted. */
+/**
+ * Permanently deletes a set, and returns whether it existed. A quarantined set keeps its description until last, so the deletion
+ * may be interrupted.
+ */
 export async function dropStranded(store: Store, id: string, signal?: Signal): Promise<boolean> {
   const known = await store.read((tx) => findStranded(tx, id));
   if (known === undefined) return false;

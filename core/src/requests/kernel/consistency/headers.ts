@@ -11,8 +11,8 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { isRead, type Request } from '../../../model/logical/request.ts';
 import {
   POSITION_CALL,
-  type Reached,
-  reachedBy,
+  type ReachedPosition,
+  reachedPositionOf,
 } from '../../../replication/performance/protocol/position.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { HttpResult } from '../answer.ts';
@@ -160,8 +160,8 @@ async function awaitIndex(core: Core, required: bigint): Promise<void> {
   }
 }
 
-function reached({ barrier, replication }: Core, tx: ReadTx): Promise<Reached> {
-  return reachedBy(tx, barrier, replication.performance.roles.running());
+function reached({ barrier, replication }: Core, tx: ReadTx): Promise<ReachedPosition> {
+  return reachedPositionOf(tx, barrier, replication.performance.roles.running());
 }
 
 /**

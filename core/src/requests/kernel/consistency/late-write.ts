@@ -3,7 +3,7 @@
  * the active node knows whose it is (`forwarding/freshness.ts`), so standby nodes forward every read until it has arrived.
  */
 
-import { reachedBy } from '../../../replication/performance/protocol/position.ts';
+import { reachedPositionOf } from '../../../replication/performance/protocol/position.ts';
 import { loadProgress, ROWS_PREFIX } from '../../../replication/performance/rows.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -24,7 +24,7 @@ export async function storeLateWrite(core: Core, index: number): Promise<void> {
   if (!config.haEnabled) return;
   await store
     .transact(async (tx) => {
-      const here = await reachedBy(tx, barrier, replication.performance.roles.running());
+      const here = await reachedPositionOf(tx, barrier, replication.performance.roles.running());
       const earlier = BigInt((await getFrozenJson<LateWrite>(tx, KEY))?.index ?? 0);
       const late = replicatedIndex({ ...here, index });
       putJson(tx, KEY, { index: String(late > earlier ? late : earlier), time: env.clock.now() });
@@ -39,5 +39,5 @@ export async function storeLateWrite(core: Core, index: number): Promise<void> {
 export async function lacksLateWrite({ barrier }: Core, tx: ReadTx): Promise<boolean> {
   const late = await getFrozenJson<LateWrite>(tx, KEY);
   if (late === undefined || ((await loadProgress(tx)).completeAt ?? 0) > late.time) return false;
-  return replicatedIndex(await reachedBy(tx, barrier, undefined)) < BigInt(late.index);
+  return replicatedIndex(await reachedPositionOf(tx, barrier, undefined)) < BigInt(late.index);
 }

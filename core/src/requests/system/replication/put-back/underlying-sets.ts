@@ -5,7 +5,7 @@
 
 import { restoreLinksAfter } from '../../../../replication/dr/restores.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
-import { kindOf, type StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
+import { type StrandedSet, strandedKindOf } from '../../../../replication/skeleton/stranded/set.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 /** The sets that may hold writes which preceded those of `set`; undefined when one of them has been dropped. */
@@ -13,9 +13,9 @@ export async function underlyingSets(
   core: Core,
   set: StrandedSet,
 ): Promise<readonly LocatedStrandedSet[] | undefined> {
-  if (kindOf(set) !== 'dr' || set.cause === 'damage') return [];
+  if (strandedKindOf(set) !== 'dr' || set.cause === 'damage') return [];
   const later = (await core.replication.surveyStranded()).sets.filter(
-    ({ set: other }) => kindOf(other) === 'dr' && other.cause !== 'damage' && isLater(other, set),
+    ({ set: other }) => strandedKindOf(other) === 'dr' && other.cause !== 'damage' && isLater(other, set),
   );
   const links = await core.store.read((tx) => restoreLinksAfter(tx, set.from - 1));
   const undoing = links.filter(

@@ -1,4 +1,4 @@
-/** What a cluster keeps of its own rows when a primary's data replaces its data. */
+/** Copies the `own/` rows that a cluster keeps when a primary's data replaces its data. */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { type BarrierControl, KEPT_ROOT_KEYS_KEY } from '../../storage/barrier/barrier.ts';
@@ -8,19 +8,19 @@ import { isRotationLost, noteRetired } from './root-key/lost-rotation.ts';
 import { putOwn } from './rows.ts';
 
 /**
- * Own rows that describe the old data, its root key or the old role, and so are not carried over. Stranded sets are carried: they are the
- * only copy of what they hold.
+ * The `own/` rows that describe the old data, its root key or the old role, and so are not copied. Stranded sets are copied,
+ * because they are the only copy of their writes.
  */
-const NOT_CARRIED =
+const NOT_COPIED =
   /^own\/(replication\/(?!dr\/stranded\/)|core\/(encryptions$|wrapped-root-key$|key-handover$|kept-root-keys$|dr-operation-token$|restore-(marker|outcome)$|restores\/))/;
 const OWN_ROWS_PER_PAGE = 200;
-/** The chunks of stranded records are large. */
+/** The chunks of stranded WAL entries are large. */
 const OWN_ROWS_PER_COMMIT = 8;
 
-export async function carryOwnRows(from: Store, to: Store): Promise<void> {
+export async function copyOwnRows(from: Store, to: Store): Promise<void> {
   for (let after: string | undefined; ; ) {
     const keys = await from.read((tx) => tx.scan('own/', OWN_ROWS_PER_PAGE, after));
-    const carried = keys.filter((key) => !NOT_CARRIED.test(key));
+    const carried = keys.filter((key) => !NOT_COPIED.test(key));
     for (let at = 0; at < carried.length; at += OWN_ROWS_PER_COMMIT) {
       const some = carried.slice(at, at + OWN_ROWS_PER_COMMIT);
       const values = await from.read((tx) => Promise.all(some.map((key) => tx.get(key))));
@@ -36,8 +36,11 @@ export async function carryOwnRows(from: Store, to: Store): Promise<void> {
   }
 }
 
-/** A former member's stranded sets may be under root keys that its primary lacks. `rootKey` is that of `to`. */
-export async function carryRootKeys(from: BarrierControl, to: BarrierControl, rootKey: Bytes): Promise<void> {
+/**
+ * Copies the former root keys, because a former member's stranded sets may be under keys that its primary lacks. `rootKey` is
+ * that of `to`.
+ */
+export async function copyRootKeys(from: BarrierControl, to: BarrierControl, rootKey: Bytes): Promise<void> {
   const [mine, theirs] = [rootKeyIdsOf(from), rootKeyIdsOf(to)];
   const hasOthers = mine.length > 1 || (await from.ledger.begin().get(KEPT_ROOT_KEYS_KEY)) !== undefined;
   if (!hasOthers || mine.at(-1) !== theirs.at(-1)) return;

@@ -1,5 +1,5 @@
 /**
- * Keeps the shared writes that a new primary lacks as a stranded set, before the first of its entries replaces them.
+ * Saves the shared writes that a new primary lacks as a stranded set, before the first of its entries replaces them.
  *
  * The set has only entries of the replication set that pass the filter, and only the set keyring. So every cluster of the
  * replication set can open it, and reading it over the link moves nothing local.
@@ -15,15 +15,15 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { joinKept } from '../../../storage/barrier/kept-keyrings.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
-import { Batch } from '../../skeleton/stranded/batch.ts';
+import { StrandedRowBatch } from '../../skeleton/stranded/batch.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { keyringIn, ownStrandedRows } from '../../skeleton/stranded/rows.ts';
 import {
   isEmpty,
-  keepReplaced,
   type LostWrites,
   logStranded,
   saveLostWrites,
+  saveReplaced,
 } from '../../skeleton/stranded/save.ts';
 import { findStranded, incompleteText, type StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { PerformanceDeps } from '../deps.ts';
@@ -37,8 +37,8 @@ const UNFINISHED_KEY = 'own/replication/performance/unfinished-stranded-set';
 
 type Open = (key: string, stored: Bytes) => Bytes | undefined;
 
-/** Lasts for one connection. */
-export class StrandedKeeper {
+/** Saves the stranded writes of one connection. */
+export class StrandedWriteSaver {
   /** Undefined during the initial sync, which replaces nothing. */
   quarantine: Quarantine | undefined;
   /** The primary's WAL index at which the data last matched. */
@@ -77,8 +77,11 @@ export class StrandedKeeper {
     this.#unfinished = set && open && { id: set.id, open };
   }
 
-  /** The primary's WAL does not continue this cluster's position. `mounts` are held here, and sent by the primary. */
-  async keepLost(history: History, mounts: MountSet, signal: Signal): Promise<void> {
+  /**
+   * Saves the lost writes when the primary's WAL does not continue this cluster's position. `mounts` are held here, and sent by
+   * the primary.
+   */
+  async saveLost(history: History, mounts: MountSet, signal: Signal): Promise<void> {
     const barrier = this.#barrier;
     const { env, recordEvent } = this.#deps;
     const role = await barrier.read(loadRole);
@@ -119,7 +122,7 @@ export class StrandedKeeper {
       from,
       isForkKnown: isComplete,
       select(entry) {
-        // A value that does not open is of an earlier branch, and was stranded when its keyring was replaced.
+        // A value that does not decrypt is from an earlier branch, and was stranded when its keyring was replaced.
         const ops = entry.ops.filter(
           ({ key, value }) => isKept(key) && (value === undefined || open(key, value)),
         );
@@ -145,10 +148,10 @@ export class StrandedKeeper {
   async beforeWrites(writes: readonly StoredWrite[], mounts: () => MountSet): Promise<void> {
     if (this.#unfinished === undefined) return;
     const { id, open } = this.#unfinished;
-    await this.#keepOld(writes, mounts(), open, (entries) => keepReplaced(this.#barrier, id, entries));
+    await this.#keepOld(writes, mounts(), open, (entries) => saveReplaced(this.#barrier, id, entries));
   }
 
-  /** The same for the writes of a Merkle sync, whose old values go into quarantine. */
+  /** Like `beforeWrites`, for the writes of a Merkle sync, whose old values go into quarantine. */
   async beforeReplacing(writes: readonly StoredWrite[], mounts: MountSet): Promise<void> {
     const { quarantine } = this;
     if (quarantine === undefined || this.#unfinished !== undefined || writes.length === 0) return;
@@ -167,18 +170,18 @@ export class StrandedKeeper {
   ): Promise<void> {
     const { ledger } = this.#barrier;
     const pace = paceOf(this.#deps.env);
-    const batch = new Batch(keep);
+    const batch = new StrandedRowBatch(keep);
     for (const key of new Set(writes.map((write) => write.key).filter(keptKeys(mounts)))) {
       await pace();
       if (ledger.integrity.has(key)) continue;
       const value = await ledger.begin().get(key);
-      // A value that the kept keyring does not open is of another branch.
+      // A value that the saved keyring cannot decrypt is from another branch.
       if (value !== undefined && open(key, value) !== undefined) await batch.add({ key, value });
     }
     await batch.flush();
   }
 
-  /** The Merkle roots have matched at `index` of the primary's WAL. */
+  /** Call it when the Merkle roots have matched at `index` of the primary's WAL. */
   async finish(index: number): Promise<void> {
     this.#matchedAt = index;
     await this.quarantine?.synced();
@@ -204,7 +207,7 @@ async function keptKeyring(tx: ReadTx): Promise<Bytes | undefined> {
   return setKeyring && joinKept(EMPTY, setKeyring);
 }
 
-/** The keyring and the epochs change with every promotion, and are no client's writes. */
+/** Selects the keys to save. The keyring and the epochs are left out: they change with every promotion, and are not client writes. */
 function keptKeys(mounts: MountSet): (key: string) => boolean {
   const { includes } = selectionOf(mounts);
   return (key) => key !== SET_KEYRING_KEY && key !== EPOCHS_KEY && includes(key);
