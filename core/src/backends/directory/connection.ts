@@ -1,4 +1,4 @@
-/** The directory of a mount as it is stored. The bind password has an entry of its own. */
+/** A mount's LDAP connection as it is stored. The bind password has an entry of its own. */
 
 import type { Endpoint, Fields } from '@holdfast/api';
 import { type LDAP_CONNECTION, LDAP_SETTINGS, PAGE_SIZE_MAX } from '@holdfast/api/endpoints/ldap-connection';
@@ -21,41 +21,41 @@ import { isAttributeName } from './names.ts';
 
 type Declaring<F extends Endpoint['fields']> = Omit<Endpoint, 'fields'> & { readonly fields: F };
 
-/** By the names of the API; durations in ms. */
+/** The connection settings, under their API names; durations in ms. */
 export type Settings = Fields<Declaring<typeof LDAP_SETTINGS>>;
 
 export type ConfigCall = Pick<Context, 'view' | 'given' | 'env' | 'instance' | 'epochs'> & {
   readonly fields: Fields<Declaring<typeof LDAP_CONNECTION>>;
 };
 
-/** The auth method and the engine each add fields of their own. */
+/** The stored connection. The auth method and the engine each add fields of their own. */
 export type Connection = {
   readonly settings: Settings;
-  /** Of the bind password. */
+  /** The rotation schedule of the bind password. */
   readonly schedule: Schedule;
   /** In place of `settings.url` while the bind password is rotated. */
   readonly rotationUrl?: string;
-  /** Of passwords that no policy shapes. */
+  /** The length of generated passwords when no policy is set. */
   readonly passwordLength?: number;
   /** RACF: password phrases are rotated, and passwords left alone. */
   readonly usesPhrases?: boolean;
 };
 
-/** All that it takes to bind as the mount's own account. The seed is in base64. */
+/** Everything needed to bind as the mount's own account. The seed is in base64. */
 export type Root<C extends Connection = Connection> = {
   readonly connection: C;
   readonly password: Password;
   readonly seed: string;
 };
 
-/** A mount has one connection. Tasks and serial numbers know it by this name. */
+/** The name of a mount's single connection, as used by tasks and serial numbers. */
 export const DIRECTORY = 'directory';
 export const CONNECTIONS = 'config/';
 export const ROOT = `root/${DIRECTORY}` as const;
 
 const URLS_MAX = 16;
 const SETTINGS_LENGTH_MAX = 512 * 1024;
-/** The longest that a timer takes. `max_request_duration` ends the wait long before. */
+/** The longest delay that a timer accepts. `max_request_duration` ends the wait long before. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 const CHOICES = ['tls_min_version', 'tls_max_version', 'dereference_aliases', 'schema'] as const;
 
@@ -78,7 +78,7 @@ export async function getRoot<C extends Connection>(view: ReadTx): Promise<Root<
   return connection && password && seed && { connection, password, seed: toBase64(seed) };
 }
 
-/** `before` with the fields that the request gave. Refusal 400 for a mistake. */
+/** Returns `before` updated with the request's fields. Throws Refusal 400 for invalid values. */
 export async function changedConnection(
   call: ConfigCall,
   before: Connection | undefined,
@@ -88,7 +88,7 @@ export async function changedConnection(
   );
   const merged: Settings = { ...DEFAULT_SETTINGS, ...before?.settings, ...Object.fromEntries(given) };
   const settings = { ...merged, url: merged.url.toLowerCase() };
-  // Vault shows an empty text for a setting that is newer than its stored configuration.
+  // Vault shows an empty string for a setting that is newer than its stored configuration.
   if (settings.tls_max_version === '' && settings.tls_min_version === 'tls13')
     settings.tls_max_version = 'tls13';
   for (const name of CHOICES) settings[name] ||= DEFAULT_SETTINGS[name];
@@ -96,7 +96,7 @@ export async function changedConnection(
   return { settings, schedule: await changedSchedule(call, call.fields, before?.schedule) };
 }
 
-/** Refusal 400 for a client certificate that does not belong to its key. */
+/** Throws Refusal 400 if the client certificate does not match its key. */
 export async function checkKeyPair({ settings }: Connection, { outside }: ExternalContext): Promise<true> {
   const { client_tls_cert: certificate, client_tls_key: key } = settings;
   const problem = key === '' ? undefined : await outside.directories?.keyPairProblem(certificate, key);
@@ -104,7 +104,10 @@ export async function checkKeyPair({ settings }: Connection, { outside }: Extern
   return true;
 }
 
-/** The bind password after the request. Typed clients send an empty text, and a rotated password has no other copy. */
+/**
+ * Returns the bind password after the request. An empty string keeps the old one: typed clients send it, and a rotated password
+ * has no other copy.
+ */
 export async function bindPasswordAfter(
   { view, fields }: ConfigCall,
   { settings }: Connection,
@@ -146,14 +149,14 @@ export function shownConnection({
   };
 }
 
-/** Refusal 400 for anything but LDAP URLs with a host. */
+/** Parses a list of URLs. Throws Refusal 400 for anything but LDAP URLs with a host. */
 export function urlsIn(field: string, list: string): readonly string[] {
   const urls = list.split(',').flatMap((url) => url.trim() || []);
   if (urls.length > URLS_MAX) throw badRequest(`${field} has more than ${URLS_MAX} URLs`);
   return urls.map((url) => {
     const [, origin, port = '1'] =
       /^(ldaps?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?)(?:\/[^@]*)?$/i.exec(url) ?? [];
-    // The text is not repeated, since it may hold a password.
+    // The error omits the URL, since it may contain a password.
     if (origin === undefined || Number(port) < 1 || Number(port) > 65_535)
       throw badRequest(`invalid ${field}: write each URL as ldap://HOST[:PORT] or ldaps://HOST[:PORT]`);
     return origin;
@@ -163,7 +166,7 @@ export function urlsIn(field: string, list: string): readonly string[] {
 export function targetOf(settings: Settings, url = settings.url): DirectoryTarget {
   const urls = urlsIn('url', url);
   const usual = DEFAULT_SETTINGS.connection_timeout;
-  // The URLs share the default, so that the last one gets its turn before a client gives up.
+  // The URLs share the default timeout, so that the last one is tried before a client gives up.
   const isUsual = settings.connection_timeout === 0 || settings.connection_timeout === usual;
   const connectMs = isUsual ? usual / Math.max(1, urls.length) : settings.connection_timeout;
   return {
@@ -174,7 +177,7 @@ export function targetOf(settings: Settings, url = settings.url): DirectoryTarge
       certificate: settings.client_tls_cert,
       key: settings.client_tls_key,
       skipsVerify: settings.insecure_tls,
-      // `checkSettings` has seen both.
+      // `checkSettings` has validated both.
       minVersion: settings.tls_min_version as TlsVersion,
       maxVersion: settings.tls_max_version as TlsVersion,
     },

@@ -1,4 +1,4 @@
-/** Finds the entries of the accounts whose passwords a mount keeps. */
+/** Finds the directory entries of the accounts whose passwords a mount manages. */
 
 import { DirectoryFailure, type DirectorySession } from '../../base/directories.ts';
 import { type ExternalContext, writesMount } from '../../model/logical/external-call.ts';
@@ -8,16 +8,16 @@ import { folded, inFilter, isSameDn, parseDn } from './names.ts';
 import { passwordChange } from './passwords.ts';
 import { bindName, find, type Query, textsOf } from './session.ts';
 
-/** With a `dn` no search is made for the `name`. */
+/** Identifies an account. With a `dn`, the `name` is not searched for. */
 export type Named = { readonly name: string; readonly dn?: string };
 
-/** The entry of an account other than the mount's own, whose password a rotation would otherwise lose. */
+/** Returns the DN of an account. It must not be the mount's own, whose password a rotation would otherwise lose. */
 export async function dnOfAccount(
   session: DirectorySession,
   settings: Settings,
   { name, dn }: Named,
 ): Promise<string> {
-  // Vault takes a bare name in `dn` for the first part of a user principal name.
+  // Vault treats a bare name in `dn` as the first part of a user principal name.
   const isPrincipal = dn && parseDn(dn) === undefined && settings.upndomain !== '';
   const query = isPrincipal
     ? searchFor(settings, 'userPrincipalName', `${dn}@${settings.upndomain}`)
@@ -52,7 +52,7 @@ export async function setPassword(
   await session.change(passwordChange(connection, dn, password));
 }
 
-/** Where binddn is `name@domain` or `DOMAIN\name`: the attribute that holds it, and its value. */
+/** For a binddn of the form `name@domain` or `DOMAIN\name`, returns the attribute that holds it, and its value. */
 function principalOf(settings: Settings): readonly [attribute: string, value: string] {
   const name = bindName(settings);
   return name.includes('@') ? ['userPrincipalName', name] : ['sAMAccountName', name.replace(/^.*\\/s, '')];

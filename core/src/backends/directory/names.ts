@@ -1,10 +1,13 @@
-/** Names as text in filters (RFC 4515) and distinguished names (RFC 4514). */
+/** Escaping and parsing of names in filters (RFC 4515) and distinguished names (RFC 4514). */
 import { concat, fromHex, tryText, utf8 } from '../../base/bytes.ts';
 
-/** One `type=value` of a DN, without escapes. `end` is its end in the text of the DN. */
+/** One unescaped `type=value` of a DN. `end` is its end offset in the DN. */
 export type NamePart = { readonly type: string; readonly value: string; readonly end: number };
 
-/** Of users, groups and accounts. Active Directory's userPrincipalName has up to 1,024 characters, but no real one does. */
+/**
+ * The maximum length of user, group and account names. Active Directory's userPrincipalName allows 1,024 characters, but no real
+ * one is that long.
+ */
 export const NAME_LENGTH_MAX = 256;
 
 export function isAttributeName(name: string): boolean {
@@ -24,14 +27,14 @@ export function inDn(value: string): string {
   return value.replace(/^[ #]| $|["+,;<>=\\\0]/g, hexEscape);
 }
 
-/** The same for spellings that differ in case, Unicode form or spaces. No directory tells those apart. */
+/** Normalizes case, Unicode form and spaces, which no directory distinguishes. */
 export function normalized(name: string): string {
   return name.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
 }
 
 /**
- * What the spellings of one name have in common. Directories ignore case, compatibility forms and surplus spaces
- * (RFC 4518), and Active Directory ignores accents too.
+ * Returns the form that all spellings of a name share. Directories ignore case, compatibility forms and extra spaces (RFC 4518),
+ * and Active Directory ignores accents too.
  */
 export function folded(name: string): string {
   return name
@@ -45,7 +48,7 @@ export function folded(name: string): string {
     .trim();
 }
 
-/** Undefined for a text that is no DN. */
+/** Parses a DN, or returns undefined if it is malformed. */
 export function parseDn(dn: string): readonly NamePart[] | undefined {
   const part = /\s*([\w.-]+)\s*= *((?:\\.|[^\\,+;])*)(?:[,+;]|$)/sy;
   const parts: NamePart[] = [];

@@ -1,4 +1,4 @@
-/** New passwords, and the change that gives one to an entry. */
+/** Generates passwords, and builds the LDAP change that sets one. */
 
 import { assert } from '../../base/assert.ts';
 import { type Bytes, fromBase64, utf8 } from '../../base/bytes.ts';
@@ -15,11 +15,11 @@ import type { Connection, Root } from './connection.ts';
 /** Vault's length and characters. One of each class meets the complexity rule of Active Directory. */
 const LENGTH = 64;
 const CHARSETS = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', '0123456789'];
-/** LDIF drops or interprets these at the edge of a value, and OpenLDAP takes `{...}` for the scheme of a hash. */
+/** LDIF drops or interprets these at either end of a value, and OpenLDAP reads `{...}` as a hash scheme. */
 const AMBIGUOUS = /^[ :<{]| $/;
 const DRAWS_MAX = 100;
 
-/** `tx` is the whole store. Refusal 400 when the policy is missing. */
+/** Loads the connection's password policy. `tx` is the whole store. Throws Refusal 400 if the policy is missing. */
 export async function policyOf(
   tx: ReadTx,
   { settings, passwordLength }: Connection,
@@ -41,7 +41,7 @@ export function newPassword(entropy: Entropy, policy: PasswordPolicy): string {
   );
 }
 
-/** The password after `stored`. The derivation is a stored format: both sides of a pair have to arrive at the same one. */
+/** Derives the password after `stored`. The derivation is a stored format: both clusters of a pair must compute the same one. */
 export async function successor(
   external: ExternalContext,
   { connection, seed }: Root,

@@ -1,6 +1,6 @@
 /**
- * Binds as the mount's own account. Each of its passwords derives from the one before, so a cluster that missed a rotation
- * finds the present one among the successors of the one that it has (docs/decisions/0077-ldap.md).
+ * Binds as the mount's own account. Each of its passwords derives from the previous one, so a cluster that missed a rotation
+ * finds the current password among the successors of its stored one (docs/decisions/0077-ldap.md).
  */
 
 import type { DirectorySession } from '../../base/directories.ts';
@@ -14,7 +14,10 @@ import { getRoot, ROOT, type Root } from './connection.ts';
 import { successor } from './passwords.ts';
 import { bindName, denialOf, inSession } from './session.ts';
 
-/** Successors that are tried after a failover and on a performance secondary. A directory counts each as a failed login. */
+/**
+ * The number of successors tried after a failover and on a performance secondary. A directory counts each wrong one as a failed
+ * login.
+ */
 export const GUESSES_MAX = 8;
 const GUESS_PAUSE_MS = 300_000;
 /** The servers of a directory replicate a new password with a delay. Vault allows the same time. */
@@ -57,7 +60,7 @@ export async function bindAsRoot(
     !tried.has(password) &&
     tried.add(password) &&
     (await denialOf(session, bindName(settings), password)) === undefined;
-  // A rotation may have overtaken this request. The password of other settings is not for this server.
+  // A rotation may have overtaken this request. A password stored for other settings must not be sent to this server.
   const latest = await external.read(getRoot);
   const root = latest !== undefined && sameJson(latest.connection.settings, settings) ? latest : given;
   const { current, pending, previous, time } = root.password;
@@ -106,7 +109,7 @@ async function search(
     return password;
   }
   if (stored.abandoned !== undefined && (await binds(stored.abandoned))) return recovered(stored.abandoned);
-  // No rotation can be missing, so the password is simply wrong.
+  // No rotation can have been missed, so the password is simply wrong.
   if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(external)))
     return undefined;
   const account = { owner: ROOT, name: root.connection.settings.binddn };

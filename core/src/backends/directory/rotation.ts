@@ -1,6 +1,6 @@
 /**
- * Rotates the bind password or that of a static role, and brings store and directory to agree after a crash or a failover.
- * The new password is stored as pending before the directory is told.
+ * Rotates the bind password or a static role's, and reconciles store and directory after a crash or a failover. The new password
+ * is stored as pending before it is sent to the directory.
  */
 
 import {
@@ -37,11 +37,11 @@ import { bindName, denialOf } from './session.ts';
 
 export type Account = Named & { readonly owner: Task };
 
-/** When a password is next rotated, ms since 1970; undefined is never. */
+/** Returns when a password is next rotated, ms since 1970; undefined for never. */
 export type DueTime = (password: Password) => Promise<number | undefined>;
 
-/** A session that is bound as root, and the entry that it is about. */
-type Visit = {
+/** A session bound as root, and the account that it works on. */
+type AccountSession = {
   readonly world: ExternalContext;
   readonly root: Root;
   readonly session: DirectorySession;
@@ -49,7 +49,7 @@ type Visit = {
   readonly dn: string;
 };
 
-/** When the job looks at a rotation that a crash may have cut off. */
+/** The delay after which the job checks a rotation that a crash may have interrupted. */
 export const FOLLOW_UP_MS = 5000;
 
 export function rootAccount({ connection }: Root): Account {
@@ -60,19 +60,19 @@ export function hasRootAccount({ connection, password }: Root): boolean {
   return connection.settings.binddn !== '' && password.current !== '';
 }
 
-/** For requests. The job finishes what this leaves pending, and plans the next rotation. */
+/** Rotates a password for a request. The job finishes anything left pending, and schedules the next rotation. */
 export async function rotate(external: ExternalContext, account: Account): Promise<true> {
   const { owner } = account;
   await external.write((view) => setPlan(view, owner, { time: external.env.clock.now() + FOLLOW_UP_MS }));
   await exclusively(external, owner, () =>
-    visiting(external, account, async (visit) => change(visit, await settled(visit))),
+    withAccountSession(external, account, async (bound) => change(bound, await reconcile(bound))),
   );
   await external.write((view) => setPlan(view, owner, AT_ONCE));
   return true;
 }
 
-/** Ends every doubt, and rotates when it is time. Gives the time of the next rotation. */
-export function attend(
+/** Reconciles a password that is in doubt, and rotates it if due. Returns the time of the next rotation. */
+export function maintainPassword(
   external: ExternalContext,
   account: Account,
   dueTime: DueTime,
@@ -83,9 +83,9 @@ export function attend(
   return exclusively(external, account.owner, async () => {
     const stored = await storedPassword(external, account);
     if (!isInDoubt(external, stored) && !(await isDue(stored))) return dueTime(stored);
-    return visiting(external, account, async (visit) => {
-      const password = await settled(visit);
-      return dueTime((await isDue(password)) ? await change(visit, password) : password);
+    return withAccountSession(external, account, async (bound) => {
+      const password = await reconcile(bound);
+      return dueTime((await isDue(password)) ? await change(bound, password) : password);
     });
   });
 }
@@ -98,36 +98,36 @@ export const rootDuty: Duty = {
     const { settings, schedule } = root.connection;
     const dueTime: DueTime = async ({ time }) =>
       settings.disable_automated_rotation ? undefined : nextRotation(external, schedule, time);
-    // A password that no rotation has touched is not probed, since each probe is a failed login. `bindAsRoot` still recovers it.
+    // A password that was never rotated is not probed, since each probe is a failed login. `bindAsRoot` still recovers it.
     const { isRotated, pending } = root.password;
     if (!isRotated && pending === undefined && (await dueTime(root.password)) === undefined) return undefined;
-    return attend(external, rootAccount(root), dueTime);
+    return maintainPassword(external, rootAccount(root), dueTime);
   },
 };
 
-async function visiting<T>(
+async function withAccountSession<T>(
   external: ExternalContext,
   account: Account,
-  work: (visit: Visit) => Promise<T>,
+  work: (bound: AccountSession) => Promise<T>,
 ): Promise<T> {
   const root = await external.read(getRoot);
   if (root === undefined) throw failure('the config is currently unset');
   const { settings, rotationUrl } = root.connection;
   const isRoot = account.owner === ROOT;
-  const visit = async (session: DirectorySession) => {
+  const bound = async (session: DirectorySession) => {
     const dn = await (isRoot ? dnOfRoot(session, settings) : dnOfAccount(session, settings, account));
     return work({ world: external, root, session, account, dn });
   };
   const failed = isRoot
     ? LDAP_EVENTS.event('root-rotate-fail')
     : LDAP_EVENTS.event('rotate-fail', account.owner.slice('static/'.length));
-  return asRoot(external, root, visit, (isRoot && rotationUrl) || undefined).catch(
+  return asRoot(external, root, bound, (isRoot && rotationUrl) || undefined).catch(
     reporting(external, failed),
   );
 }
 
-async function change(visit: Visit, before: Password): Promise<Password> {
-  const { world: external, root, session, account, dn } = visit;
+async function change(bound: AccountSession, before: Password): Promise<Password> {
+  const { world: external, root, session, account, dn } = bound;
   const { pending: retried, ...settledOn } = await withActiveSalt(external, before);
   // A refusal of this attempt says nothing about the earlier one.
   const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
@@ -142,9 +142,9 @@ async function change(visit: Visit, before: Password): Promise<Password> {
     throw error;
   });
   // With the wrong schema a directory may store the password in an attribute that binds never read.
-  if (account.owner === ROOT && !(await binds(visit, pending))) {
-    // A replica that passes changes on looks the same until the change comes back to it.
-    if (await binds(visit, stored.current)) await replace({ ...stored, abandoned: pending });
+  if (account.owner === ROOT && !(await binds(bound, pending))) {
+    // A replica that forwards changes looks the same until the change is replicated back to it.
+    if (await binds(bound, stored.current)) await replace({ ...stored, abandoned: pending });
     throw new DirectoryFailure(
       'refused',
       'the change was accepted, but the new password does not bind; check "schema"',
@@ -153,14 +153,14 @@ async function change(visit: Visit, before: Password): Promise<Password> {
   return replace({ ...rotated(external, stored, pending), previous: stored.current });
 }
 
-/** The password that the directory has. It stays pending when its change has yet to arrive. */
-async function settled(visit: Visit): Promise<Password> {
-  const { world: external, root, session, account } = visit;
+/** Determines the password that the directory has. It stays pending if its change has not arrived yet. */
+async function reconcile(bound: AccountSession): Promise<Password> {
+  const { world: external, root, session, account } = bound;
   const stored = await storedPassword(external, account);
   if (!isInDoubt(external, stored)) return stored;
-  const { found, previous } = await newestSuccessor(visit, stored);
-  // A good bind also clears the failed ones that the directory has counted.
-  const isValid = await binds(visit, found ?? stored.current);
+  const { found, previous } = await newestSuccessor(bound, stored);
+  // A successful bind also resets the directory's count of failed ones.
+  const isValid = await binds(bound, found ?? stored.current);
   const after =
     found === undefined
       ? { ...stored, epoch: currentEpoch(external) }
@@ -175,22 +175,22 @@ async function settled(visit: Visit): Promise<Password> {
   await bindAsRoot(external, session, isRoot ? { ...root, password: after } : root);
   if (isValid || found !== undefined || isRoot || !stored.isRotated)
     return replacePassword(external, account.owner, stored, after);
-  // The account may be locked, or bound to its own host. A switchover must not take the password from those who hold it.
+  // The account may be locked, or bound to its own host. A switchover must not invalidate the password that clients hold.
   if (stored.pending === undefined && isLosslessSince(external, stored.epoch)) {
     const text = 'the password of a static role does not bind from this host; rotate the role if it is wrong';
     external.env.log.named('ldap').write('warn', text, { account: account.name });
     return replacePassword(external, account.owner, stored, after);
   }
-  // Somebody has set another password, perhaps for a reason. A new salt begins a new chain.
-  return change(visit, withNewSalt(external, after));
+  // Someone has set another password, perhaps deliberately. A new salt starts a new chain.
+  return change(bound, withNewSalt(external, after));
 }
 
 /** Active Directory accepts the previous password for an hour, so only a failed bind shows where the chain ends. */
 async function newestSuccessor(
-  visit: Visit,
+  bound: AccountSession,
   stored: Password,
 ): Promise<{ found?: string; previous: string }> {
-  const { world: external, root, account } = visit;
+  const { world: external, root, account } = bound;
   let newest: { found?: string; previous: string } = { previous: '' };
   for (let step = 0; step < GUESSES_MAX; step++) {
     const current = newest.found ?? stored.current;
@@ -200,7 +200,7 @@ async function newestSuccessor(
         ? [stored.pending]
         : await Promise.all(chains.map((chain) => successor(external, root, account, chain)));
     let next: string | undefined;
-    for (const candidate of candidates) next ??= (await binds(visit, candidate)) ? candidate : undefined;
+    for (const candidate of candidates) next ??= (await binds(bound, candidate)) ? candidate : undefined;
     if (next === undefined) break;
     newest = { found: next, previous: current };
     // Within an epoch no rotation goes unrecorded.
@@ -209,7 +209,7 @@ async function newestSuccessor(
   return newest;
 }
 
-async function binds({ session, root, account, dn }: Visit, password: string): Promise<boolean> {
+async function binds({ session, root, account, dn }: AccountSession, password: string): Promise<boolean> {
   const name = account.owner === ROOT ? bindName(root.connection.settings) : dn;
   return (await denialOf(session, name, password)) === undefined;
 }

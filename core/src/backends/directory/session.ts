@@ -27,14 +27,15 @@ const ALIASES: Readonly<Record<string, Search['aliases']>> = {
 /** RFC 4511 section 4.5.1.8. */
 const NO_ATTRIBUTES = ['1.1'];
 
-/** Of one operation on a server that answers "busy" or "unavailable". They take 2 to 3 s. */
+/** The retries of one operation on a server that responds "busy" or "unavailable". They take 2 to 3 s. */
 const BUSY_RETRIES_MAX = 3;
-/** Active Directory sends up to 1,500 values in each. */
+/** The maximum number of ranges of one attribute. Active Directory sends up to 1,500 values in each. */
 const RANGES_MAX = 100;
 
 /**
- * When a server fails, `work` begins again at the next URL, or once more at the only one. It never does after a change or
- * another account's bind may have arrived: the directory would count a wrong password twice, or send a second MFA push.
+ * Runs `work` in a session. If a server fails, `work` restarts at the next URL, or once more at the only one. It never restarts
+ * after a change or another account's bind may have arrived: the directory would count a wrong password twice, or send a second
+ * MFA push.
  */
 export async function inSession<T>(
   external: ExternalContext,
@@ -53,7 +54,7 @@ export async function inSession<T>(
     try {
       return await outside.directories.session({ ...target, urls }, signal, (session) => {
         progress.isOpen = true;
-        return work(patient(external, settings, session, progress));
+        return work(withBusyRetries(external, settings, session, progress));
       });
     } catch (error) {
       const isBroken = failedAs(error, 'lost', 'unreached');
@@ -65,8 +66,8 @@ export async function inSession<T>(
   }
 }
 
-/** Repeats what the server was too busy for, and counts the operations that must not happen twice. */
-function patient(
+/** Wraps a session so that it retries while the server is busy, and counts the operations that must not be repeated. */
+function withBusyRetries(
   external: ExternalContext,
   settings: Settings,
   session: DirectorySession,
@@ -96,7 +97,7 @@ function isBusy(error: unknown): boolean {
   return hasResult(error, RESULT.busy, RESULT.unavailable);
 }
 
-/** By default it asks for the name of the entry at `base`, and a base that does not exist has no entries. */
+/** Searches the directory. By default it requests only the DN of the entry at `base`. A base that does not exist gives no entries. */
 export async function find(
   session: DirectorySession,
   settings: Settings,
@@ -117,7 +118,10 @@ export function textsOf(entry: Entry, attribute: string): readonly string[] {
   return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => tryText(value) ?? []);
 }
 
-/** Active Directory sends a long list in parts, from `memberOf;range=0-1499` to one that ends with `-*`. */
+/**
+ * Reads all values of an attribute. Active Directory sends a long list in ranges, from `memberOf;range=0-1499` to one that ends
+ * with `-*`.
+ */
 export async function allTextsOf(
   session: DirectorySession,
   settings: Settings,
@@ -140,7 +144,7 @@ export async function allTextsOf(
   throw new DirectoryFailure('refused', `the directory returned only a part of ${attribute}`);
 }
 
-/** Undefined when the password binds. Other failures than a refused password are thrown. */
+/** Tries a bind. Returns the failure if the password is rejected, and undefined on success. Other failures are thrown. */
 export async function denialOf(
   session: DirectorySession,
   name: string,
@@ -155,13 +159,13 @@ export async function denialOf(
   }
 }
 
-/** Of the mount's own account. A bare name gets the UPN domain. */
+/** Returns the bind name of the mount's own account. A bare name gets the UPN domain. */
 export function bindName({ binddn, upndomain }: Settings): string {
   const isBare = parseDn(binddn) === undefined && !/[@\\]/.test(binddn);
   return isBare && upndomain !== '' ? `${binddn}@${upndomain}` : binddn;
 }
 
-/** For `catch`: makes a failure of the directory the answer to a request. */
+/** Returns a `catch` handler that converts a directory failure to a Refusal. */
 export function refuseWith(what: string): (error: unknown) => never {
   return (error) => {
     throw error instanceof DirectoryFailure ? failure(`${what}: ${error.message}`) : error;

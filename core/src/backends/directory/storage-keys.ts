@@ -18,16 +18,18 @@ const ACCOUNT_SETTINGS = [
   'client_tls_key',
 ] as const;
 
-const carryConnection = withLastAccount<Connection>(({ settings, rotationUrl = '', usesPhrases = false }) => [
-  rotationUrl,
-  usesPhrases,
-  ...ACCOUNT_SETTINGS.map((name) => settings[name]),
-]);
+const recoverConnection = withLastAccount<Connection>(
+  ({ settings, rotationUrl = '', usesPhrases = false }) => [
+    rotationUrl,
+    usesPhrases,
+    ...ACCOUNT_SETTINGS.map((name) => settings[name]),
+  ],
+);
 
 export function connectionRows(rotationPath: string): readonly KeyRow[] {
   const putBack = [connectionPutBack(rotationPath)];
   return [
-    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, carry: carryConnection },
+    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, carry: recoverConnection },
     {
       keys: `password/${ROOT}`,
       class: 'key-material',

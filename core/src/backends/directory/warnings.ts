@@ -1,4 +1,4 @@
-/** What the author of a change to a directory's settings should know. */
+/** Warnings for a change to a directory's settings. */
 
 import type { Context } from '../../model/logical/context.ts';
 import { announceAddress, type Destination } from '../../model/logical/new-address.ts';
@@ -16,7 +16,10 @@ import { isSameDn } from './names.ts';
 
 type Call = ConfigCall & Pick<Context, 'tx' | 'request'>;
 
-/** Call it before `after` is stored. `hasAccounts`: the mount keeps the passwords of other accounts too. */
+/**
+ * Returns the warnings for a change. Call it before `after` is stored. `hasAccounts`: the mount also manages the passwords of
+ * other accounts.
+ */
 export async function connectionWarnings(
   call: Call,
   after: Connection,

@@ -1,7 +1,7 @@
-/** Names of SSH roles and TOTP keys, which are often mail addresses. */
+/** Names of SSH roles and TOTP keys, which are often email addresses. */
 import { Refusal } from '../../base/refusal.ts';
 
-/** The name as it is. Refusal 404, as for any path that leads nowhere, when it cannot be one. */
+/** Returns the name unchanged. Throws Refusal 404, as for any unknown path, if it is invalid. */
 export function accountName(given: string): string {
   if (/^\w(?:[\w.@-]*\w)?$/.test(given)) return given;
   throw new Refusal(

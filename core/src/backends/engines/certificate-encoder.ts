@@ -1,11 +1,11 @@
-/** The encoded certificate profiles of the mounts that issue certificates. */
+/** A cache of encoded certificate profiles, for the mounts that issue certificates. */
 
 import { cachingEncoder, type Encoder } from '../../base/x509/profile.ts';
 import type { Extensions } from '../../base/x509/write-values.ts';
 import type { Context } from '../../model/logical/context.ts';
 import { pooledCache } from '../../model/logical/instance.ts';
 
-/** Characters of the profiles of all mounts together: some thousand typical ones. */
+/** The cache size for all mounts together, in characters: a few thousand typical profiles. */
 const PROFILE_CHARACTERS_MAX: number = 1024 * 1024;
 
 const profilesOf = pooledCache<Extensions>(PROFILE_CHARACTERS_MAX);

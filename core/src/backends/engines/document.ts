@@ -1,4 +1,4 @@
-/** What the engines that store the client's own documents share: their form in storage, and listings. */
+/** Storage encoding and listings, shared by the engines that store clients' own documents. */
 
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
@@ -11,12 +11,12 @@ import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 
-/** Members of a document that are handled in one step. */
-export const STEP_MEMBERS = 1024;
+/** The number of fields of a document that are handled in one step. */
+export const STEP_FIELDS = 1024;
 
 export type Page = { readonly after: string | undefined; readonly limit: number | undefined };
 
-/** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than it may. */
+/** Encodes `document` for storage. Throws Refusal 413 if it exceeds the limit on an entry's size or on the number of fields. */
 export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
   return runPaced(encoded(document, env.entryBytesMax), paceOf(env));
 }
@@ -24,7 +24,7 @@ export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> 
 function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
   const { members, letters } = yield* measured(document);
   if (members > DOCUMENT_FIELDS_MAX) throw new Refusal(413, 'JSON body has too many fields');
-  // Writing down megabytes, only to see that they are too many, would be wasted.
+  // Avoid encoding megabytes only to find that they exceed the limit.
   if (letters > bytesMax) throw tooLarge(letters, bytesMax);
   const bytes = utf8(yield* jsonText(document));
   if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
@@ -35,26 +35,26 @@ function tooLarge(bytes: number, bytesMax: number): Refusal {
   return new Refusal(413, `put failed due to value being too large; max ${bytesMax}, got ${bytes}`);
 }
 
-/** How many members `document` has, counted up to the limit, and the letters of their texts and numbers. */
+/** Counts the fields of `document`, up to the limit, and the characters of their strings and numbers. */
 function* measured(document: Json | null): Steps<{ readonly members: number; readonly letters: number }> {
   let members = 0;
   let letters = 0;
   const waiting: unknown[] = [document];
   for (let seen = 1; waiting.length > 0 && members <= DOCUMENT_FIELDS_MAX; seen++) {
-    if (seen % STEP_MEMBERS === 0) yield;
+    if (seen % STEP_FIELDS === 0) yield;
     const value = waiting.pop();
     const text = typeof value === 'string' ? value : exactNumberText(value);
     letters += text?.length ?? 0;
     if (typeof value !== 'object' || value === null || text !== undefined) continue;
     for (const name of Object.keys(value)) {
       waiting.push((value as Json)[name]);
-      if (++members % STEP_MEMBERS === 0) yield;
+      if (++members % STEP_FIELDS === 0) yield;
     }
   }
   return { members, letters };
 }
 
-/** The document in `bytes` with its numbers as they were written; null where a client stored no more than that. */
+/** Parses a stored document, keeping its numbers as they were written. Returns null if the client stored null. */
 export function* readDocument(bytes: Bytes): Steps<Json | null> {
   const value = yield* readJsonExact(text(bytes));
   return isObject(value) || value === null ? value : {};

@@ -9,7 +9,7 @@ import { getRootKey, hasOwnKey, NO_ROOT_KEY, type RootKey } from '../../accounts
 import type { Schedule } from '../../accounts/schedule.ts';
 import { hasUsers } from '../../accounts/serials.ts';
 
-/** An empty text stands for the default. */
+/** The stored settings. An empty string means the default. */
 export type Settings = {
   readonly region: string;
   readonly iamEndpoint: string;
@@ -25,9 +25,9 @@ export type Settings = {
 export type Account = { readonly settings: Settings; readonly root: RootKey };
 
 export const SETTINGS = 'config/root';
-/** A local path. */
+/** The local path of this cluster's own copy of the account; see `keepAccount`. */
 export const KEPT = 'kept-account';
-/** The name under which users are counted: a mount has one account. */
+/** The connection name under which users are counted: a mount has one account. */
 export const CONNECTION = 'iam';
 
 export const UNCONFIGURED: Account = {
@@ -42,7 +42,7 @@ export const UNCONFIGURED: Account = {
 /** Where the server's own credentials reach IAM. */
 export type ServerAccess = Pick<Settings, 'region' | 'iamEndpoint'>;
 
-/** Undefined for a mount with a key of its own. */
+/** Returns how the server's credentials reach IAM, or undefined for a mount with its own key. */
 export function serverAccessOf({
   settings: { region, iamEndpoint },
   root,
@@ -65,15 +65,15 @@ export async function getAccount(view: ReadTx): Promise<Account> {
 }
 
 /**
- * Call it before a user is created. In a performance replication set the primary may delete the mount or filter it away,
- * and does not know this cluster's users. They must still be deleted.
+ * Stores a local copy of the account; call it before a user is created. In a performance replication set the primary may delete
+ * the mount or filter it out without knowing this cluster's users, which must still be deleted.
  */
 export async function keepAccount(view: Tx): Promise<void> {
   const copy = await newerCopy(view);
   if (copy !== undefined) putJson(view, KEPT, copy);
 }
 
-/** Follows rotations and other changes, and deletes the copy with the last user. */
+/** Updates the local copy after rotations and other changes, and deletes it with the last user. */
 export async function refreshKept({ read, write }: ExternalContext): Promise<void> {
   const isStale = async (view: ReadTx) =>
     (await hasUsers(view, CONNECTION))

@@ -1,4 +1,4 @@
-/** Credentials for AWS: IAM users that end with their leases, tokens of STS, and access keys that rotate. */
+/** The AWS secrets engine: IAM users that are deleted with their leases, STS credentials, and rotated access keys. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
@@ -15,14 +15,14 @@ import { leaseConfigRoute } from './lease-config.ts';
 import { SEARCH, searchLostUsers } from './lost-users.ts';
 import { awsRecovery } from './recovery.ts';
 import { roleRoutes } from './roles.ts';
-import { attendRoot, rotateRootRoute } from './root-rotation.ts';
+import { maintainRoot, rotateRootRoute } from './root-rotation.ts';
 import { RETIRED, STATIC_ROLES } from './static-role.ts';
 import { staticRoutes } from './static-roles.ts';
-import { attendStatic, deleteRetired } from './static-rotation.ts';
+import { deleteRetired, maintainStatic } from './static-rotation.ts';
 import { awsKeys } from './storage-keys.ts';
 
 const DUTIES: Readonly<Record<string, Duty>> = {
-  root: { prefix: 'root/', run: attendRoot },
+  root: { prefix: 'root/', run: maintainRoot },
   search: {
     prefix: 'search/',
     runsOnSecondary: true,
@@ -31,7 +31,7 @@ const DUTIES: Readonly<Record<string, Duty>> = {
   static: {
     prefix: STATIC_ROLES,
     run: (external, name) =>
-      exclusively(external, `static/${name}`, () => attendStatic(external, name)).catch(
+      exclusively(external, `static/${name}`, () => maintainStatic(external, name)).catch(
         reporting(external, AWS_EVENTS.event('rotate-fail', name)),
       ),
   },

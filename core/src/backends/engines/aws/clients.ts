@@ -10,12 +10,12 @@ export function iamOf(external: ExternalContext, account: Account): AwsClient {
   return asRoot(external, account, iamAccess(account.settings));
 }
 
-/** With `keys` in place of the root credentials. */
+/** Returns an IAM client that uses `keys` instead of the root credentials. */
 export function iamAs(external: ExternalContext, { settings }: Account, keys: AwsKeys): AwsClient {
   return awsClient(external, { ...iamAccess(settings), keys });
 }
 
-/** Only the last endpoint gets retries, so that a silent one leaves time for the next. */
+/** Returns an STS client. Only the last endpoint gets retries, so that an unresponsive one leaves time for the next. */
 export function stsOf(external: ExternalContext, account: Account): AwsClient {
   const { stsEndpoint, stsRegion, region, stsFallbacks, retriesMax } = account.settings;
   const places = [{ endpoint: stsEndpoint, region: stsRegion || region }, ...stsFallbacks];

@@ -7,17 +7,17 @@ import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { setUserState } from '../../accounts/serials.ts';
 import { getAccount } from './account.ts';
-import { createUser, orderUser, type UserOrder } from './iam-user.ts';
-import { getRole, mfaMistakeOf } from './role.ts';
-import { createToken, orderToken, type TokenOrder } from './sts.ts';
+import { createUser, prepareUser, type UserRequest } from './iam-user.ts';
+import { getRole, mfaError } from './role.ts';
+import { createToken, prepareToken, type TokenRequest } from './sts.ts';
 
 type Call = Context<typeof awsCreds>;
-type Order = UserOrder | TokenOrder;
+type CredentialRequest = UserRequest | TokenRequest;
 
-/** `ofLegacyRole` is what this path generates for a role with two types. */
+/** Builds the handler. `ofLegacyRole` is the credential type that this path generates for a role with two types. */
 function generating(ofLegacyRole: string) {
   const handler = withExternalCall({
-    async prepare(call: Call): Promise<Order> {
+    async prepare(call: Call): Promise<CredentialRequest> {
       const { view, fields } = call;
       checkDuration('ttl', fields.ttl ?? 0);
       const role = await getRole(view, fields.name);
@@ -31,10 +31,10 @@ function generating(ofLegacyRole: string) {
       }
       if (fields.role_arn && type !== 'assumed_role')
         throw badRequest("cannot supply role_arn when credential_type isn't assumed_role");
-      const mistake = mfaMistakeOf(role, type);
+      const mistake = mfaError(role, type);
       if (mistake !== undefined) throw badRequest(mistake);
       const account = await getAccount(view);
-      return type === 'iam_user' ? orderUser(call, account, role) : orderToken(call, account, role, type);
+      return type === 'iam_user' ? prepareUser(call, account, role) : prepareToken(call, account, role, type);
     },
     leaseData: (order): Json =>
       order.kind === 'user' ? { ...order.user, intendedEnd: order.life.expireTime } : {},

@@ -1,4 +1,4 @@
-/** What holds for every write of settings and roles. */
+/** Limits on every write of settings and roles. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';

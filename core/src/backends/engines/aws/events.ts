@@ -13,7 +13,7 @@ export const awsEvents: EventSource = {
     if (key.startsWith(STATIC_ROLES)) return [event(`static-role-${change}`, key.slice(STATIC_ROLES.length))];
     if (change === 'delete') return [];
     if (key.startsWith(STATIC_KEYS)) return [event('rotate', key.slice(STATIC_KEYS.length))];
-    // Of the writes of a rotation, only the one that brings the new key has the previous one.
+    // Among a rotation's writes, only the one that stores the new key has the previous one.
     return key === ROOT_KEY && write.document<RootKey>().previous ? [event('rotate-root')] : [];
   },
   secretsOf: () => ({

@@ -31,25 +31,25 @@ import {
   serverAccessOf,
 } from './account.ts';
 import { iamOf, tagsOf } from './clients.ts';
-import { getLeaseTimes, lifeOf } from './lease-config.ts';
+import { getLeaseTimes, lifetimeOf } from './lease-config.ts';
 import { userName } from './names.ts';
 import type { Role } from './role.ts';
 
-/** The `internal` of its lease. That of STS credentials is empty. */
+/** A dynamic IAM user, stored as the `internal` of its lease. That of STS credentials is empty. */
 export type User = UserId & {
   readonly name: string;
   readonly role: string;
-  /** The name carries a mark, so nobody else has it. */
+  /** The name carries a mark, so no unrelated user has it. */
   readonly isUnique: boolean;
   /** ms since 1970. Absent in the leases of version 0.2.0. */
   readonly createTime?: number;
-  /** Only in the lease that is stored ahead: the end that the client is about to be told, ms since 1970. */
+  /** Only in the write-ahead lease: the expiry that the client is about to receive, ms since 1970. */
   readonly intendedEnd?: number;
   /** Present when the server's own credentials created it. */
   readonly serverAccess?: ServerAccess;
 };
 
-export type UserOrder = {
+export type UserRequest = {
   readonly kind: 'user';
   readonly account: Account;
   readonly role: Role;
@@ -58,19 +58,19 @@ export type UserOrder = {
   readonly maxTtlMs: number;
 };
 
-/** What IAM wants removed before the user, keys first: how to list it, its field there, and how to remove one. */
-const BELONGINGS = [
+/** What must be removed before IAM deletes a user, keys first: the list action, its field, and the delete action. */
+const ATTACHMENTS = [
   ['ListAccessKeys', 'AccessKeyMetadata', 'AccessKeyId', 'DeleteAccessKey'],
   ['ListAttachedUserPolicies', 'AttachedPolicies', 'PolicyArn', 'DetachUserPolicy'],
   ['ListUserPolicies', 'PolicyNames', 'PolicyName', 'DeleteUserPolicy'],
   ['ListGroupsForUser', 'Groups', 'GroupName', 'RemoveUserFromGroup'],
 ] as const;
 
-export async function orderUser(
+export async function prepareUser(
   call: Context<typeof awsCreds>,
   account: Account,
   role: Role,
-): Promise<UserOrder> {
+): Promise<UserRequest> {
   const { view, env, fields, caller } = call;
   const now = env.clock.now();
   const times = await getLeaseTimes(view);
@@ -80,7 +80,7 @@ export async function orderUser(
     (ms) => ms > 0,
   );
   const ttlMs = Math.min(times.ttlMs || call.defaultLeaseTtlMs, ...shorter);
-  const life = lifeOf({ ...times, ttlMs }, { defaultTtlMs: ttlMs, maxTtlMs: call.maxLeaseTtlMs }, now);
+  const life = lifetimeOf({ ...times, ttlMs }, { defaultTtlMs: ttlMs, maxTtlMs: call.maxLeaseTtlMs }, now);
   const id = await takeSerial(call, CONNECTION);
   const hash = serialHasher(env.crypto, await getSeed(view), CONNECTION, id.epoch)(id.serial);
   const namer = { settings: account.settings, hash, roleName: fields.name };
@@ -97,8 +97,8 @@ export async function orderUser(
   return { kind: 'user', account, role, user, life, maxTtlMs: times.maxTtlMs };
 }
 
-/** A refusal other than NothingMade leaves the user to the lease that was stored ahead. */
-export async function createUser(order: UserOrder, external: ExternalContext): Promise<Response> {
+/** Creates the user and its access key. After a refusal other than NothingMade, the write-ahead lease cleans up the user. */
+export async function createUser(order: UserRequest, external: ExternalContext): Promise<Response> {
   const { account, user, life, maxTtlMs } = order;
   const iam = iamOf(external, account);
   const nothingMade = async (error: AwsFailure) => {
@@ -111,11 +111,11 @@ export async function createUser(order: UserOrder, external: ExternalContext): P
       if (!(error instanceof AwsFailure)) throw error;
       throw error.kind === 'lost' ? new Refusal(OUTAGE_STATUS, error.message) : await nothingMade(error);
     });
-  // A name without a mark may be somebody else's until AWS has created it.
+  // A name without a mark may belong to someone else until AWS has created it.
   if (!user.isUnique) await external.write(async (view) => setUserState(view, user, 'intended'));
   const isLag = (error: unknown) => isUnknown(user, error);
   const patient: AwsClient = (...call) => despiteLag(external, isLag, () => iam(...call));
-  const keys = await equip(patient, order).catch(async (error: unknown) => {
+  const keys = await attachPoliciesAndKey(patient, order).catch(async (error: unknown) => {
     if (!(error instanceof AwsFailure)) throw error;
     if (error.kind !== 'refused' || isLag(error)) throw new Refusal(OUTAGE_STATUS, error.message);
     await deleteUser(iam, user.name).catch(refusedAs(() => badRequest(error.message)));
@@ -128,8 +128,11 @@ export async function createUser(order: UserOrder, external: ExternalContext): P
   };
 }
 
-/** Only a unique name shows that an existing user comes from a lost attempt, so no other is tried again. */
-async function addUser(iam: AwsClient, { role, user }: UserOrder): Promise<void> {
+/**
+ * Creates the IAM user. Only a unique name proves that an existing user comes from a lost attempt, so other names are not
+ * retried.
+ */
+async function addUser(iam: AwsClient, { role, user }: UserRequest): Promise<void> {
   const PermissionsBoundary = role.permissions_boundary_arn || undefined;
   const parameters = { UserName: user.name, Path: role.user_path || '/', PermissionsBoundary };
   let isRepeated = false;
@@ -141,14 +144,17 @@ async function addUser(iam: AwsClient, { role, user }: UserOrder): Promise<void>
   });
 }
 
-/** IAM has the same code for a missing policy or group, and tells them apart only in its text. */
+/**
+ * Whether the error says that the user does not exist. IAM uses the same code for a missing policy or group, and distinguishes
+ * them only in the message.
+ */
 function isUnknown({ name }: User, error: unknown): boolean {
   if (!hasAwsCode(error, 'NoSuchEntity')) return false;
   return !/NoSuchEntity.*\b(?:policy|group)\b/i.test(String(error).replaceAll(name, ''));
 }
 
 /** The key comes last, so that it never works without a policy or tag that restricts it. */
-async function equip(iam: AwsClient, { role, user }: UserOrder): Promise<AwsKeys> {
+async function attachPoliciesAndKey(iam: AwsClient, { role, user }: UserRequest): Promise<AwsKeys> {
   const UserName = user.name;
   for (const PolicyArn of role.policy_arns ?? [])
     await iam('AttachUserPolicy', { UserName, PolicyArn }).catch(explained('Error attaching user policy'));
@@ -165,7 +171,7 @@ async function equip(iam: AwsClient, { role, user }: UserOrder): Promise<AwsKeys
 
 /** Fails with NoSuchEntity for a user that IAM does not know. */
 async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
-  for (const [list, field, name, remove] of BELONGINGS) {
+  for (const [list, field, name, remove] of ATTACHMENTS) {
     for (const item of await listAll(iam, list, { UserName }, field))
       await iam(remove, { UserName, [name]: textAt(item) || textAt(item, name) }).catch(unlessGone);
   }
@@ -182,7 +188,7 @@ async function revokeUser(user: User, external: ExternalContext, account?: Accou
   const isDeleted = state === undefined && user.epoch === currentEpoch(external);
   if (isDeleted || !mayLag(external.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
   else {
-    // A list that lags behind leaves something on the user, which IAM reports as a conflict.
+    // A stale list leaves something attached to the user, which IAM reports as a conflict.
     const isLag = (error: unknown) =>
       hasAwsCode(error, 'NoSuchEntity') || hasAwsCode(error, 'DeleteConflict');
     await despiteLag(external, isLag, () => deleteUser(iam, user.name)).catch((error: unknown) =>
@@ -194,7 +200,10 @@ async function revokeUser(user: User, external: ExternalContext, account?: Accou
   await external.write(async (view) => setUserState(view, user, undefined));
 }
 
-/** A lease of 0.2.0 does not say whose account made it. The server's is not tried, where "not found" would count as revoked. */
+/**
+ * A lease of 0.2.0 does not record which account created the user. The server's is not tried, because "not found" there would
+ * count as revoked.
+ */
 function revokeMoved(user: User, reach: RunExternal): Promise<void> {
   if (user.serverAccess === undefined) return reach((external) => revokeUser(user, external));
   const account = accountOfServer(user.serverAccess);

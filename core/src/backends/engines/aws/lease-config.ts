@@ -8,7 +8,7 @@ import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../../model/to
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
-/** 0 leaves it to the mount. */
+/** The configured TTLs. 0 uses the mount's. */
 export type LeaseTimes = { readonly ttlMs: number; readonly maxTtlMs: number };
 
 export const LEASE_TIMES = 'config/lease';
@@ -17,8 +17,8 @@ export async function getLeaseTimes(view: ReadTx): Promise<LeaseTimes> {
   return (await getFrozenJson<LeaseTimes>(view, LEASE_TIMES)) ?? { ttlMs: 0, maxTtlMs: 0 };
 }
 
-/** Of a lease that begins at `now`. */
-export function lifeOf({ ttlMs, maxTtlMs }: LeaseTimes, limits: TtlLimits, now: number): GrantedTtl {
+/** Returns the TTL of a lease that starts at `now`. */
+export function lifetimeOf({ ttlMs, maxTtlMs }: LeaseTimes, limits: TtlLimits, now: number): GrantedTtl {
   const wish = { backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs, startTime: now };
   return calculateTtl(limits, { ...wish, incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0 }, now);
 }

@@ -1,4 +1,7 @@
-/** The search for IAM users whose leases a failover has lost: lists those of the account, and tells their roles and ends. */
+/**
+ * The search for IAM users whose leases a failover has lost: lists the account's users, and determines their roles and expiry
+ * times.
+ */
 
 import { hasAwsCode } from '../../../base/aws.ts';
 import type { Env } from '../../../base/env.ts';
@@ -18,18 +21,21 @@ import { AFTERMATH_MS, ensureSeed } from '../../accounts/seed.ts';
 import { CONNECTION, getAccount, serverAccessOf } from './account.ts';
 import { iamOf } from './clients.ts';
 import type { User } from './iam-user.ts';
-import { getLeaseTimes, lifeOf } from './lease-config.ts';
+import { getLeaseTimes, lifetimeOf } from './lease-config.ts';
 import { markOf, type Namer } from './names.ts';
 import { ROLES } from './role.ts';
 
-/** An entry and a task. Only a mount that has had a role for IAM users has them, so no other needs iam:ListUsers. */
+/**
+ * The key of the search's entry, and the name of its task. Only a mount that has had a role for IAM users has them, so no other
+ * needs iam:ListUsers.
+ */
 export const SEARCH = 'search/iam';
 
-/** Stands for a role that the failover lost too. */
+/** A placeholder for a role that the failover also lost. */
 export const UNKNOWN_ROLE = '-';
 const REFUSED_PAUSE_MS = 3_600_000;
 
-/** `limits` are kept for leases that no request stands behind. */
+/** Sets up the search. `limits` are stored for the leases that it creates outside a request. */
 export async function prepareSearch(view: Tx, env: Env, limits: TtlLimits): Promise<void> {
   await ensureSeed(view, env.entropy);
   if (sameJson(await getJson(view, SEARCH), limits)) return;
@@ -37,7 +43,7 @@ export async function prepareSearch(view: Tx, env: Env, limits: TtlLimits): Prom
   await setPlan(view, SEARCH, AT_ONCE);
 }
 
-/** Gives the time of the next search; undefined when none is needed. */
+/** Searches for lost users. Returns the time of the next search, or undefined if none is needed. */
 export async function searchLostUsers(
   external: ExternalContext,
   mount: MountEntry,
@@ -69,7 +75,7 @@ export async function searchLostUsers(
           createTime: madeBy,
           ...(serverAccess && { serverAccess }),
         };
-        return { user, expireTime: lifeOf(times, limits, madeBy).expireTime };
+        return { user, expireTime: lifetimeOf(times, limits, madeBy).expireTime };
       };
     },
   }).catch((error: unknown) => {
@@ -78,7 +84,7 @@ export async function searchLostUsers(
   });
 }
 
-/** Undefined for a name that only begins like a mark. */
+/** Returns the role that most likely created the user, or undefined if its name only resembles a mark. */
 async function likeliestRole(
   env: Env,
   namer: Omit<Namer, 'roleName'>,
@@ -89,7 +95,7 @@ async function likeliestRole(
   let best: { readonly score: number; readonly roleName?: string } = { score: 0 };
   for (const roleName of [UNKNOWN_ROLE, ...roles]) {
     const mark = markOf(env, { ...namer, roleName }, name);
-    // Where the template has cut the mark short, only the role's name in the user's tells the roles apart.
+    // If the template truncated the mark, only the role name within the user name distinguishes the roles.
     const score = mark + (name.includes(roleName) ? roleName.length : 0);
     if (mark > 0 && score > best.score) best = { score, roleName };
     await pace();

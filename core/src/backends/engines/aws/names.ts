@@ -25,7 +25,7 @@ export function templateOf({ usernameTemplate }: Settings): string {
   return usernameTemplate || DEFAULT_TEMPLATE;
 }
 
-/** Refusal 400 for a template that fails. */
+/** Tests the template and returns its warnings. Throws Refusal 400 if it fails. */
 export function checkTemplate(env: Env, settings: Settings): readonly string[] {
   templateWarnings(env, templateOf(settings), { Type: 'STS', PolicyName: 'role' });
   return templateWarnings(env, templateOf(settings), { Type: 'IAM', PolicyName: 'role' });
@@ -37,8 +37,8 @@ export function sessionName(env: Env, namer: Namer, type: 'IAM' | 'STS', display
 }
 
 /**
- * `isUnique` when the name carries its mark. A long display name or role name would push the mark past the end of the
- * default template, so the two are shortened until it fits.
+ * Renders a user's name. `isUnique` is true if the name carries its mark. A long display name or role name would push the mark
+ * past the end of the default template, so the two are shortened until it fits.
  */
 export function userName(env: Env, namer: Namer, displayName: string): { name: string; isUnique: boolean } {
   const cutAt = (length: number) =>
@@ -52,7 +52,7 @@ export function userName(env: Env, namer: Namer, displayName: string): { name: s
   return { name: checked(cutAt(length), 'IAM'), isUnique: true };
 }
 
-/** 0 unless `name` carries the mark; higher for the role that made it. */
+/** Scores a name: 0 unless it carries the mark, and highest for the role that created it. */
 export function markOf(env: Env, namer: Namer, name: string): number {
   return matchScore(env, namingOf(namer, 'IAM', PART_LENGTH_MIN), name);
 }

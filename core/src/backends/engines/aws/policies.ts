@@ -10,7 +10,7 @@ import type { Role } from './role.ts';
 
 const POLICY_VERSION = '2012-10-17';
 
-/** Without the white space that counts against AWS's limits, and otherwise as written. Undefined unless it is a JSON object. */
+/** Strips the whitespace that counts against AWS's limits from a policy. Returns undefined unless it is a JSON object. */
 export function compactPolicy(text: string): string | undefined {
   const document = text.replace(/^\uFEFF/, '');
   if (!isObject(tryParseJson(document))) return undefined;

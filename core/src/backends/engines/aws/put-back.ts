@@ -1,4 +1,4 @@
-/** Lost settings, roles and keys. A key that comes back may have been deleted in AWS since, so the job checks it. */
+/** Put-back of lost settings, roles and keys. A key that is put back may since have been deleted in AWS, so the job checks it. */
 
 import {
   copyRows,
@@ -49,7 +49,10 @@ export const staticRolePutBack: PutBack = {
   },
 };
 
-/** The first role for IAM users brings the seed of their names. One that this cluster has made since is in use. */
+/**
+ * The first role for IAM users brings the seed of their names. A seed that this cluster has generated since is in use, and is
+ * kept.
+ */
 async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { view, related, env } = at;
   const copy = await copyRows(at, rows);

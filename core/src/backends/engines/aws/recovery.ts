@@ -1,4 +1,7 @@
-/** Roles, static roles and mounts from a snapshot. A deleted static role has lost its access key, and the job creates one. */
+/**
+ * Recovery of roles, static roles and mounts from a snapshot. A deleted static role has lost its access key, and the job creates
+ * one.
+ */
 
 import { type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';

@@ -4,11 +4,11 @@ import { AWS_CREDENTIAL_TYPES, type awsRole } from '@holdfast/api/endpoints/aws'
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
-/** With the names of the API; durations are in ms. A field that was never given is absent. */
+/** A role, with the API's field names; durations are in ms. A field that was never given is absent. */
 export type Role = Partial<Omit<Fields<typeof awsRole>, 'name' | 'credential_type' | 'policy' | 'arn'>> & {
   /** One, except for a role with the deprecated `policy`. */
   readonly types: readonly string[];
-  /** A converted legacy role, until it is written: only creds/ gives its users, and only sts/ its sessions. */
+  /** Marks a converted legacy role until it is next written: only creds/ issues its users, and only sts/ its sessions. */
   readonly hasOnePath?: boolean;
 };
 
@@ -22,8 +22,8 @@ export function putRole(view: Tx, name: string, role: Role): void {
   putJson(view, ROLES + name, role, role.hasOnePath ? 4 : 2);
 }
 
-/** What is wrong with it, in Vault's words where Vault has the rule. */
-export function mistakesOf(role: Role): readonly string[] {
+/** Returns the role's validation errors, with Vault's messages where Vault has the rule. */
+export function validationErrors(role: Role): readonly string[] {
   const { types, default_sts_ttl: ttlMs = 0, max_sts_ttl: maxTtlMs = 0, user_path: path } = role;
   const is = (...wanted: string[]) => types.some((type) => wanted.includes(type));
   const has = (...names: (keyof Role)[]) => names.some((name) => Object.keys(role[name] ?? '').length > 0);
@@ -32,7 +32,7 @@ export function mistakesOf(role: Role): readonly string[] {
     'parameter only valid for assumed_role, federation_token, and session_token credential types';
   const onlyFor = (name: keyof Role, type: string) =>
     has(name) && !is(type) && `cannot supply ${name} when credential_type isn't ${type}`;
-  const boundary = role.permissions_boundary_arn && boundaryMistake(role.permissions_boundary_arn);
+  const boundary = role.permissions_boundary_arn && boundaryError(role.permissions_boundary_arn);
   return [
     types.length === 0 && 'did not supply credential_type',
     ...types.map(
@@ -59,13 +59,16 @@ export function mistakesOf(role: Role): readonly string[] {
   ].filter((mistake): mistake is string => Boolean(mistake));
 }
 
-/** Vault stores such a role and ignores its MFA device. Terraform writes them, so they fail only when they are used. */
-export function mfaMistakeOf({ mfa_serial_number }: Role, type: string | undefined): string | undefined {
+/**
+ * Returns the error for an MFA device that the credential type cannot use. Vault stores such a role and ignores the device.
+ * Terraform writes such roles, so they fail only when they are used.
+ */
+export function mfaError({ mfa_serial_number }: Role, type: string | undefined): string | undefined {
   if (!mfa_serial_number || type === 'session_token' || type === 'assumed_role') return undefined;
   return `AWS checks no MFA code for credential_type ${type}: the role generates nothing until mfa_serial_number is empty`;
 }
 
-function boundaryMistake(arn: string): string | undefined {
+function boundaryError(arn: string): string | undefined {
   const [prefix, , service, , , ...resource] = arn.split(':');
   if (prefix !== 'arn') return 'arn: invalid prefix';
   if (resource.length === 0) return 'arn: not enough sections';

@@ -10,7 +10,7 @@ import { seconds } from '../../accounts/schedule.ts';
 import { checkName, checkSize } from './entry.ts';
 import { prepareSearch } from './lost-users.ts';
 import { compactPolicy } from './policies.ts';
-import { getRole, mfaMistakeOf, mistakesOf, putRole, ROLES, type Role } from './role.ts';
+import { getRole, mfaError, putRole, ROLES, type Role, validationErrors } from './role.ts';
 
 type Call = Context<typeof awsRole>;
 
@@ -49,18 +49,18 @@ async function update(call: Call): Promise<Response> {
         refuse('cannot parse policy document', fields.policy_document),
     }),
   };
-  const mistakes = mistakesOf(role);
+  const mistakes = validationErrors(role);
   if (mistakes.length > 0)
     throw badRequest(`error(s) validating supplied role data: ${JSON.stringify(errorList(mistakes))}`);
   putRole(view, name, role);
   if (role.types.includes('iam_user'))
     await prepareSearch(view, env, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs });
   return warnedWith200(
-    [legacy && LEGACY_WARNING, mfaMistakeOf(role, role.types[0])].filter((text) => text !== undefined),
+    [legacy && LEGACY_WARNING, mfaError(role, role.types[0])].filter((text) => text !== undefined),
   );
 }
 
-/** `policy` and `arn` replace the whole role. Undefined without them. */
+/** Builds a role from the deprecated `policy` and `arn`, which replace the whole role. Returns undefined without them. */
 function legacyRole(fields: Call['fields']): Role | undefined {
   const given = fields.policy || fields.arn;
   if (!given) return undefined;

@@ -11,7 +11,7 @@ export function isScheduled({ schedule, isScheduleDisabled }: Settings): boolean
   return !isScheduleDisabled && (schedule.periodMs > 0 || schedule.cron !== '');
 }
 
-export function attendRoot(external: ExternalContext): Promise<number | undefined> {
+export function maintainRoot(external: ExternalContext): Promise<number | undefined> {
   return maintainRootKey(external, rotationSettings);
 }
 

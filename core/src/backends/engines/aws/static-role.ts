@@ -7,7 +7,7 @@ import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 
-/** An IAM user, and the IAM role through which the engine manages it. Empty texts where there is none. */
+/** An IAM user, and the IAM role through which the engine manages it. The strings are empty if there is no such role. */
 export type ManagedUser = {
   readonly username: string;
   readonly assumeRoleArn: string;
@@ -16,7 +16,7 @@ export type ManagedUser = {
 };
 
 export type StaticRole = ManagedUser & {
-  /** Tells the user from a later one with the same name. */
+  /** Distinguishes the user from a later one with the same name. */
   readonly userId: string;
   readonly periodMs: number;
   /** The keys that the user had when the role was created. */
@@ -25,12 +25,12 @@ export type StaticRole = ManagedUser & {
 
 export type StaticKey = Migrated & {
   readonly keys: AwsKeys;
-  /** The key that the role gave out before; it works for one more period. */
+  /** The key that the role issued before; it stays valid for one more period. */
   readonly previousKeyId?: string;
   /** When it was created, and when it is rotated; ms since 1970. */
   readonly time: number;
   readonly expireTime: number;
-  /** In another epoch than this, a newer key of the user postpones the rotation once. */
+  /** In any other epoch, a newer key of the user postpones the rotation once. */
   readonly epoch: string;
   /** The epoch in which it was imported. It counts while `epoch` is empty. */
   readonly importEpoch?: string | undefined;
@@ -56,7 +56,7 @@ export function getStaticKey(view: ReadTx, name: string): Promise<StaticKey | un
   return getFrozenJson(view, STATIC_KEYS + name);
 }
 
-/** Two roles would delete each other's keys. */
+/** Refuses a user that another static role manages: two roles would delete each other's keys. */
 export async function refuseSharedUser(
   view: ReadTx,
   name: string,
@@ -68,7 +68,7 @@ export async function refuseSharedUser(
   }
 }
 
-/** Deletes the role. Gives the name below RETIRED under which its keys wait for their deletion. */
+/** Deletes the role. Returns the name under RETIRED at which its keys await deletion. */
 export async function retireRole(view: Tx, name: string): Promise<string | undefined> {
   const [role, key] = [await getStaticRole(view, name), await getStaticKey(view, name)];
   if (role === undefined) return undefined;

@@ -37,7 +37,7 @@ const PERIOD_MS_MIN = 60_000;
 /** The job takes over an unfinished role after this time, once its request has released the lock. */
 const UNFINISHED_MS = 35_000;
 
-/** Refusal 400 for a mistake. */
+/** Applies a request's fields to a role. Throws Refusal 400 for invalid values. */
 function changed(fields: Fields, old: StaticRole | undefined): ManagedUser & { readonly periodMs: number } {
   const role = {
     username: fields.username ?? old?.username ?? '',
@@ -103,7 +103,7 @@ async function write(fields: Fields, external: ExternalContext): Promise<StaticR
   return role;
 }
 
-/** Takes a key that another server has created. The first rotation checks the user, and spares a newer key of that server. */
+/** Imports a key that another server created. The first rotation checks the user, and spares a newer key of that server. */
 function adopt(fields: Fields, known: StaticRole, external: ExternalContext): Promise<StaticRole> {
   const { name, access_key: accessKeyId, secret_key: secretAccessKey, id: userId = known.userId } = fields;
   if (!accessKeyId || !secretAccessKey || !userId)
@@ -130,7 +130,7 @@ function adopt(fields: Fields, known: StaticRole, external: ExternalContext): Pr
   });
 }
 
-/** The role goes even while AWS is down. Gives the warnings. */
+/** Deletes the role, even while AWS is down. Returns any warnings. */
 async function remove(name: string, external: ExternalContext): Promise<readonly string[]> {
   const retired = await external.write((view) => retireRole(view, name));
   try {

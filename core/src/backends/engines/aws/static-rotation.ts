@@ -40,12 +40,12 @@ export type Inspected = {
 };
 
 const KEYS_OF_USER_MAX = 2;
-/** Between two looks for a new key that IAM does not list yet. */
+/** The polling interval for a new key that IAM does not list yet. */
 const LAG_PAUSE_MS = 10_000;
-/** The shortest that STS grants. */
+/** The shortest session that STS grants. */
 const SESSION_SECONDS = 900;
 
-/** Refuses the root user, and with `userId` also another user of the same name. */
+/** Looks up a user and its keys. Refuses the root user and, given `userId`, a different user of the same name. */
 export async function inspect(
   external: ExternalContext,
   user: ManagedUser,
@@ -65,8 +65,11 @@ export async function inspect(
   return { iam, userId: found, keys };
 }
 
-/** Checks the key, and rotates it when it is due or gone. Gives the time of the next rotation. Hold the role's lock. */
-export async function attendStatic(external: ExternalContext, name: string): Promise<number | undefined> {
+/**
+ * Checks the key, and rotates it if it is due or deleted. Returns the time of the next rotation. The caller must hold the role's
+ * lock.
+ */
+export async function maintainStatic(external: ExternalContext, name: string): Promise<number | undefined> {
   const [role, key] = await external.read((view) =>
     Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
   );
@@ -81,7 +84,7 @@ export async function attendStatic(external: ExternalContext, name: string): Pro
     mayLag(external.env, key.time)
   )
     return external.env.clock.now() + LAG_PAUSE_MS;
-  // Whoever has replaced the key by hand may use the one that a rotation would delete.
+  // An operator who replaced the key manually may be using the one that a rotation would delete.
   if (listed === undefined && key && isAfterPlannedMove(external, key)) {
     const text = 'IAM does not list the access key of a static role; it is replaced at its next rotation';
     external.env.log.named('aws').write('warn', text, { role: name });
@@ -89,7 +92,7 @@ export async function attendStatic(external: ExternalContext, name: string): Pro
   }
   if (key === undefined || listed === undefined) return rotateStatic(external, name, role, user);
   let { expireTime } = key;
-  // A newer key is a rotation of the former primary. Applications hold it, so it gets its period too.
+  // A newer key comes from a rotation by the former primary. Applications hold it, so it gets its full period too.
   const lost = user.keys.find(({ createTime }) => createTime > listed.createTime);
   if (lost !== undefined && key.epoch !== currentEpoch(external)) {
     expireTime = Math.max(expireTime, lost.createTime + role.periodMs);
@@ -112,7 +115,7 @@ function isAfterPlannedMove(
   );
 }
 
-/** `storedId` is the key that the role gives out, while AWS has it. Gives the time of the next rotation. */
+/** Rotates the key, and returns the time of the next rotation. `storedId` is the key that the role issues, if AWS still has it. */
 export async function rotateStatic(
   external: ExternalContext,
   name: string,
@@ -121,7 +124,7 @@ export async function rotateStatic(
   storedId?: string,
 ): Promise<number> {
   const others = keys.filter(({ id }) => id !== storedId);
-  // Before the user's own key goes one that an interrupted attempt has left.
+  // Prefer deleting a key left by an interrupted attempt over the user's own key.
   const spare = others.find(({ id }) => !role.priorKeyIds.includes(id)) ?? others[0];
   const needsRoom = keys.length >= KEYS_OF_USER_MAX && spare !== undefined;
   if (needsRoom) await deleteKey(iam, role.username, spare.id);
@@ -136,7 +139,7 @@ export async function rotateStatic(
   return expireTime;
 }
 
-/** Deletes the keys of a deleted role in AWS. The lock keeps the job from taking the request's deletion for lag. */
+/** Deletes the keys of a deleted role in AWS. The lock keeps the job from mistaking the request's deletion for lag. */
 export function deleteRetired(external: ExternalContext, id: string): Promise<undefined> {
   return exclusively(external, RETIRED + id, () => deleteKeys(external, id));
 }

@@ -12,7 +12,7 @@ import { rolePutBack, rootPutBack, staticRolePutBack } from './put-back.ts';
 import { ROLES } from './role.ts';
 import { RETIRED, STATIC_KEYS, STATIC_ROLES } from './static-role.ts';
 
-const carrySettings = withLastAccount<Settings>(
+const recoverSettings = withLastAccount<Settings>(
   ({ region, iamEndpoint, stsEndpoint, stsRegion, stsFallbacks }) => [
     region,
     iamEndpoint,
@@ -23,7 +23,7 @@ const carrySettings = withLastAccount<Settings>(
 );
 
 export const awsKeys: KeyTable = keyTable([
-  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: carrySettings },
+  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: recoverSettings },
   rootKeyRow(SETTINGS, rootPutBack),
   { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: alwaysRestricts },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },

@@ -1,4 +1,4 @@
-/** Credentials from STS: assumed roles, federation tokens and session tokens. They end by themselves. */
+/** Credentials from STS: assumed roles, federation tokens and session tokens. They expire by themselves. */
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
 import type { AwsParameters } from '../../../base/aws.ts';
 import { textAt } from '../../../base/parsed.ts';
@@ -10,21 +10,21 @@ import { explained, keysIn, refusedAs } from '../../accounts/aws-iam.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import type { Account } from './account.ts';
 import { iamOf, stsOf, tagsOf } from './clients.ts';
-import { lifeOf } from './lease-config.ts';
+import { lifetimeOf } from './lease-config.ts';
 import { allowedInNames, sessionName } from './names.ts';
 import { sessionPolicies } from './policies.ts';
 import type { Role } from './role.ts';
 
 type Call = Context<typeof awsCreds>;
 
-export type TokenOrder = {
+export type TokenRequest = {
   readonly kind: 'token';
   readonly action: 'AssumeRole' | 'GetFederationToken' | 'GetSessionToken';
   readonly account: Account;
   readonly role: Role;
   readonly parameters: AwsParameters;
   readonly ttlMs: number;
-  /** Of the mount. It limits the lease, and the credentials unless the role has its own maximum. */
+  /** The mount's maximum TTL. It limits the lease, and also the credentials unless the role has its own maximum. */
   readonly maxTtlMs: number;
 };
 
@@ -33,7 +33,7 @@ const TTL_MS_DEFAULT = 3_600_000;
 const TTL_MS_MIN = 900_000;
 const SESSION_NAME_LENGTH_MAX = 64;
 
-export function orderToken(call: Call, account: Account, role: Role, type: string): TokenOrder {
+export function prepareToken(call: Call, account: Account, role: Role, type: string): TokenRequest {
   const { env, fields, maxLeaseTtlMs: maxTtlMs } = call;
   const ttlMs = Math.min(
     fields.ttl ?? (role.default_sts_ttl || TTL_MS_DEFAULT),
@@ -78,33 +78,33 @@ function roleArnOf({ role_arn: asked, name }: Call['fields'], { role_arns: allow
   throw badRequest(`role_arn ${JSON.stringify(arn)} not in allowed role arns for Vault role "${name}"`);
 }
 
-export function createToken(order: TokenOrder, external: ExternalContext): Promise<Response> {
+export function createToken(order: TokenRequest, external: ExternalContext): Promise<Response> {
   return requestToken(order, external)
     .catch(explained(order.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))
     .catch(refusedAs((reason, status) => new NothingCreated(status, reason)));
 }
 
-async function requestToken(order: TokenOrder, external: ExternalContext): Promise<Response> {
+async function requestToken(order: TokenRequest, external: ExternalContext): Promise<Response> {
   const { action, account, role, parameters, ttlMs, maxTtlMs } = order;
-  const answer = await stsOf(external, account)(action, {
+  const response = await stsOf(external, account)(action, {
     ...parameters,
     ...(await sessionPolicies(iamOf(external, account), role)),
     DurationSeconds: seconds(ttlMs),
   });
-  const { accessKeyId, secretAccessKey, sessionToken } = keysIn(answer, 'Credentials');
+  const { accessKeyId, secretAccessKey, sessionToken } = keysIn(response, 'Credentials');
   const now = external.env.clock.now();
-  // AWS may grant less than was asked for. Its clock is not ours, so a time in the past still gets a lease.
-  const untilEnd = Date.parse(textAt(answer, 'Credentials', 'Expiration')) - now;
+  // AWS may grant less than was requested. Its clock may differ from ours, so a time in the past still gets a lease.
+  const untilEnd = Date.parse(textAt(response, 'Credentials', 'Expiration')) - now;
   const leftMs = Math.max(1000, Math.min(ttlMs, Number.isNaN(untilEnd) ? ttlMs : untilEnd));
   const wish = { ttlMs: Math.round(leftMs / 1000) * 1000, maxTtlMs: 0 };
-  const life = lifeOf(wish, { defaultTtlMs: 0, maxTtlMs }, now);
+  const life = lifetimeOf(wish, { defaultTtlMs: 0, maxTtlMs }, now);
   return {
     data: {
       access_key: accessKeyId,
       secret_key: secretAccessKey,
       session_token: sessionToken,
       ...(action !== 'GetSessionToken' && { security_token: sessionToken }),
-      ...(action === 'AssumeRole' && { arn: textAt(answer, 'AssumedRoleUser', 'Arn') }),
+      ...(action === 'AssumeRole' && { arn: textAt(response, 'AssumedRoleUser', 'Arn') }),
       ttl: seconds(leftMs),
     },
     lease: { ttlMs: life.ttlMs, maxTtlMs: 0, renewable: false, internal: {} },

@@ -1,4 +1,4 @@
-/** The cubbyhole: a place of its own for each token. */
+/** The cubbyhole: private storage for each token. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { ALL_PATHS, type Serving, served } from '../../../model/logical/serving.ts';

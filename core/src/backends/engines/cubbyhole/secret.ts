@@ -14,7 +14,7 @@ import { encodeDocument, getDocument, listPrefix, pageOf, refuseFolder } from '.
 
 type Call = Context<typeof cubbyholeSecret>;
 
-/** The caller's own space. Refusal 400 for batch tokens, which have no place in storage. */
+/** Returns the caller's private storage. Throws Refusal 400 for batch tokens, which are not stored. */
 function own({ tx, caller }: Call): Tx {
   if (caller === undefined) throw permissionDenied();
   if (caller.token.type === 'batch' || caller.token.id === '') {

@@ -1,6 +1,6 @@
 /**
- * A database user whose password the engine keeps. Each password derives from the one before it and the seed of the mount.
- * So a cluster that missed some rotations finds the present password by trying the successors of the one that it has.
+ * A database user whose password the engine manages. Each password derives from the previous one and the mount's seed, so a
+ * cluster that missed rotations finds the current password by trying the successors of its stored one.
  */
 
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
@@ -19,7 +19,7 @@ import {
 } from '../../accounts/password.ts';
 import { AFTERMATH_MS, currentEpoch } from '../../accounts/seed.ts';
 import type { Connection } from './connection.ts';
-import { getKept, getSeedOfUsers } from './kept.ts';
+import { getLocalCopy, getSeedOfUsers } from './kept.ts';
 import { memoryOf } from './memory.ts';
 import { isPrivateKey, newPrivateKey } from './rsa-key.ts';
 import { inSession, logIn, type SessionOptions } from './session.ts';
@@ -31,13 +31,13 @@ export type Account = {
   readonly name: string;
   readonly policy: string;
   readonly statements: readonly string[];
-  /** It changes its password itself, so no other user could help it back in. */
+  /** It changes its own password, so no other user can reset it. */
   readonly isOnItsOwn: boolean;
   /** Its rotations generate RSA keys of this size, which form no chain. */
   readonly keyBits?: number;
 };
 
-/** Successors that are tried. Each wrong one is a failed login, which a database may count against the user. */
+/** The number of successors to try. Each wrong one is a failed login, which a database may count against the user. */
 const GUESSES_AFTER_FAILOVER_MAX = 64;
 export const GUESSES_MAX = 2;
 /** Rotations that a performance secondary can miss between two logins while it is cut off. */
@@ -73,10 +73,11 @@ export async function asRoot<T>(
       await exclusively(external, root.owner, async () => {
         if ((await rootPassword(external, root)) !== current) return;
         const stored = await external.read((view) => getPassword(view, root.owner));
-        const known = stored ?? (await external.read((view) => getKept(view, connection.name)))?.password;
+        const known =
+          stored ?? (await external.read((view) => getLocalCopy(view, connection.name)))?.password;
         if (known === undefined) throw error;
         if (stored !== undefined && (await writesMount(external)))
-          await regain(external, root, stored, error);
+          await recoverAccess(external, root, stored, error);
         else await findSuccessor(external, root, known, current, error);
       });
     }
@@ -87,7 +88,8 @@ export async function asRoot<T>(
 async function rootPassword(external: ExternalContext, { owner, connection }: Account): Promise<string> {
   const stored = await external.read(
     async (view) =>
-      (await getPassword(view, owner))?.current ?? (await getKept(view, connection.name))?.password.current,
+      (await getPassword(view, owner))?.current ??
+      (await getLocalCopy(view, connection.name))?.password.current,
   );
   if (stored === undefined) throw deleted();
   const found = memoryOf(external.instance).successors.get(owner);
@@ -114,8 +116,8 @@ async function findSuccessor(
   successors.set(account.owner, { stored: stored.current, password });
 }
 
-/** Finds and stores the password that the database takes in place of the stored one; otherwise throws `denial`. */
-export async function regain(
+/** Finds and stores the password that the database accepts instead of the stored one; otherwise throws `denial`. */
+export async function recoverAccess(
   external: ExternalContext,
   account: Account,
   stored: Password,
@@ -126,7 +128,7 @@ export async function regain(
   return adopt(external, account, stored, found);
 }
 
-/** After a search without result, only the pending password is tried for a while. */
+/** Like `guess`, but for a while after a failed search it tries only the pending password. */
 async function guessUnlessPausing(
   external: ExternalContext,
   account: Account,
@@ -139,11 +141,14 @@ async function guessUnlessPausing(
   const isPausing = now < (nextGuesses.get(key) ?? 0);
   const found = await guess(external, account, stored, isPausing ? 0 : count);
   if (found === undefined && !isPausing) nextGuesses.set(key, now + GUESS_PAUSE_MS);
-  return found !== undefined && (await isProven(external, account, stored)) ? found : undefined;
+  return found !== undefined && (await isConfirmed(external, account, stored)) ? found : undefined;
 }
 
-/** A plugin may have failed for another reason than the password, and accept any. So the stored one must still be refused. */
-export async function isProven(
+/**
+ * Whether a guessed password is confirmed. A plugin may have failed for another reason than the password, and may accept any, so
+ * the stored one must still be rejected.
+ */
+export async function isConfirmed(
   external: ExternalContext,
   account: Account,
   { current }: Password,
@@ -151,7 +156,7 @@ export async function isProven(
   return !account.connection.external || (await denialOf(external, account, current)) !== undefined;
 }
 
-/** The first that logs in, of the pending password and `count` successors. */
+/** Returns the first password that logs in, among the pending one and `count` successors. */
 export async function guess(
   external: ExternalContext,
   account: Account,
@@ -182,7 +187,7 @@ export function adopt(
   return replacePassword(external, account.owner, stored, rotated(external, stored, found));
 }
 
-/** Undefined when the password logs in. Other failures than a refused password are thrown. */
+/** Tries a login. Returns the failure if the password is rejected, and undefined on success. Other failures are thrown. */
 export async function denialOf(
   external: ExternalContext,
   { connection, name }: Account,

@@ -1,4 +1,4 @@
-/** Where a write to a connection makes its stored passwords go. */
+/** Detects whether a write to a connection would send its stored passwords to another address. */
 
 import {
   type AddressChange,
@@ -38,7 +38,7 @@ export async function addressChange(
   };
 }
 
-/** Only a driver knows where a URL that is not plain leads, so every change of one counts. */
+/** Returns the connection's destinations. Only a driver knows where a URL that is not plain leads, so every change to one counts. */
 export function destinationsOf(connection: Connection): readonly Destination[] {
   const { details } = connection;
   const { connection_url: url = '', host, port } = details;

@@ -1,4 +1,4 @@
-/** Users of databases that end with their leases, and passwords that rotate. */
+/** The database secrets engine: users that are dropped with their leases, and rotated passwords. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';

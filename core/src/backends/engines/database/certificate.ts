@@ -1,4 +1,4 @@
-/** Client certificates as credentials, signed by an authority that the role holds. */
+/** Client certificates as credentials, signed by a CA that the role holds. */
 
 import { EMPTY, equalConstantTime, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import { EXTENDED_KEY_USAGES } from '../../../base/certificate-profile.ts';
@@ -33,10 +33,10 @@ const KEY_TYPES: Readonly<Record<string, KeyType>> = {
   'ec 521': 'ecdsa-p521',
 };
 
-/** For a database whose clock is behind. */
+/** Allows for a database whose clock is behind. */
 const BACKDATED_MS = 30_000;
 
-/** Refusal 400 unless certificates can be made with it. */
+/** Validates the settings. Throws Refusal 400 unless certificates can be issued with them. */
 export function certificateConfig(env: Env, given: Readonly<Record<string, string>>): CertificateConfig {
   const {
     ca_cert = '',
@@ -63,7 +63,7 @@ export function certificateConfig(env: Env, given: Readonly<Record<string, strin
   return config;
 }
 
-/** The members of the answer. */
+/** Issues a client certificate, and returns the response fields. */
 export async function clientCertificate(
   external: ExternalContext,
   config: CertificateConfig,

@@ -50,7 +50,7 @@ import { checkEntry } from './entry.ts';
 import { tryInitialize } from './external/session.ts';
 import { asExternal } from './external/settings.ts';
 import { builtInPlugin } from './plugins.ts';
-import { hidingSecrets, isPassing, logIn } from './session.ts';
+import { hidingSecrets, isTransient, logIn } from './session.ts';
 import { sharedRootWarnings, staticRolesOf } from './shared-users.ts';
 
 type Call = Context<typeof databaseConnection>;
@@ -61,7 +61,10 @@ const NAMES_SHOWN_MAX = 20;
 const PASSWORD_IN_URL =
   'Password found in connection_url, use a templated url to enable root rotation and prevent read access to password information.';
 
-/** The connection as the request leaves it. `ofPlugin` are the fields that its plugin has set. Refusal 400 for a mistake. */
+/**
+ * Returns the connection updated by the request. `ofPlugin` are the fields that its plugin has set. Throws Refusal 400 for
+ * invalid values.
+ */
 async function changed(call: Call, ofPlugin: Json = {}) {
   const { view, fields, env } = call;
   const { name } = fields;
@@ -88,7 +91,7 @@ async function changed(call: Call, ofPlugin: Json = {}) {
   const keepsPlugin = old?.plugin === plugin && old.external?.version === version;
   const pluginWarnings = keepsPlugin ? [] : await admitPlugins(call, [pluginOfConnection(connection)]);
   const stored = old && (await getPassword(view, `root/${name}`));
-  // Typed clients send an empty text for a field that they leave out, and a rotated password has no other copy.
+  // Typed clients send an empty string for an omitted field, and a rotated password has no other copy.
   const password = fields.password || stored?.current || '';
   checkEntry(call, connection, old);
   if (!connection.external) {
@@ -126,7 +129,7 @@ async function changed(call: Call, ofPlugin: Json = {}) {
   };
 }
 
-/** Applications keep the passwords of these roles, and nobody rotates them any more. */
+/** Warns about static roles that the connection no longer allows: applications keep their passwords, which are no longer rotated. */
 async function excludedRoleWarnings(view: ReadTx, connection: Connection): Promise<readonly string[]> {
   const names = (await staticRolesOf(view, [connection]))
     .map(({ name }) => name)
@@ -138,8 +141,8 @@ async function excludedRoleWarnings(view: ReadTx, connection: Connection): Promi
 }
 
 /**
- * Undefined for the built-in plugin. A new connection prefers a registered one, as in Vault. An existing one changes between the two
- * only by its `plugin_version`.
+ * Returns the external plugin's version, or undefined for the built-in plugin. A new connection prefers a registered plugin, as
+ * in Vault. An existing one switches between the two only through its `plugin_version`.
  */
 async function externalVersion(
   { tx, fields }: Call,
@@ -233,7 +236,7 @@ async function verify(
 ): Promise<Json> {
   const plugin = pluginOfConnection(connection);
   const login = { name: connection.details.username ?? '', password };
-  // A plugin checks its fields also without a login.
+  // A plugin validates its fields even without a login.
   const attempt = async () => {
     if (plugin)
       return tryInitialize(external, { plugin, connection, login }, connection.verifies).catch(
@@ -255,7 +258,7 @@ function unverified({ external }: Connection, password: string): (error: unknown
         : '';
     throw unusable(
       `${external ? '' : 'error verifying connection: '}${error.message}${hint}`,
-      isPassing(error) ? OUTAGE_STATUS : 400,
+      isTransient(error) ? OUTAGE_STATUS : 400,
     );
   };
 }

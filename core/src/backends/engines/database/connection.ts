@@ -36,7 +36,7 @@ export type Connection = {
   readonly schedule: Schedule;
   readonly isScheduleDisabled: boolean;
   readonly skipsImportRotation: boolean;
-  /** As they were at the last write, for leases that no request stands behind. */
+  /** The mount's TTL limits at the last write, for leases created outside a request. */
   readonly limits: TtlLimits;
 };
 
@@ -80,7 +80,7 @@ export async function retireConnection(view: Tx, connection: Connection): Promis
   await purgeRetired(view, connection.name);
 }
 
-/** Version 0.1.0 would connect without these restrictions. */
+/** Returns the stored format. Version 0.1.0 would connect without these restrictions. */
 function formatOf(connection: Connection): DocumentFormat {
   const { connection_url: url = '', tls, tls_ca: ca, tls_server_name: serverName } = connection.details;
   const kind = dialectOf(connection)?.kind;
@@ -91,19 +91,19 @@ function formatOf(connection: Connection): DocumentFormat {
   return isRestricted ? 3 : 2;
 }
 
-/** A deleted connection and its password go with the last user. */
+/** Purges a deleted connection and its password once its last user is dropped. */
 export async function purgeRetired(view: Tx, name: string): Promise<void> {
   if ((await view.get(RETIRED + name)) === undefined || (await hasUsers(view, name))) return;
   view.delete(RETIRED + name);
   deletePassword(view, `root/${name}`);
 }
 
-/** Undefined for an external plugin. */
+/** Returns the connection's dialect, or undefined for an external plugin. */
 export function dialectOf({ plugin, external }: Connection): Dialect | undefined {
   return external ? undefined : builtInPlugin(plugin)?.dialect;
 }
 
-/** Undefined for a built-in plugin. */
+/** Returns the connection's external plugin, or undefined for a built-in one. */
 export function pluginOfConnection({ plugin, external }: Connection): PluginId | undefined {
   return external && { kind: 'database', name: plugin, version: external.version };
 }

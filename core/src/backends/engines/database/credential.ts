@@ -9,7 +9,7 @@ import { type Connection, dialectOf } from './connection.ts';
 export type Credential =
   | { readonly type: 'password'; readonly config: { readonly password_policy?: string } }
   | { readonly type: 'client_certificate'; readonly config: CertificateConfig }
-  /** Only external plugins take it. */
+  /** Only external plugins accept it. */
   | {
       readonly type: 'rsa_private_key';
       readonly config: { readonly format: string; readonly key_bits: number };
@@ -17,12 +17,19 @@ export type Credential =
 
 type Pairs = Readonly<Record<string, string>>;
 
-type Asked = { readonly credential_type: string | undefined; readonly credential_config: Pairs | undefined };
+type CredentialInput = {
+  readonly credential_type: string | undefined;
+  readonly credential_config: Pairs | undefined;
+};
 
-export function changedCredential(env: Env, asked: Asked, old: Credential | undefined): Credential {
-  const type = asked.credential_type || old?.type || 'password';
-  if (asked.credential_config === undefined && type === old?.type) return old;
-  const given = asked.credential_config ?? {};
+export function changedCredential(
+  env: Env,
+  requested: CredentialInput,
+  old: Credential | undefined,
+): Credential {
+  const type = requested.credential_type || old?.type || 'password';
+  if (requested.credential_config === undefined && type === old?.type) return old;
+  const given = requested.credential_config ?? {};
   const { password_policy } = given;
   try {
     if (type === 'password') return { type, config: password_policy ? { password_policy } : {} };

@@ -1,4 +1,4 @@
-/** creds/{name}: makes a dynamic user. Its lease is stored first (docs/decisions/0027-secrets-made-outside.md). */
+/** creds/{name}: creates a dynamic user. Its lease is stored first (docs/decisions/0027-secrets-made-outside.md). */
 
 import { databaseCreds } from '@holdfast/api/endpoints/database';
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
@@ -32,12 +32,12 @@ import { dropUser, exists, expirationFor, forgetUser, type User } from './user.t
 import type { NewUser, Users } from './users.ts';
 
 type Call = Context<typeof databaseCreds>;
-type Order = Awaited<ReturnType<typeof ask>>;
-type Made = Order & { readonly secret: Json };
-/** What the client gets, and what the database is told beside the password. */
+type UserRequest = Awaited<ReturnType<typeof prepareUser>>;
+type CreatedUser = UserRequest & { readonly secret: Json };
+/** What the client receives, and what is sent to the database besides the password. */
 type Issued = { readonly secret: Json; readonly told?: Pick<NewUser, 'publicKey' | 'subject'> };
 
-async function ask(call: Call) {
+async function prepareUser(call: Call) {
   const { view, env, fields, caller } = call;
   const role = await getRole(view, fields.name);
   if (role === undefined) throw badRequest(`unknown role: ${fields.name}`);
@@ -92,7 +92,7 @@ function checkFit({ credential, creation }: Role, connection: Connection): void 
 }
 
 async function issue(
-  { role, life, password, commonName }: Order,
+  { role, life, password, commonName }: UserRequest,
   external: ExternalContext,
 ): Promise<Issued> {
   const { type, config } = role.credential;
@@ -108,14 +108,14 @@ async function issue(
   };
 }
 
-async function reach(order: Order, external: ExternalContext): Promise<Made> {
+async function createUser(order: UserRequest, external: ExternalContext): Promise<CreatedUser> {
   const { role, connection, user, password } = order;
   const { secret, told } = await issue(order, external);
   try {
     const name = await asRoot(external, connection, (users) => create(order, told, users, external), {
       secret: password,
     });
-    // The request may still fail, and the lease that was stored ahead must then find the user.
+    // The request may still fail, and the write-ahead lease must then find the user.
     if (connection.external)
       await external.write(async (view) => setUserState(view, user, { createdAs: name }));
     return {
@@ -133,9 +133,9 @@ async function reach(order: Order, external: ExternalContext): Promise<Made> {
   }
 }
 
-/** Fails as `lost` whenever a user may be left. */
+/** Creates the user. Fails as `lost` whenever a user may have been left behind. */
 async function create(
-  { role, connection, life, user, password, displayName }: Order,
+  { role, connection, life, user, password, displayName }: UserRequest,
   told: Issued['told'],
   users: Users,
   external: ExternalContext,
@@ -169,10 +169,13 @@ async function create(
   }
 }
 
-async function handle({ view, instance }: Call, { role, life, user, secret }: Made): Promise<Response> {
+async function handle(
+  { view, instance }: Call,
+  { role, life, user, secret }: CreatedUser,
+): Promise<Response> {
   setUserState(view, user, 'leased');
   view.afterCommit(() => instance.notify(databaseEvent('creds-create', role.name)));
-  // A certificate has its end in it.
+  // A certificate's expiry is fixed.
   const renewable = role.credential.type !== 'client_certificate';
   return {
     data: { ...secret, username: user.name },
@@ -181,10 +184,10 @@ async function handle({ view, instance }: Call, { role, life, user, secret }: Ma
   };
 }
 
-function makes({ user, life }: Order): User {
+function leaseData({ user, life }: UserRequest): User {
   return { ...user, intendedEnd: expirationFor(life.expireTime) };
 }
 
 export const credsRoute = route(databaseCreds, {
-  read: withExternalCall({ prepare: ask, leaseData: makes, call: reach, handle }),
+  read: withExternalCall({ prepare: prepareUser, leaseData, call: createUser, handle }),
 });

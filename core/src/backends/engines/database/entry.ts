@@ -1,11 +1,11 @@
-/** What holds for every connection and role. */
+/** Limits on every connection and role. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 
 const NAME_LENGTH_MAX = 256;
-/** Room for a bundle of authorities, or for thousands of grants. */
+/** Large enough for a CA bundle, or for thousands of grants. */
 const ENTRY_LENGTH_MAX = 512 * 1024;
 
 type Entry = { readonly name: string };

@@ -47,7 +47,7 @@ export const databaseEvents: EventSource = {
 
 export const databaseEvent = FAMILY.event;
 
-/** For `catch`: reports that the password of `owner` could not be rotated, and throws again. */
+/** Returns a `catch` handler that reports a failed rotation of `owner`'s password, and rethrows. */
 export function rotationFailed(external: ExternalContext, owner: string): (error: unknown) => never {
   const name = owner.slice(owner.indexOf('/') + 1);
   return owner.startsWith('root/')

@@ -1,6 +1,6 @@
 /**
- * A cluster's own copy of each connection that it has users of. In a performance replication set the primary may delete the
- * connection or the mount, or filter the mount away, and does not know of these users. They must still be dropped.
+ * A cluster's local copy of each connection that it has users of. In a performance replication set the primary may delete the
+ * connection or the mount, or filter the mount out, without knowing of these users, which must still be dropped.
  */
 
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
@@ -16,29 +16,32 @@ import { type Connection, getConnectionOrRetired } from './connection.ts';
 
 export const KEPT = 'kept/';
 
-/** A rotation and the deletion may arrive together. With the seed, in base64, the newer password can be recomputed. */
-type Kept = { readonly connection: Connection; readonly password: Password; readonly seed: string };
+/**
+ * The local copy. A rotation and the deletion may arrive together; with the seed, in base64, the newer password can be
+ * recomputed.
+ */
+type LocalCopy = { readonly connection: Connection; readonly password: Password; readonly seed: string };
 
-export function getKept(view: ReadTx, name: string): Promise<Kept | undefined> {
-  return getFrozenJson<Kept>(view, KEPT + name);
+export function getLocalCopy(view: ReadTx, name: string): Promise<LocalCopy | undefined> {
+  return getFrozenJson<LocalCopy>(view, KEPT + name);
 }
 
 export async function getConnectionOfUsers(view: ReadTx, name: string): Promise<Connection | undefined> {
-  return (await getConnectionOrRetired(view, name)) ?? (await getKept(view, name))?.connection;
+  return (await getConnectionOrRetired(view, name)) ?? (await getLocalCopy(view, name))?.connection;
 }
 
 export async function getSeedOfUsers(view: ReadTx, name: string): Promise<Bytes> {
-  const kept = (await findSeed(view)) ? undefined : await getKept(view, name);
+  const kept = (await findSeed(view)) ? undefined : await getLocalCopy(view, name);
   return (kept && fromBase64(kept.seed)) ?? getSeed(view);
 }
 
-/** Call it before a user is created. */
+/** Stores a local copy of the connection. Call it before a user is created. */
 export async function keepConnection(view: Tx, name: string): Promise<void> {
   const copy = isSplit(view) ? await newerCopy(view, name) : undefined;
   if (copy !== undefined) putJson(view, KEPT + name, copy);
 }
 
-/** Follows rotations and other changes, and deletes the copies of connections without users. */
+/** Updates the copies after rotations and other changes, and deletes those of connections without users. */
 export async function refreshKept({ read, write }: ExternalContext): Promise<void> {
   const [used = [], kept = []] = await read(async (view) =>
     isSplit(view) ? [await connectionsWithUsers(view), await view.list(KEPT)] : [],
@@ -53,11 +56,11 @@ export async function refreshKept({ read, write }: ExternalContext): Promise<voi
   }
 }
 
-/** Undefined when the stored copy is current, or the original is gone. */
-async function newerCopy(view: ReadTx, name: string): Promise<Kept | undefined> {
+/** Returns an updated copy, or undefined if the stored one is current or the original is deleted. */
+async function newerCopy(view: ReadTx, name: string): Promise<LocalCopy | undefined> {
   const connection = await getConnectionOrRetired(view, name);
   const password = await getPassword(view, `root/${name}`);
   const seed = await findSeed(view);
   const copy = connection && password && seed && { connection, password, seed: toBase64(seed) };
-  return sameJson(copy, await getKept(view, name)) ? undefined : copy;
+  return sameJson(copy, await getLocalCopy(view, name)) ? undefined : copy;
 }

@@ -1,4 +1,4 @@
-/** The search for users whose leases a failover has lost: lists those of a database, and tells their roles and ends. */
+/** The search for users whose leases a failover has lost: lists a database's users, and determines their roles and expiry times. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
@@ -24,7 +24,7 @@ type Search = {
   readonly madeBy: number;
 };
 
-/** Gives the time of the next search; undefined when none is needed. */
+/** Searches for lost users. Returns the time of the next search, or undefined if none is needed. */
 export async function searchLostUsers(
   external: ExternalContext,
   mount: MountEntry,
@@ -43,7 +43,7 @@ export async function searchLostUsers(
   });
 }
 
-/** The last one stands for a role that the failover lost too: it has the times of the mount. */
+/** Returns the connection's roles. The last is a placeholder, with the mount's TTLs, for a role that the failover also lost. */
 async function rolesOf(
   external: ExternalContext,
   connection: Connection,
@@ -63,7 +63,7 @@ async function rolesOf(
   return [...roles, unknown];
 }
 
-/** Undefined for a name that only begins like a mark. */
+/** Identifies a candidate as a lost user. Returns undefined if its name only resembles a mark. */
 async function identify(
   search: Search,
   { id, hash, found }: Suspect<DatabaseUser>,
@@ -77,7 +77,7 @@ async function identify(
   return { user, expireTime: endOfLost(found, maxTime, best.life.expireTime) };
 }
 
-/** Among equally likely roles the one with the longest TTL, so that no user ends early. */
+/** Picks the most likely role; among equals the one with the longest TTL, so that no user expires early. */
 async function likeliestRole(
   { world: { env }, limits, madeBy, connection, roles, pace }: Search,
   hash: Bytes,

@@ -1,4 +1,4 @@
-/** reset, reload, rotate-root and status: what an operator does with a connection. */
+/** The operator endpoints of a connection: reset, reload, rotate-root and status. */
 
 import {
   databaseReload,
@@ -60,7 +60,10 @@ async function rootToRotate({ view, fields }: Context<typeof databaseRotateRoot>
   return root;
 }
 
-/** Null where there is no root user to ask with, or an external plugin cannot be asked. */
+/**
+ * The result of a connection check. A field is null if there is no root user to check with, or an external plugin cannot be
+ * queried.
+ */
 type Check = {
   readonly connected: boolean | null;
   readonly lists_users: boolean | null;
@@ -144,7 +147,7 @@ export const operationRoutes = [
       prepare: rootToRotate,
       call: (root, external) =>
         rotate(external, root).catch(async (error: unknown) => {
-          // No refused login may ever show that a plugin has changed the password, so the job finds out.
+          // A plugin may have changed the password without any login ever being refused, so the job checks.
           if (root.connection.external) await external.write((view) => setPlan(view, root.owner, AT_ONCE));
           return refuseWith('failed to update user')(error);
         }),

@@ -1,4 +1,4 @@
-/** Lost connections and roles. */
+/** Put-back of lost connections and roles. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -20,7 +20,7 @@ import {
   putConnection,
   retireConnection,
 } from './connection.ts';
-import { getRole, getStaticRole, ROLES, refuseNamesake, STATIC_ROLES, type StaticRole } from './role.ts';
+import { getRole, getStaticRole, ROLES, refuseDuplicateName, STATIC_ROLES, type StaticRole } from './role.ts';
 import { refuseSharedUser } from './shared-users.ts';
 
 export const rolePutBack: PutBack = {
@@ -30,7 +30,7 @@ export const rolePutBack: PutBack = {
     const copy = await copyRows(at, rows);
     const [key, lost] = onlyRow(rows);
     const apply = async () => {
-      if (lost !== undefined) refuseNamesake(await getStaticRole(at.view, key.slice(ROLES.length)));
+      if (lost !== undefined) refuseDuplicateName(await getStaticRole(at.view, key.slice(ROLES.length)));
       await copy.apply();
     };
     return { ...copy, apply };
@@ -84,7 +84,7 @@ async function replaceStaticRole(
     return false;
   }
   const lost = parseJsonEntry<StaticRole>(stored);
-  refuseNamesake(await getRole(view, name));
+  refuseDuplicateName(await getRole(view, name));
   const connection = await getConnection(view, lost.connection);
   if (connection === undefined)
     throw badRequest(`this cluster lacks its connection "${lost.connection}": put that back first`);

@@ -1,4 +1,4 @@
-/** Roles, static roles, deleted connections and mounts from a snapshot. */
+/** Recovery of roles, static roles, deleted connections and mounts from a snapshot. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import { admitPlugins } from '../../../model/logical/plugin-admission.ts';
@@ -37,7 +37,7 @@ const ITEMS: readonly Recoverable[] = [
     ...CONNECTION,
     async plan(at, from, to) {
       const plan = await CONNECTION.plan(at, from, to);
-      // The present password would be sent to a former address, or be lost with a former user.
+      // The current password would be sent to a former address, or be lost with a former user.
       if (plan?.here !== undefined && !plan.isSame)
         throw badRequest('only a deleted connection is recovered: write the settings of this one again');
       const apply = async () => {

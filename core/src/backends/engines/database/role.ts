@@ -1,4 +1,4 @@
-/** Dynamic and static roles as they are stored. The two kinds share one space of names. */
+/** Dynamic and static roles as they are stored. The two kinds share one set of names. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
@@ -15,7 +15,7 @@ export type Role = AnyRole & {
   readonly revocation: readonly string[];
   readonly renewal: readonly string[];
   readonly rollback: readonly string[];
-  /** 0 leaves it to the mount. */
+  /** 0 uses the mount's. */
   readonly ttlMs: number;
   readonly maxTtlMs: number;
 };
@@ -38,7 +38,7 @@ export function getStaticRole(view: ReadTx, name: string): Promise<StaticRole | 
   return getFrozenJson(view, STATIC_ROLES + name);
 }
 
-export function refuseNamesake(ofOtherKind: AnyRole | undefined): void {
+export function refuseDuplicateName(ofOtherKind: AnyRole | undefined): void {
   if (ofOtherKind !== undefined) throw badRequest('Role and Static Role names must be unique');
 }
 
@@ -46,7 +46,7 @@ export function passwordPolicyOf({ credential }: AnyRole, connection: Connection
   return (credential.type === 'password' && credential.config.password_policy) || connection.passwordPolicy;
 }
 
-/** The user of a certificate is called by its common name. */
+/** Returns the template for user names. A certificate's user is named by its common name. */
 export function templateOf({ credential }: Role, connection: Connection): string {
   return credential.type === 'client_certificate'
     ? credential.config.common_name_template

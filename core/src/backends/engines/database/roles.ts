@@ -13,14 +13,14 @@ import { getConnection } from './connection.ts';
 import { changedCredential, shownCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS } from './dialects/statements.ts';
 import { checkEntry } from './entry.ts';
-import { getRole, getStaticRole, ROLES, type Role, refuseNamesake } from './role.ts';
+import { getRole, getStaticRole, ROLES, type Role, refuseDuplicateName } from './role.ts';
 
 type Call = Context<typeof databaseRole>;
 
 async function update(call: Call): Promise<Response> {
   const { view, fields, env } = call;
   const { name } = fields;
-  refuseNamesake(await getStaticRole(view, name));
+  refuseDuplicateName(await getStaticRole(view, name));
   const old = await getRole(view, name);
   const role: Role = {
     name,

@@ -1,4 +1,4 @@
-/** Changes the password of an account, and brings store and database to agree after a crash or a failover. */
+/** Changes an account's password, and reconciles store and database after a crash or a failover. */
 
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
 import { base62 } from '../../../base/ids.ts';
@@ -22,25 +22,25 @@ import {
   denialOf,
   GUESSES_MAX,
   guess,
-  isProven,
-  regain,
+  isConfirmed,
+  recoverAccess,
   storedPassword,
   successor,
 } from './account.ts';
 import { dialectOf } from './connection.ts';
 import { rotationFailed } from './events.ts';
 import { isPrivateKey, publicKeyOf } from './rsa-key.ts';
-import { inSession, isPassing } from './session.ts';
+import { inSession, isTransient } from './session.ts';
 import type { Work } from './users.ts';
 
 export function rotate(external: ExternalContext, account: Account): Promise<Password> {
   return exclusively(external, account.owner, async () =>
-    change(external, account, await settled(external, account, account.isOnItsOwn)),
+    change(external, account, await reconcile(external, account, account.isOnItsOwn)),
   ).catch(rotationFailed(external, account.owner));
 }
 
-/** Ends every doubt, and rotates when the schedule says so. Gives the time of the next rotation. */
-export function attend(
+/** Reconciles a password that is in doubt, and rotates it if due. Returns the time of the next rotation. */
+export function maintainPassword(
   external: ExternalContext,
   account: Account,
   schedule?: Schedule,
@@ -50,7 +50,7 @@ export function attend(
   const isDue = async (password: Password) =>
     ((await next(password)) ?? Number.POSITIVE_INFINITY) <= clock.now();
   return exclusively(external, account.owner, async () => {
-    const password = await settled(
+    const password = await reconcile(
       external,
       account,
       account.isOnItsOwn && (await isDue(await storedPassword(external, account))),
@@ -67,7 +67,7 @@ async function change(external: ExternalContext, account: Account, before: Passw
   const pending = await successor(external, account, stored);
   await replacePassword(external, account.owner, stored, { ...stored, pending });
   await send(external, account, stored, pending).catch(async (error: unknown) => {
-    // The order never left, so nothing has to be finished outside of the schedule.
+    // The statement was never sent, so nothing has to be finished outside the schedule.
     if (failedAs(error, 'unreached', 'denied'))
       await replacePassword(external, account.owner, stored, stored);
     throw error;
@@ -105,10 +105,14 @@ function send(
     : asRoot(external, connection, work, { secret: password });
 }
 
-/** The password that the database has. A rotation that stays pending is one that the root user can finish. */
-async function settled(external: ExternalContext, account: Account, needsProof: boolean): Promise<Password> {
+/** Determines the password that the database has. A rotation stays pending only if the root user can finish it. */
+async function reconcile(
+  external: ExternalContext,
+  account: Account,
+  needsLogin: boolean,
+): Promise<Password> {
   const stored = await trustMigrated(external, account.owner, await storedPassword(external, account));
-  if (!needsProof && !isInDoubt(external, stored)) return stored;
+  if (!needsLogin && !isInDoubt(external, stored)) return stored;
   const { pending, ...known } = { ...stored, epoch: currentEpoch(external) };
   if (account.isOnItsOwn) {
     const denial = stored.current === '' ? undefined : await denialOf(external, account, stored.current);
@@ -120,13 +124,13 @@ async function settled(external: ExternalContext, account: Account, needsProof: 
     if (isAmbiguous) return finish(external, account, stored, pending);
     return denial === undefined
       ? replacePassword(external, account.owner, stored, known)
-      : regain(external, account, stored, denial);
+      : recoverAccess(external, account, stored, denial);
   }
   if (stored.pending !== undefined && stored.epoch === known.epoch) return stored;
-  return settledByRoot(external, account, stored);
+  return reconcileAsRoot(external, account, stored);
 }
 
-/** For a plugin whose logins test no password. Only a change shows which of the two the database has. */
+/** Finishes a pending rotation for a plugin whose logins test no password. Only a change shows which of the two the database has. */
 async function finish(
   external: ExternalContext,
   account: Account,
@@ -140,7 +144,7 @@ async function finish(
   return replacePassword(external, account.owner, stored, rotated(external, stored, pending));
 }
 
-async function settledByRoot(
+async function reconcileAsRoot(
   external: ExternalContext,
   account: Account,
   stored: Password,
@@ -148,7 +152,7 @@ async function settledByRoot(
   const known = { ...stored, epoch: currentEpoch(external) };
   const logins = await tryLogins(external, account, stored);
   if (typeof logins === 'object') return adopt(external, account, stored, logins.successor);
-  // A switchover must not take the password from those who hold it, even if somebody has set it by hand.
+  // A switchover must not invalidate the password that clients hold, even if someone has set it manually.
   if (stored.pending === undefined && isLosslessSince(external, stored.epoch)) {
     const text =
       'the password of a static role does not log in from this host; rotate the role if it is wrong';
@@ -157,7 +161,7 @@ async function settledByRoot(
     return replacePassword(external, account.owner, stored, known);
   }
   if (logins === 'denied' && stored.isRotated) {
-    // The stored password and its successors may have been given up for a reason: a new salt begins a new chain.
+    // The stored password and its successors may have been replaced deliberately, so a new salt starts a new chain.
     return change(external, account, { ...stored, salt: base62(external.env.entropy, 20) });
   }
   if (logins !== 'stored' && stored.current !== '' && stored.pending === undefined)
@@ -177,13 +181,13 @@ async function tryLogins(
       return (await guess(external, account, stored, 1)) === undefined ? 'stored' : 'unknown';
     }
     const found = await guess(external, account, stored, GUESSES_MAX);
-    if (found !== undefined && (await isProven(external, account, stored))) return { successor: found };
-    // MySQL refuses a foreign host in the same words as a wrong password, and a plugin's test may need the rights of a root user.
+    if (found !== undefined && (await isConfirmed(external, account, stored))) return { successor: found };
+    // MySQL rejects a wrong host with the same message as a wrong password, and a plugin's test may need root privileges.
     return account.connection.external || dialectOf(account.connection)?.kind === 'mysql'
       ? 'unknown'
       : 'denied';
   } catch (error) {
-    if (failedAs(error, 'unreached') && !isPassing(error)) return 'unknown';
+    if (failedAs(error, 'unreached') && !isTransient(error)) return 'unknown';
     throw error;
   }
 }

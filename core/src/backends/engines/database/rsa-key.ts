@@ -5,13 +5,16 @@ import { badRequest } from '../../../base/refusal.ts';
 import { pem } from '../../../base/x509/pem.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 
-/** PKCS #8, as PEM. */
+/** Generates a private key, as PKCS #8 in PEM. */
 export async function newPrivateKey(external: ExternalContext, bits: number): Promise<string> {
   const type = bits === 4096 ? 'rsa-4096' : bits === 3072 ? 'rsa-3072' : 'rsa-2048';
   return pem('PRIVATE KEY', toBase64(await external.env.crypto.keys.generate(type, external)));
 }
 
-/** The credential itself tells, because it outlasts a change of `credential_type` until the next rotation. */
+/**
+ * Whether a stored credential is a private key. The role cannot say: the credential outlasts a change of `credential_type` until
+ * the next rotation.
+ */
 export function isPrivateKey(credential: string): boolean {
   return credential.startsWith('-----BEGIN PRIVATE KEY-----\n');
 }

@@ -1,4 +1,4 @@
-/** A session with the database of a connection, under a given login. No password leaves it in an error. */
+/** A session with the database of a connection, under a given login. Passwords are redacted from its errors. */
 
 import { assert } from '../../../base/assert.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
@@ -15,21 +15,24 @@ import { addressOf, secretsOf } from './external/settings.ts';
 import { usersOfDialect, type Work } from './users.ts';
 
 export type SessionOptions = {
-  /** Logs in anew, which proves the password. */
+  /** Opens a new session, which verifies the password. */
   readonly isFresh?: boolean;
-  /** Does not wait behind the statements for dynamic users. */
+  /** Does not queue behind the statements for dynamic users. */
   readonly isAside?: boolean;
-  /** A password in the statements. */
+  /** A password in the statements, to redact from errors. */
   readonly secret?: string;
 };
 
 const LIFETIME_MS = 3_600_000;
 const ERROR_LENGTH_MAX = 1000;
-/** Of a login. They take 2 to 3 s. */
+/** The retries of a login. They take 2 to 3 s. */
 const RETRIES_MAX = 3;
 
-/** Too many sessions, a server that starts or stops, and timeouts of statements and locks; then a connection that was cut. */
-const PASSING = [
+/**
+ * Transient errors: too many sessions, a server that is starting or stopping, statement and lock timeouts, and a dropped
+ * connection.
+ */
+const TRANSIENT = [
   /SQLSTATE (?:53|55P03|57014|57P0[1-3])|no more connections allowed/,
   /\bError (?:1040|1053|1203|1205|1213|1226|1317|1927|1969|3024):/,
   /\b(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN) |max number of clients/,
@@ -37,8 +40,8 @@ const PASSING = [
 ];
 
 /** Whether the database was too busy, so that its error says nothing about a login or a statement. */
-export function isPassing(error: unknown): boolean {
-  return failedAs(error, 'unreached', 'refused') && PASSING.some((pattern) => pattern.test(error.message));
+export function isTransient(error: unknown): boolean {
+  return failedAs(error, 'unreached', 'refused') && TRANSIENT.some((pattern) => pattern.test(error.message));
 }
 
 export function inSession<T>(
@@ -55,7 +58,7 @@ export function inSession<T>(
   return done.catch(hidingSecrets(connection, login.password, options.secret ?? ''));
 }
 
-/** For `catch`. */
+/** Returns a `catch` handler that redacts secrets from the error, and rethrows it. */
 export function hidingSecrets(
   connection: Connection,
   ...passwords: readonly string[]
@@ -90,28 +93,28 @@ async function inDialect<T>(
       hasBegun = true;
       return work(usersOfDialect(dialect, { query, env, hashesPasswords }));
     });
-  return withRetries(external, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
+  return withRetries(external, RETRIES_MAX, (error) => !hasBegun && isTransient(error), attempt);
 }
 
-/** Rejects with the reason when the database does not let the user in. */
+/** Tests a login. Rejects with the reason if the database refuses the user. */
 export function logIn(external: ExternalContext, connection: Connection, login: Login): Promise<void> {
   return inSession(external, connection, login, { isFresh: true, isAside: true }, async () => undefined);
 }
 
-/** For `catch`: makes a failure of the database the answer to a request. */
+/** Returns a `catch` handler that converts a database failure to a Refusal. */
 export function refuseWith(what: string): (error: unknown) => never {
   return (error) => {
     throw error instanceof DatabaseFailure ? failure(`${what}: ${error.message}`) : error;
   };
 }
 
-/** For `catch`, after a statement that the root user may lack the right for. */
+/** A `catch` handler that ignores the database's refusal of a statement, for which the root user may lack the privilege. */
 export function unlessRefused(error: unknown): undefined {
   if (!failedAs(error, 'refused')) throw error;
-  if (isPassing(error)) throw new DatabaseFailure('lost', error.message);
+  if (isTransient(error)) throw new DatabaseFailure('lost', error.message);
 }
 
-/** Equal while a connection leads to the same server, as the same user and with the same TLS settings. Leases store it. */
+/** Returns a digest of the connection's server, user and TLS settings. Leases store it. */
 export function targetDigest({ crypto }: Env, connection: Connection): string {
   const dialect = dialectOf(connection);
   if (dialect === undefined) return toBase64(crypto.sha256(utf8(addressOf(connection))));

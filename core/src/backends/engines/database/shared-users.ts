@@ -1,4 +1,4 @@
-/** One password has one keeper: a rotation by a second one would leave the first with a password that no longer works. */
+/** Ensures that only one role or connection manages each password: a rotation by a second would leave the first with a stale one. */
 
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -13,7 +13,7 @@ import { getStaticRole, STATIC_ROLES, type StaticRole } from './role.ts';
 
 const PORTS = { postgresql: '5432', mysql: '3306', redis: '6379' } as const;
 
-/** Refusal 400 when another static role or another connection of this mount keeps the password of the role's user. */
+/** Refusal 400 when another static role or another connection of this mount manages the password of the role's user. */
 export async function refuseSharedUser(
   view: ReadTx,
   role: StaticRole,
@@ -27,7 +27,7 @@ export async function refuseSharedUser(
       `the database user ${user} is the root user of the connection "${root.name}", which a rotation would lock out`,
     );
   }
-  const other = await keeperOf(
+  const other = await ownerOf(
     view,
     neighbours,
     role.username,
@@ -40,7 +40,10 @@ export async function refuseSharedUser(
   }
 }
 
-/** The same for the other database mounts. The caller may have no right to read those, so the refusal names nothing of them. */
+/**
+ * Like `refuseSharedUser`, across the other database mounts. The caller may not be allowed to read those, so the error names
+ * nothing in them.
+ */
 export async function refuseUserOfOtherMount(
   { env, tx, mount: own }: Pick<Context, 'env' | 'tx' | 'mount'>,
   role: StaticRole,
@@ -53,7 +56,7 @@ export async function refuseUserOfOtherMount(
     const neighbours = await connectionsTo(view, serversOf(connection));
     const isKept =
       (!isRootOf(connection, role.username) && neighbours.some((other) => isRootOf(other, role.username))) ||
-      (await keeperOf(view, neighbours, role.username, (found) => isSameAccount(connection, role, found)));
+      (await ownerOf(view, neighbours, role.username, (found) => isSameAccount(connection, role, found)));
     if (isKept) {
       throw badRequest(
         `the database user ${JSON.stringify(role.username)} already belongs to a static role or connection of another mount: a rotation would invalidate its password`,
@@ -62,7 +65,7 @@ export async function refuseUserOfOtherMount(
   }
 }
 
-/** Who else keeps the root password of `connection`. Another connection matters only when this one `rotates`. */
+/** Warns if anything else manages the root password of `connection`. Another connection matters only if this one `rotates`. */
 export async function sharedRootWarnings(
   view: ReadTx,
   connection: Connection,
@@ -71,7 +74,7 @@ export async function sharedRootWarnings(
   const { username = '' } = connection.details;
   if (!isRootOf(connection, username)) return [];
   const others = (await onSameServer(view, connection)).filter(({ name }) => name !== connection.name);
-  const role = await keeperOf(view, others, username, () => true);
+  const role = await ownerOf(view, others, username, () => true);
   return [
     ...others
       .filter((other) => rotates && isRootOf(other, username))
@@ -97,7 +100,7 @@ export async function staticRolesOf(
   return roles;
 }
 
-async function keeperOf(
+async function ownerOf(
   view: ReadTx,
   connections: readonly Connection[],
   username: string,
@@ -118,7 +121,10 @@ function isRootOf({ details }: Connection, username: string): boolean {
   return username !== '' && details.username === username && !details.self_managed;
 }
 
-/** With `connection` itself. Users belong to a server, whichever of its databases a connection opens. */
+/**
+ * Returns the connections to the same server, including `connection`. Users belong to a server, whichever of its databases a
+ * connection opens.
+ */
 async function onSameServer(view: ReadTx, connection: Connection): Promise<readonly Connection[]> {
   const stored = await connectionsTo(view, serversOf(connection));
   return [connection, ...stored.filter(({ name }) => name !== connection.name)];
@@ -133,7 +139,7 @@ async function connectionsTo(view: ReadTx, servers: readonly string[]): Promise<
   return found;
 }
 
-/** Each as `host:port`. Two names for one server are not recognised. */
+/** Returns the connection's servers as `host:port`. Two names for one server are not recognized. */
 export function serversOf(connection: Connection): readonly string[] {
   const { connection_url: url = '', host, port } = connection.details;
   const kind = dialectOf(connection)?.kind;

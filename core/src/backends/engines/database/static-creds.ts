@@ -16,7 +16,7 @@ import { nextRotation, seconds } from '../../accounts/schedule.ts';
 import { rotationWarning, warningsOfPassword } from '../../accounts/warnings.ts';
 import { connectionFor } from './connection.ts';
 import { accountOf, getStaticRole, type StaticRole } from './role.ts';
-import { attend, rotate } from './rotation.ts';
+import { maintainPassword, rotate } from './rotation.ts';
 import { isPrivateKey } from './rsa-key.ts';
 import { refuseWith } from './session.ts';
 
@@ -56,7 +56,7 @@ function shown({ role, password, leftMs }: Found, warnings: readonly string[]): 
   };
 }
 
-async function atOnce(call: Call): Promise<Response | undefined> {
+async function tryLocal(call: Call): Promise<Response | undefined> {
   const found = await find(call);
   const warnings = await warningsOfPassword(call, `static/${found.role.name}`, found.password, found.leftMs);
   return warnings && shown(found, warnings);
@@ -64,7 +64,7 @@ async function atOnce(call: Call): Promise<Response | undefined> {
 
 async function catchUp({ role, account }: Found, external: ExternalContext): Promise<readonly string[]> {
   try {
-    await attend(external, account, role.schedule);
+    await maintainPassword(external, account, role.schedule);
     return [];
   } catch (error) {
     if (error instanceof DatabaseFailure || error instanceof Refusal)
@@ -86,7 +86,7 @@ async function rotateNow({ role, account }: Found, external: ExternalContext): P
 export const staticCredsRoutes = [
   route(databaseStaticCreds, {
     read: withExternalCall({
-      tryLocal: atOnce,
+      tryLocal,
       prepare: (call: Call) => find(call),
       call: catchUp,
       handle: async (call, warnings) => shown(await find(call), warnings),

@@ -35,7 +35,7 @@ import {
   getRole,
   getStaticRole,
   passwordPolicyOf,
-  refuseNamesake,
+  refuseDuplicateName,
   STATIC_ROLES,
   type StaticRole,
 } from './role.ts';
@@ -46,7 +46,7 @@ import { shownSchedule } from './static-creds.ts';
 
 type Call = Context<typeof databaseStaticRole>;
 
-/** When the job looks at a role whose creation was cut off. */
+/** The delay after which the job checks a role whose creation was interrupted. */
 const FOLLOW_UP_MS = 5000;
 const SETS_NO_PASSWORD =
   'rotation_statements have no {{password}}, so the database never gets the password that this role hands out.';
@@ -55,7 +55,7 @@ async function changed(call: Call, old: StaticRole | undefined): Promise<StaticR
   const { view, fields, env, instance } = call;
   const { name, db_name: connection = old?.connection ?? '' } = fields;
   const username = fields.username || old?.username;
-  refuseNamesake(await getRole(view, name));
+  refuseDuplicateName(await getRole(view, name));
   if (connection === '') throw badRequest('database name is a required field');
   if (username === undefined) throw badRequest('username is a required field to create a static account');
   if (old !== undefined && username !== old.username)
@@ -98,7 +98,7 @@ async function usableConnection({ tx, view }: Call, role: StaticRole, password: 
   return connection;
 }
 
-/** Undefined for a new role. */
+/** Updates an existing role. Returns undefined for a new one. */
 async function updateExisting(call: Call): Promise<Response | undefined> {
   const { view, fields } = call;
   const old = await getStaticRole(view, fields.name);
@@ -114,7 +114,7 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   }
   // Terraform sends the first password with every change, long after a rotation has replaced it.
   if (stored !== undefined && given !== '' && (fields.password || !stored.isRotated)) {
-    // With its old salt, a password that is given again would lead to those that readers have had already.
+    // With its old salt, a password that is given again would lead to passwords that readers have already seen.
     const salt = stored.salt === '' || given === stored.current ? stored.salt : base62(call.env.entropy, 20);
     // Without an epoch, the job sets it at the database unless it logs in. An import must not, and a self-managed role cannot.
     const isImport = fields.skip_import_rotation && !stored.isRotated && !connection.details.self_managed;
@@ -151,7 +151,7 @@ async function written({ view, fields }: Call, warnings: readonly string[] = [])
   );
 }
 
-async function ask(call: Call) {
+async function prepareCreate(call: Call) {
   const { env } = call;
   const role = await changed(call, undefined);
   const current = givenPassword(call);
@@ -169,9 +169,9 @@ async function ask(call: Call) {
   return { role, password, account: accountOf(role, connection) };
 }
 
-/** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
+/** Stores the role before the password changes. If the outcome of the change is unknown, the role stays and the job continues. */
 async function create(
-  { role, password, account }: Awaited<ReturnType<typeof ask>>,
+  { role, password, account }: Awaited<ReturnType<typeof prepareCreate>>,
   external: ExternalContext,
 ): Promise<true> {
   const { name } = role;
@@ -179,7 +179,7 @@ async function create(
   await exclusively(external, `user/${role.username}`, async () => {
     await external.read((view) => refuseSharedUser(view, role, account.connection));
     await external.write(async (view) => {
-      refuseNamesake((await getStaticRole(view, name)) ?? (await getRole(view, name)));
+      refuseDuplicateName((await getStaticRole(view, name)) ?? (await getRole(view, name)));
       putJson(view, STATIC_ROLES + name, role);
       putPassword(view, `static/${name}`, password);
       await setPlan(view, `static/${name}`, { time: password.time + FOLLOW_UP_MS });
@@ -231,7 +231,7 @@ export const staticRoleRoutes = [
       read,
       update: withExternalCall({
         tryLocal: updateExisting,
-        prepare: ask,
+        prepare: prepareCreate,
         call: create,
         handle: (call) => written(call),
       }),

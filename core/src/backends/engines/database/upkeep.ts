@@ -9,7 +9,7 @@ import { releaseUnused } from './external/session.ts';
 import { refreshKept } from './kept.ts';
 import { searchLostUsers } from './lost-users.ts';
 import { accountOf, getStaticRole, STATIC_ROLES } from './role.ts';
-import { attend } from './rotation.ts';
+import { maintainPassword } from './rotation.ts';
 
 const DUTIES: Readonly<Record<string, Duty>> = {
   root: {
@@ -20,7 +20,7 @@ const DUTIES: Readonly<Record<string, Duty>> = {
       const root = rootAccount(connection);
       const isScheduled =
         !connection.isScheduleDisabled && (await storedPassword(external, root)).current !== '';
-      return attend(external, root, isScheduled ? connection.schedule : undefined);
+      return maintainPassword(external, root, isScheduled ? connection.schedule : undefined);
     },
   },
   search: {
@@ -40,7 +40,7 @@ const DUTIES: Readonly<Record<string, Duty>> = {
       const role = await external.read((view) => getStaticRole(view, name));
       return (
         role &&
-        attend(
+        maintainPassword(
           external,
           accountOf(role, await external.read((view) => connectionFor(view, role))),
           role.schedule,

@@ -1,4 +1,4 @@
-/** A dynamic user as its lease knows it: renewed, dropped, and kept for as long as a former primary promised. */
+/** A dynamic user as its lease records it: renewal, revocation, and keeping it for as long as a former primary promised. */
 
 import { failedAs } from '../../../base/databases.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -19,44 +19,44 @@ import type { Users } from './users.ts';
 export type User = UserId &
   OwnUser & {
     readonly role: string;
-    /** For the case that the role is gone by then. */
+    /** A copy of the role's revocation statements, in case the role is deleted by then. */
     readonly revocation: readonly string[];
     /** No renewal goes beyond it, ms since 1970. */
     readonly maxTime: number;
     /** The `targetDigest` of its connection when it was created. Absent in the leases of version 0.2.0. */
     readonly target?: string;
-    /** Only in the lease that is stored ahead: the end that the client is about to be told. */
+    /** Only in the write-ahead lease: the expiry that the client is about to receive. */
     readonly intendedEnd?: number;
-    /** An external plugin has generated the name. In the lease that is stored ahead, such a name is ''. */
+    /** An external plugin has generated the name. In the write-ahead lease, such a name is ''. */
     readonly isNamedByPlugin?: true;
     /** Its connection uses an external plugin. */
     readonly isExternal?: true;
   };
 
-/** `{{expiration}}` lies so far behind the lease, as in Vault, for a database whose clock is ahead. */
+/** `{{expiration}}` is this much later than the lease's expiry, as in Vault, for a database whose clock is ahead. */
 const MARGIN_MS = 5000;
-/** Between the statement and the record of its lease, and what rounding to seconds adds. */
+/** Covers the time between the statement and the write of its lease, and rounding to seconds. */
 const SLACK_MS = 1000;
 /** By default a request waits less than this for the database. */
-const MAKING_MS_MAX = 90_000;
+const CREATION_MS_MAX = 90_000;
 
 export function expirationFor(expireTime: number): number {
   return Math.ceil(expireTime / 1000) * 1000 + MARGIN_MS;
 }
 
-/** The end of the lease, read back from `{{expiration}}`. A date beyond every lease was a constant of the statements. */
+/** Returns the lease's expiry, read back from `{{expiration}}`. A date beyond every lease was a constant in the statements. */
 function endInDatabase({ validUntil }: DatabaseUser, maxTime: number): number | undefined {
-  if (validUntil === undefined || validUntil > expirationFor(maxTime + MAKING_MS_MAX)) return undefined;
+  if (validUntil === undefined || validUntil > expirationFor(maxTime + CREATION_MS_MAX)) return undefined;
   return validUntil - MARGIN_MS + SLACK_MS;
 }
 
-/** The end of a user without a lease. A date that lies behind `latestEnd` only by its rounding shows no renewal. */
+/** Returns the expiry of a user without a lease. A date that is later than `latestEnd` only by rounding indicates no renewal. */
 export function endOfLost(found: DatabaseUser, maxTime: number, latestEnd: number): number {
   const end = endInDatabase(found, maxTime) ?? latestEnd;
   return end > latestEnd + 2 * SLACK_MS ? end : Math.min(end, latestEnd);
 }
 
-/** Succeeds for a user that is gone already. One that the database will not drop is locked, where that is possible. */
+/** Drops a user, and succeeds if it no longer exists. One that the database will not drop is locked, where possible. */
 export async function dropUser(users: Users, statements: readonly string[], user: User): Promise<void> {
   try {
     await users.drop(statements, user);
@@ -68,13 +68,13 @@ export async function dropUser(users: Users, statements: readonly string[], user
   }
 }
 
-/** Undefined when the root user may not look. */
+/** Whether the user exists; undefined if the root user may not list users. */
 export async function exists(users: Users, { name, isUnique }: User): Promise<boolean | undefined> {
   const similar = await users.list(name).catch(unlessRefused);
   return similar?.some((found) => isUnique || found.name === name || found.name === name.toLowerCase());
 }
 
-/** `isLeft`: its revocation statements have left it in the database. */
+/** Deletes the user's entry. `isLeft`: its revocation statements left it in the database. */
 export async function forgetUser(external: ExternalContext, user: User, isLeft = false): Promise<void> {
   const isWritable = await writesMount(external);
   await external.write(async (view) => {
@@ -103,14 +103,14 @@ async function revoke(user: User, external: ExternalContext): Promise<void> {
   else await revokeAt(external, connection, revocation, user);
 }
 
-/** The plugin's answer is lost. The user may not exist, or have another name, and no call can tell. */
+/** Revokes a user for which the plugin's response was lost. The user may not exist, or have another name, and no call can tell. */
 async function revokeUnanswered(
   external: ExternalContext,
   connection: Connection,
   revocation: readonly string[],
   user: User,
 ): Promise<void> {
-  // The login tells an outage, which is retried, from the refusal to drop an unknown user.
+  // The login distinguishes an outage, which is retried, from a refusal to drop an unknown user.
   if (user.name !== '')
     await asRoot(external, connection, (users) => users.drop(revocation, user).catch(unlessRefused), {
       isFresh: true,

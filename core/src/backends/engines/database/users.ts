@@ -1,4 +1,4 @@
-/** What the engine asks of a database, through a built-in dialect or an external plugin. Each rejects with DatabaseFailure. */
+/** The user operations of a database, through a built-in dialect or an external plugin. Each rejects with DatabaseFailure. */
 import type { Bytes } from '../../../base/bytes.ts';
 import { DatabaseFailure } from '../../../base/databases.ts';
 import type { NewPluginUser } from '../../../base/plugins.ts';
@@ -11,7 +11,7 @@ export type NewUser = NewPluginUser & Login;
 export type Users = {
   /** As `Dialect.users`. Undefined from a plugin, whose protocol cannot list. */
   list(part?: string): Promise<readonly DatabaseUser[] | undefined>;
-  /** Returns the name that the user has got. */
+  /** Creates a user, and returns its name. */
   create(user: NewUser): Promise<string>;
   setPassword(statements: Statements, user: Login): Promise<void>;
   /** `publicKey` is PEM. */

@@ -1,4 +1,4 @@
-/** What follows from the auth mount of an alias in a performance replication set. */
+/** Whether an alias is local or shared in a performance replication set, which follows from its auth mount. */
 
 import type { Alias } from '../../../model/identity/alias.ts';
 import { type Subject, subjectOfMounts } from '../../../model/logical/subject.ts';

@@ -1,4 +1,4 @@
-/** Identity: who stands behind the logins. */
+/** The identity engine: the entities and groups behind logins. */
 
 import { forgetLeftMembers } from '../../../model/identity/gone-members.ts';
 import type { Backend } from '../../../model/logical/backend.ts';

@@ -1,4 +1,4 @@
-/** identity/entity-alias and identity/entity-alias/id, and what they were called before: `alias` and `persona`. */
+/** identity/entity-alias and identity/entity-alias/id, and their former names: `alias` and `persona`. */
 
 import {
   identityAlias,
@@ -61,7 +61,7 @@ const onAlias = {
     const entity = await entityByFactors(tx, mountAccessor, name);
     const alias = entity && aliasOn(entity, mountAccessor, name);
     if (entity !== undefined && alias !== undefined) {
-      // By its name an alias is written whole, as in Vault; by its id only what is given changes.
+      // A write by name replaces the whole alias, as in Vault; a write by ID changes only the given fields.
       const found = { entity, alias };
       const response = await change(tx, env, found, {
         ...fields,
@@ -119,7 +119,7 @@ async function subject({ tx, fields }: Context<typeof identityEntityAlias>): Pro
   return subjectOfAliases(tx, [found?.alias, mountAccessor ? { mountAccessor } : undefined]);
 }
 
-/** What a write takes away that may have been meant to create an alias. */
+/** Warns about what a write overwrites, in case it was meant to create an alias. */
 function overwritten({ entity, alias }: Found, given: Given): readonly string[] {
   const exists = `The alias ${JSON.stringify(alias.name)} already existed`;
   const isMoved = (given.canonical_id || given.entity_id || entity.id) !== entity.id;

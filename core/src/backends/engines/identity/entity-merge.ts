@@ -48,7 +48,7 @@ async function checkLocalAliases({
   return SHARED_SUBJECT;
 }
 
-/** Returns the warnings. */
+/** Merges the entities `fromIds` into `to`, and returns any warnings. */
 async function merge(
   tx: Tx,
   env: Env,
@@ -89,7 +89,7 @@ async function merge(
   return others.flatMap((from) => changedAccess(from, to));
 }
 
-/** The users of `from` get the policies and the state of `to`, as in Vault. */
+/** Warns about changed access: the users of `from` get the policies and the state of `to`, as in Vault. */
 function changedAccess(from: Entity, to: Entity): readonly string[] {
   const named = `The entity ${JSON.stringify(from.name)}`;
   const lost = from.policies.filter((name) => !to.policies.includes(name));
@@ -114,7 +114,7 @@ async function aliasesAfter(
   return others.reduce((aliases, from) => mergedAliases(aliases, from, kept), to.aliases);
 }
 
-/** One alias for each auth method: of two, the one that the request keeps. Refusal 400 when it keeps neither. */
+/** Merges aliases, keeping one per auth method: of two, the one that the request names. Throws Refusal 400 if it names neither. */
 function mergedAliases(aliases: readonly Alias[], from: Entity, kept: readonly string[]): readonly Alias[] {
   let merged = aliases;
   for (const alias of from.aliases) {
@@ -132,7 +132,10 @@ function mergedAliases(aliases: readonly Alias[], from: Entity, kept: readonly s
   return merged;
 }
 
-/** Refusal 400 that names every pair of aliases on one auth method, in `data` too: the web interface of Vault asks with it. */
+/**
+ * Throws Refusal 400 with every pair of aliases on the same auth method, also in `data`, from which Vault's web UI builds its
+ * prompt.
+ */
 function refuseClashes(to: Entity, others: readonly Entity[], mounts: Mounts): void {
   const owners = new Map<string, string>();
   const clashes: string[] = [];

@@ -71,7 +71,7 @@ export const entityNameRoute = route(identityEntityName, {
 const DELETED_AT_ONCE_MAX = 100;
 
 export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
-  // One record has no room for thousands. Ids that are gone are passed over, so the rest can be asked for again.
+  // Thousands do not fit into one WAL entry. Unknown IDs are skipped, so the request can be repeated for the rest.
   update: withExternalCall({
     prepare: async ({ fields, mount, markEnded }) => {
       const { entity_ids: ids = [] } = fields;
@@ -129,7 +129,7 @@ async function changeById(tx: Tx, env: Env, id: string, given: Given): Promise<R
   return save(tx, env, before, given);
 }
 
-/** Makes an entity, which is told, or changes the one given, which is not. */
+/** Creates an entity and returns it, or updates `before` and returns no data. */
 async function save(tx: Tx, env: Env, before: Entity | undefined, given: Given): Promise<Response> {
   const base = before ?? (given.name ? newEntity(env) : await unnamedEntity(tx, env));
   const entity: Entity = {

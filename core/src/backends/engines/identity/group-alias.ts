@@ -88,7 +88,7 @@ async function subject(call: Call): Promise<Subject> {
   return SHARED_SUBJECT;
 }
 
-/** Refusal 400 for what is no auth mount of any cluster. */
+/** Whether the accessor is a local mount's. Throws Refusal 400 if it is not an auth mount of any cluster. */
 async function isLocalMount(
   { tx, request }: Call,
   accessor: string,
@@ -112,7 +112,7 @@ async function changeById(call: Call, id: string): Promise<Response> {
   return save(call, owner);
 }
 
-/** Makes an alias, or changes and moves the one of `owner`. A group that gets another alias loses its own. */
+/** Creates an alias, or updates and moves that of `owner`. A group that gets another alias loses its own. */
 async function save(call: Call, owner: Group | undefined): Promise<Response> {
   const { tx, env, fields, useFeature } = call;
   const { name, mount_accessor: mountAccessor, canonical_id: canonicalId } = fields;

@@ -92,7 +92,7 @@ async function changeById(call: Call, id: string, given: Given): Promise<Respons
   return save(call, before, given);
 }
 
-/** Makes a group, which is told, or changes the one given, which is not. */
+/** Creates a group and returns it, or updates `before` and returns no data. */
 async function save(
   { tx, env, caller, useFeature }: Call,
   before: Group | undefined,

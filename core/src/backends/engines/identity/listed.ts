@@ -1,6 +1,6 @@
 /**
- * Lists with `key_info`. Thousands of entries are read for one answer: page by page, each in a transaction of its own, so that
- * writes in between do not make the whole list begin again, and with turns for everybody else.
+ * Lists with `key_info`. One response may read thousands of entries, so they are read page by page, each in its own transaction.
+ * Concurrent writes then do not restart the whole list, and other requests run between the pages.
  */
 import type { Endpoint } from '@holdfast/api';
 import { type Pace, paceOf } from '../../../base/pace.ts';
@@ -14,7 +14,7 @@ export type Row = { readonly key: string; readonly info?: Json };
 
 const PAGE_ENTRIES = 100;
 
-/** A handler that lists what the entries below `prefixes` say, in the order of their names. */
+/** Builds a handler that lists the entries under `prefixes`, sorted by name. */
 export function listed<E extends Endpoint>(
   prefixes: string | readonly string[],
   rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,

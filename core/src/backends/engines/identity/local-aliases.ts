@@ -15,15 +15,18 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { withLocalFlags } from './alias-mounts.ts';
 
 const ENTITIES_PER_STEP_MAX = 64;
-/** Between two steps of one pass over the rows, ms. */
+/** The pause between two steps of one pass over the rows, ms. */
 const STEP_PAUSE_MS = 1000;
 
-/** A pass of the job over the rows: the last entity ID that it has looked at, and what it does with absent entities. */
+/** The state of the job's pass over the rows: the last entity ID checked, and what it does with absent entities. */
 const PASS: Slot<{ after: string; discards: boolean; hasRetained: boolean }> = {
   create: () => ({ after: '', discards: false, hasRetained: false }),
 };
 
-/** The cursor is the last entity ID. Outside the root namespace, which is first, the UUID of the identity mount and a slash precede it. */
+/**
+ * Runs one step of the migration that moves local aliases out of shared entities. The cursor is the last entity ID. Outside the
+ * root namespace, which is first, the UUID of the identity mount and a slash precede it.
+ */
 export async function moveLocalAliases(tx: Tx, cursor: string): Promise<MigrationStep> {
   const folder = cursor.slice(0, cursor.indexOf('/') + 1);
   const id = parseBuiltinUuid(folder.slice(0, -1))?.id;
@@ -51,7 +54,10 @@ async function moveInNamespace(tx: Tx, after: string): Promise<MigrationStep> {
   return { moved, cursor: ids[ENTITIES_PER_STEP_MAX - 1] };
 }
 
-/** Such aliases count for nothing meanwhile. Those of an entity that is only absent are retained. */
+/**
+ * Removes the local aliases of deleted entities, which are ignored until then. Those of an entity that is merely absent are
+ * retained.
+ */
 export const localAliasCleanup: BackendJob = {
   name: 'removal of the local aliases of deleted entities',
   intervalMs: 60_000,

@@ -35,7 +35,7 @@ type Criterion =
   | { readonly by: 'id' | 'name' | 'aliasId'; readonly value: string }
   | { readonly by: 'factors'; readonly accessor: string; readonly name: string };
 
-/** The one way to look that the request asks for. Refusal 400 for none and for several. */
+/** Returns the request's lookup criterion. Throws Refusal 400 unless there is exactly one. */
 function criterion(fields: Context<typeof identityLookupEntity>['fields']): Criterion {
   const { alias_name: name, alias_mount_accessor: accessor } = fields;
   const single = (

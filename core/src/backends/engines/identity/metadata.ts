@@ -1,19 +1,19 @@
-/** Limits for the `metadata` of entities and groups, with OpenBao's words. */
+/** Limits for the `metadata` of entities and groups, with OpenBao's error messages. */
 import { utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { StringMap } from '../../../model/identity/alias.ts';
 import { sameMap } from '../../../model/identity/entity.ts';
 
 const PAIRS_MAX = 64;
-/** Bytes, which the refusals call characters. */
+/** In bytes, although the error messages say characters. */
 const KEY_BYTES_MAX = 128;
 const VALUE_BYTES_MAX = 512;
-/** Letters of a text that a refusal shows. */
+/** The number of characters of a value that an error shows. */
 const SHOWN_MAX = 1024;
 
 /**
- * The metadata that `what` has from now on: `given`, or `stored` without it. Refusal 400 beyond the limits. What is stored
- * may be given again, whatever it is: it can be older than the limits.
+ * Returns the new metadata of `what`: `given`, or else `stored`. Throws Refusal 400 beyond the limits. Stored metadata may always
+ * be written again, since it can predate the limits.
  */
 export function checkedMetadata(
   what: 'entity' | 'group',
@@ -43,7 +43,7 @@ function faultOf(key: string, value: string): string | undefined {
   return undefined;
 }
 
-/** Megabytes are not encoded first: a text has at least a byte for each unit. */
+/** Avoids encoding megabytes: a string has at least one byte per code unit. */
 function isLonger(text: string, bytesMax: number): boolean {
   return text.length > bytesMax || utf8(text).length > bytesMax;
 }

@@ -3,7 +3,7 @@
 import { isObject } from '@holdfast/api/values';
 import type { Steps } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { STEP_MEMBERS } from '../document.ts';
+import { STEP_FIELDS } from '../document.ts';
 
 /** `target` changed by `patch`: null removes a member, objects merge, everything else replaces. */
 export function* mergePatch(target: Json, patch: Json): Steps<Json> {
@@ -11,10 +11,10 @@ export function* mergePatch(target: Json, patch: Json): Steps<Json> {
   let seen = 0;
   for (const name of Object.keys(target)) {
     merged[name] = target[name];
-    if (++seen % STEP_MEMBERS === 0) yield;
+    if (++seen % STEP_FIELDS === 0) yield;
   }
   for (const name of Object.keys(patch)) {
-    if (++seen % STEP_MEMBERS === 0) yield;
+    if (++seen % STEP_FIELDS === 0) yield;
     const change = patch[name];
     if (change === null) {
       delete merged[name];
@@ -33,7 +33,7 @@ export function* withoutValues(document: Json, depth: number): Steps<Json> {
   const shown: Record<string, unknown> = Object.create(null);
   let seen = 0;
   for (const name of Object.keys(document)) {
-    if (++seen % STEP_MEMBERS === 0) yield;
+    if (++seen % STEP_FIELDS === 0) yield;
     const value = document[name];
     const opens = isObject(value) && Object.keys(value).length > 0 && depth !== 1;
     shown[name] = opens ? yield* withoutValues(value, depth === 0 ? 0 : depth - 1) : null;

@@ -3,9 +3,9 @@
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
-import { getLeaseTimes, lifeOf } from '../../../backends/engines/aws/lease-config.ts';
+import { getLeaseTimes, lifetimeOf } from '../../../backends/engines/aws/lease-config.ts';
 import { UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
-import { getRole, mfaMistakeOf, putRole, type Role } from '../../../backends/engines/aws/role.ts';
+import { getRole, mfaError, putRole, type Role } from '../../../backends/engines/aws/role.ts';
 import {
   STATIC_KEYS,
   STATIC_ROLES,
@@ -102,7 +102,7 @@ async function convertPolicy(item: Item): Promise<void> {
 
 async function storeRole(item: Item, role: Role, hasOnePath: boolean): Promise<void> {
   await mustHaveAccount(item);
-  const mistake = mfaMistakeOf(role, role.types[0]);
+  const mistake = mfaError(role, role.types[0]);
   if (mistake !== undefined) item.note(`roles/${item.name}`, mistake);
   putRole(item.view, item.name, { ...role, ...(hasOnePath && role.types.length === 1 && { hasOnePath }) });
 }
@@ -151,7 +151,7 @@ async function convertUserIntent(item: Item, { data, time }: Intent): Promise<vo
     mountType: mount.type,
     storage: mountPrefix(mount),
   };
-  const end = lifeOf(await getLeaseTimes(item.view), leaseLimitsOf(item), time).expireTime;
+  const end = lifetimeOf(await getLeaseTimes(item.view), leaseLimitsOf(item), time).expireTime;
   registerOrphanLease(item.tx, item.env, { ...origin, internal: user }, end);
 }
 

@@ -1,4 +1,4 @@
-/** What the engine asks of each kind of database. Empty statements mean the built-in ones. */
+/** The interface that the engine needs from each kind of database. Empty statements mean the built-in ones. */
 import type { DatabaseKind, Query } from '../../../../base/databases.ts';
 import type { Env } from '../../../../base/env.ts';
 
@@ -13,11 +13,11 @@ export type Login = { readonly name: string; readonly password: string };
 
 export type DatabaseUser = {
   readonly name: string;
-  /** When the database itself stops taking the password, ms since 1970. */
+  /** When the database itself stops accepting the password, ms since 1970. */
   readonly validUntil?: number;
 };
 
-/** A user that the engine made. */
+/** A user that the engine created. */
 export type OwnUser = {
   readonly name: string;
   /** The name carries its mark, so every account that has it is the engine's. */
@@ -35,6 +35,6 @@ export type Dialect = {
   renew?(session: Session, statements: readonly string[], name: string, expiration: number): Promise<void>;
   hostsIn?(creation: readonly string[]): readonly string[];
   drop(session: Session, statements: readonly string[], user: OwnUser): Promise<void>;
-  /** Keeps a user out that cannot be dropped. */
+  /** Locks a user that cannot be dropped. */
   lock(session: Session, user: OwnUser): Promise<void>;
 };

@@ -44,7 +44,7 @@ async function onEachHost(
     await session.query(statement, [name, host]);
 }
 
-/** A root user that may not read the accounts gets the `assumed` hosts. */
+/** Returns the hosts of the accounts called `name`, or `assumed` if the root user may not read them. */
 async function hostsOf({ query }: Session, name: string, assumed = [ANY_HOST]): Promise<readonly string[]> {
   try {
     return (await query('SELECT Host FROM mysql.user WHERE User = ?', [name])).map(([host]) => String(host));

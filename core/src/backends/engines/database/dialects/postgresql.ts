@@ -1,13 +1,13 @@
-/** PostgreSQL. The statements of one order go out as one text, which the server runs as one transaction. */
+/** PostgreSQL. The statements of one operation are sent as one query, which the server runs as one transaction. */
 import { failedAs } from '../../../../base/databases.ts';
 import type { Dialect, Login, Session } from './dialect.ts';
 import { scramVerifier } from './scram.ts';
 import { filled, type Values } from './statements.ts';
 
-/** The cast cuts a long name as the server did when it made the role. */
+/** The cast truncates a long name as the server did when it created the role. */
 const USERS = `SELECT rolname, extract(epoch FROM rolvaliduntil) FROM pg_roles WHERE strpos(lower(rolname), lower($1::text::name)) > 0`;
 
-/** A name that stood without quotes was folded to lower case. */
+/** An unquoted name was folded to lower case. */
 const ROLE = `SELECT oid, quote_ident(rolname) FROM pg_roles
 WHERE rolname IN ($1::text::name, $2::text::name) ORDER BY rolname = $1::text::name DESC LIMIT 1`;
 
@@ -16,7 +16,7 @@ const DEPENDENTS = `SELECT DISTINCT d.deptype, o.type, o.identity FROM pg_shdepe
 WHERE d.refclassid = 'pg_authid'::regclass AND d.refobjid = $1
 AND d.dbid IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`;
 
-/** How REVOKE calls each type of object. */
+/** The keyword that REVOKE uses for each type of object. */
 const GRANTED_ON: Readonly<Record<string, string>> = {
   table: 'TABLE',
   view: 'TABLE',
@@ -79,7 +79,7 @@ async function findRole({ query }: Session, name: string, isUnique: boolean): Pr
   return row && { oid: String(row[0]), quoted: String(row[1]) };
 }
 
-/** Takes privileges away, and never data: the drop of a role that owns a table fails. */
+/** Returns statements that revoke privileges, and never drop data: dropping a role that owns a table fails. */
 async function revocations({ query }: Session, { oid, quoted }: Role): Promise<readonly string[]> {
   const dependents = await query(DEPENDENTS, [oid]);
   const revokes = dependents.flatMap(([relation, type, identity]) => {
@@ -106,7 +106,7 @@ async function sent({ env, hashesPasswords }: Session, user: Login): Promise<Val
 async function run({ query }: Session, statements: readonly string[]): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
-      // The line end closes a comment.
+      // The newline ends a trailing comment.
       await query(statements.join('\n;\n'));
       return;
     } catch (failure) {

@@ -8,7 +8,7 @@ export type Values = { readonly name: string; readonly password?: string; readon
 
 type Sql = 'postgresql' | 'mysql';
 
-/** As people write them after Go's templates: also `{{ name }}`, `{{.Name}}` and `{{- name -}}`. */
+/** Placeholders as users write them in Go template style: also `{{ name }}`, `{{.Name}}` and `{{- name -}}`. */
 const LOOSE_PLACEHOLDER = /\{\{-?\s{0,16}\.?([A-Za-z_]\w{0,63})\s{0,16}-?\}\}/g;
 /** `{{1,2},{3,4}}` is an array. */
 const PLACEHOLDER = /\{\{[\s.-]{0,16}[A-Za-z_][^{},]{0,200}\}\}/g;
@@ -32,7 +32,7 @@ const PARTS: Readonly<Record<Sql, RegExp>> = {
     /(?:--\s|#)[^\n]*|\/\*(?!M?!).*?(?:\*\/|$)|'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|`[^`]*`?|\{\{[^{}]{1,200}\}\}/gs,
 };
 
-/** Clients send a statement as it is, as a JSON list, or either of these in base64. */
+/** Unpacks statements, which clients send as plain text, as a JSON list, or as either in base64. */
 export function unpacked(statements: readonly string[]): readonly string[] {
   return statements
     .map(decoded)
@@ -71,7 +71,7 @@ export function setsPassword(statements: readonly string[]): boolean {
   return unpacked(statements).some((statement) => statement.includes('{{password}}'));
 }
 
-/** An ACL rule of Redis, such as the key pattern `~{{name}}:*`. */
+/** Fills in a Redis ACL rule, such as the key pattern `~{{name}}:*`. */
 export function filledRule(rule: string, name: string): string {
   return rule.replace(PLACEHOLDER, (placeholder) => {
     if (!/^\{\{(?:user)?name\}\}$/.test(placeholder))
@@ -120,7 +120,7 @@ function placeholders({ name, password, expiration }: Values): ReadonlyMap<strin
   ]);
 }
 
-/** Undefined where no escape is sure: without quotes, and in a body of code, whose quotes may be nested. */
+/** Escapes a value. Returns undefined where no escaping is safe: outside quotes, and in a code body, whose quotes may be nested. */
 function escaped(sql: Sql, part: string, value: string): string | undefined {
   const opening = part.charAt(0);
   if (value.includes('\0')) return undefined;

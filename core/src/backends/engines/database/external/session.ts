@@ -31,7 +31,7 @@ type Instance = {
   isDenied?: boolean;
 };
 
-/** In the words of Go's standard library. */
+/** Matches the network errors of Go's standard library. */
 const NOT_CONNECTED = /\bdial (?:tcp|udp|unix)|connection refused|no such host|no route to host|x509: /i;
 const CUT_OFF =
   /i\/o timeout|deadline exceeded|context canceled|connection reset|broken pipe|bad connection|\bEOF\b/i;
@@ -42,7 +42,7 @@ const INSTANCES = {
   close: ({ database }: Instance, signal: Signal) => database.close(signal),
 };
 
-/** In the instance that the connection keeps. */
+/** Runs `work` in the connection's long-lived plugin instance. */
 export function inKeptInstance<T>(
   external: ExternalContext,
   target: PluginTarget,
@@ -66,7 +66,7 @@ export function inKeptInstance<T>(
   return external.instance.plugins.use(user, external.signal, run).catch(unavailable);
 }
 
-/** Logs in anew. */
+/** Runs `work` in a new plugin instance, which logs in again. */
 export function inFreshInstance<T>(
   external: ExternalContext,
   target: PluginTarget,
@@ -97,7 +97,7 @@ export async function tryInitialize(
   );
 }
 
-/** As it is, in a string of SQL or JSON, and in a URL. */
+/** Returns the forms that a secret may take in an error: verbatim, in a SQL or JSON string, and in a URL. */
 export function spellingsOf(secret: string): readonly string[] {
   if (secret === '') return [];
   const escaped = [
@@ -108,7 +108,7 @@ export function spellingsOf(secret: string): readonly string[] {
   return [...new Set([secret, ...escaped])];
 }
 
-/** Closes the instances of connections that are gone, or built in by now. */
+/** Closes the instances of connections that are deleted, or now use a built-in plugin. */
 export async function releaseUnused({ instance, read }: ExternalContext): Promise<void> {
   for (const name of instance.plugins.keys()) {
     if (!(await read((view) => getConnectionOfUsers(view, name)))?.external)
@@ -116,7 +116,7 @@ export async function releaseUnused({ instance, read }: ExternalContext): Promis
   }
 }
 
-/** One at a time for a connection, because each may need a process. */
+/** Runs `work` in a temporary instance, one at a time for each connection, because each may need a process. */
 function transiently<T>(
   external: ExternalContext,
   { plugin, connection }: PluginTarget,

@@ -13,7 +13,7 @@ const ADDRESS =
   /(?:^|_)(?:ur[il]|dsn|host|hostname|port|addr|address|endpoint|server|account|project_id)s?$/i;
 const PROTECTION = /tls|ssl|insecure|verify|(?:^|_)ca(?:_|$)|base64pem/i;
 
-/** All but the root password. */
+/** Returns all of the connection's fields except the root password. */
 export function settingsOf({ details, shownDetails, external }: Connection): Json {
   const { connection_url, private_key, tls_certificate_key, service_account_json } = details;
   const declared = Object.entries({ connection_url, private_key, tls_certificate_key, service_account_json });
@@ -69,7 +69,7 @@ export function configOf(env: Env, connection: Connection, { name, password }: L
   };
 }
 
-/** The longest first, because one may contain another. */
+/** Returns the connection's secrets, longest first, because one may contain another. */
 export function secretsOf(connection: Connection): readonly string[] {
   return Object.entries(settingsOf(connection))
     .flatMap(([name, value]) =>

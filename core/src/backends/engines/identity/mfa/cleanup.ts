@@ -1,4 +1,4 @@
-/** Removes the pending logins and the used passcodes that have expired. They count for nothing meanwhile. */
+/** Removes expired pending logins and used passcodes. They are ignored until then. */
 
 import { paceOf } from '../../../../base/pace.ts';
 import type { BackendJob } from '../../../../model/logical/backend.ts';

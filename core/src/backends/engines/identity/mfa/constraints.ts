@@ -1,4 +1,4 @@
-/** What a login must show, and whether it does. Both flows decide here. */
+/** Determines which MFA factors a login needs, and checks them. Both login flows use it. */
 
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { namespaceLabel } from '../../../../base/namespace.ts';
@@ -17,14 +17,14 @@ export type Factor = { readonly method: MfaMethod; readonly secret: MfaSecret | 
 /** An enforcement that applies. A passcode of any factor satisfies it, so nothing satisfies one without factors. */
 export type Constraint = { readonly id: string; readonly name: string; readonly factors: readonly Factor[] };
 
-export type Shown = {
+export type MfaInput = {
   readonly entityId: string;
   readonly credentials: Credentials;
   /** Secrets of a self-enrollment, which the entity does not have yet. */
   readonly offered?: MfaSecrets;
 };
 
-export type Verdict =
+export type MfaResult =
   /** `enrolled` are the offered secrets whose passcodes were accepted. */
   | { readonly kind: 'passed'; readonly enrolled: MfaSecrets }
   /** The transaction has counted the attempt, and must be committed. */
@@ -33,7 +33,10 @@ export type Verdict =
 const FILTERED =
   'a paths filter withholds a parent namespace from this cluster, so its login enforcements are unknown';
 
-/** Those of the login's namespace and of its ancestors. Secrets are stored with the entity, whichever has the method. */
+/**
+ * Returns the enforcements of the login's namespace and its ancestors. Secrets are stored with the entity, whichever namespace
+ * has the method.
+ */
 export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<readonly Constraint[]> {
   const constraints: Constraint[] = [];
   for (const home of [...(await inAncestors(tx)), tx]) {
@@ -57,7 +60,10 @@ export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<
   return constraints;
 }
 
-/** Never beside a secret that satisfies the same enforcement: a stolen password alone would get around that secret. */
+/**
+ * Whether the user may self-enroll. Never if an existing secret satisfies the same enforcement: a stolen password alone would
+ * bypass that secret.
+ */
 export function mayEnroll(constraints: readonly Constraint[], { id, selfEnrollment }: MfaMethod): boolean {
   const served = constraints.filter(({ factors }) => factors.some(({ method }) => method.id === id));
   return (
@@ -83,24 +89,27 @@ export function requirementOf(requestId: string, constraints: readonly Constrain
   };
 }
 
-/** Each method is checked once, so one passcode serves every enforcement that has it. Only a login that passes spends any. */
+/**
+ * Checks the passcodes against the constraints. Each method is checked once, so one passcode serves every enforcement that has
+ * it. Only a successful login consumes passcodes.
+ */
 export async function satisfy(
   call: MfaCall,
   constraints: readonly Constraint[],
-  shown: Shown,
-): Promise<Verdict> {
+  input: MfaInput,
+): Promise<MfaResult> {
   const checks = new Map<string, Checked>();
   const enrolled: Record<string, MfaSecret> = {};
   const check = async ({ method, secret }: Factor): Promise<Checked> => {
-    const offered = mayEnroll(constraints, method) ? shown.offered?.[method.id] : undefined;
+    const offered = mayEnroll(constraints, method) ? input.offered?.[method.id] : undefined;
     const checked =
-      checks.get(method.id) ?? (await checkFactor(call, { method, secret: secret ?? offered }, shown));
+      checks.get(method.id) ?? (await checkFactor(call, { method, secret: secret ?? offered }, input));
     checks.set(method.id, checked);
     if (checked.kind === 'valid' && offered !== undefined) enrolled[method.id] = offered;
     return checked;
   };
   for (const constraint of constraints) {
-    const reason = await whyUnsatisfied(constraint, shown.credentials, check);
+    const reason = await whyUnsatisfied(constraint, input.credentials, check);
     if (reason !== undefined)
       return { kind: 'failed', reason: `failed to satisfy enforcement ${constraint.name}. error: ${reason}` };
   }
@@ -108,7 +117,7 @@ export async function satisfy(
   return { kind: 'passed', enrolled };
 }
 
-/** In Vault's words. */
+/** Returns Vault's message for an unsatisfied constraint, or undefined. */
 async function whyUnsatisfied(
   { factors }: Constraint,
   credentials: Credentials,
@@ -133,15 +142,15 @@ async function whyUnsatisfied(
   return errorList([...reasons, `login MFA validation failed for methodID: [${ids}]`]);
 }
 
-async function checkFactor(call: MfaCall, { method, secret }: Factor, shown: Shown): Promise<Checked> {
+async function checkFactor(call: MfaCall, { method, secret }: Factor, input: MfaInput): Promise<Checked> {
   const refused = (reason: string): Checked => ({ kind: 'refused', reason });
-  const [passcode, second] = (valuesFor(shown.credentials, method) ?? []).filter((value) => value !== '');
+  const [passcode, second] = (valuesFor(input.credentials, method) ?? []).filter((value) => value !== '');
   if (passcode === undefined) return refused('MFA credentials not supplied');
   if (second !== undefined)
     return refused('failed to parse MFA factor, found multiple passcodes for the same MFA method');
   if (secret === undefined) {
     return refused(
-      `MFA secret for method ID "${method.id}" not present in entity "${shown.entityId}" or cached MFA auth response`,
+      `MFA secret for method ID "${method.id}" not present in entity "${input.entityId}" or cached MFA auth response`,
     );
   }
   return checkPasscode(call, method, secret, passcode.replace(/^passcode=/, ''));

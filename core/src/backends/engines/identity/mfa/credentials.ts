@@ -4,7 +4,7 @@ import { badRequest } from '../../../../base/refusal.ts';
 import type { MfaMethod } from '../../../../model/identity/mfa/methods.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 
-/** By the ID or the name of a method. */
+/** Passcodes, by the ID or the name of a method. */
 export type Credentials = ReadonlyMap<string, readonly string[]>;
 
 export function valuesFor(credentials: Credentials, { id, name }: MfaMethod): readonly string[] | undefined {

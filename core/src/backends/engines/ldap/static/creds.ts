@@ -12,7 +12,7 @@ import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts'
 import { reasonOf } from '../../../accounts/failure.ts';
 import { getPassword } from '../../../accounts/password.ts';
 import { rotationWarning, warningsOfPassword } from '../../../accounts/warnings.ts';
-import { attend, rotate } from '../../../directory/rotation.ts';
+import { maintainPassword, rotate } from '../../../directory/rotation.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { nameIn } from '../names.ts';
 import { accountOf, dueTimeOf, getStaticRole, type StaticRole, shownRole } from './role.ts';
@@ -49,7 +49,7 @@ async function atOnce(call: Call): Promise<Response | undefined> {
 }
 
 async function catchUp(role: StaticRole, external: ExternalContext): Promise<readonly string[]> {
-  return attend(external, accountOf(role), dueTimeOf(external, role)).then(
+  return maintainPassword(external, accountOf(role), dueTimeOf(external, role)).then(
     () => [],
     (error: unknown) => {
       if (!(error instanceof DirectoryFailure || error instanceof Refusal)) throw error;

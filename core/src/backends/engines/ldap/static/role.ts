@@ -9,7 +9,7 @@ import { setPlan } from '../../../accounts/agenda.ts';
 import { deletePassword } from '../../../accounts/password.ts';
 import { nextRotation, type Schedule, seconds } from '../../../accounts/schedule.ts';
 import type { Duty } from '../../../accounts/upkeep.ts';
-import { type Account, attend, type DueTime } from '../../../directory/rotation.ts';
+import { type Account, type DueTime, maintainPassword } from '../../../directory/rotation.ts';
 import { manage } from '../managed.ts';
 
 export type StaticRole = {
@@ -61,6 +61,6 @@ export const staticDuty: Duty = {
   prefix: STATIC_ROLES,
   async run(external, name) {
     const role = await external.read((view) => getStaticRole(view, name));
-    return role && attend(external, accountOf(role), dueTimeOf(external, role));
+    return role && maintainPassword(external, accountOf(role), dueTimeOf(external, role));
   },
 };
