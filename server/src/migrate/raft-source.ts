@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { reachOf } from '@holdfast/core/cluster/membership/recovery-plan';
+import { lastReachableCommit } from '@holdfast/core/cluster/membership/recovery-plan';
 import { storeKindOf } from '@holdfast/core/cluster/raft/embedded-store';
 import { applyLog, summarizeLog, summarizeStore } from '@holdfast/core/cluster/replica/stopped';
 import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
@@ -47,7 +47,8 @@ export async function openRaftSource(
   const log = etcdCommitLog(client);
   const store = kind === 'member' ? await summarizeStore(embedded, sha256) : undefined;
   const tail = hasLog ? await summarizeLog(log, sha256) : undefined;
-  if (store === undefined || store.isDamaged || reachOf(store, tail) < (tail?.last ?? 0)) throw noCopy(path);
+  if (store === undefined || store.isDamaged || lastReachableCommit(store, tail) < (tail?.last ?? 0))
+    throw noCopy(path);
   if (tail === undefined || store.applied >= tail.last) return embedded;
 
   // The cluster may yet replace the last commits of this log, so they go into a copy. An open store would change under it.

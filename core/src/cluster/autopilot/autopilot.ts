@@ -21,16 +21,16 @@ type Survey = AutopilotState & {
   readonly stored: Migration | undefined;
   /** On the monotonic clock. */
   readonly time: number;
-  /** How long the Raft members took to answer. */
+  /** How long the Raft members took to respond. */
   readonly askedMs: number;
 };
 
 const MIGRATION_KEY = 'own/core/raft/upgrade';
 const ROUND_MS = 1000;
-/** While a new server waits for its vote, the cluster may not survive a failure. */
+/** The shorter round interval while a new server waits for its vote, because the cluster may not survive a failure until then. */
 const ROUND_MS_JOINING = 250;
 const JOINING_MS_MAX = 5000;
-/** An older survey says nothing about the present. */
+/** A survey older than this is not used. */
 const SURVEY_AGE_MS_MAX = 10_000;
 
 const LOG_LINES: { readonly [kind in Change['kind']]: string } = {
@@ -49,7 +49,7 @@ export class Autopilot implements AutopilotControl {
   #lastReconcile = Number.NEGATIVE_INFINITY;
   /** A change that is retried is announced only once. */
   #isRetrying = false;
-  /** Since when the cluster serves clients, on the monotonic clock. */
+  /** When the cluster began to serve clients, on the monotonic clock. */
   #servingSince: number | undefined;
 
   constructor(deps: AutopilotDeps) {
@@ -151,7 +151,10 @@ export class Autopilot implements AutopilotControl {
     return this.#latest;
   }
 
-  /** A promotion or a restore may turn cleanup on. A server that is already down then gets the whole threshold to return. */
+  /**
+   * Loads the autopilot settings. A promotion or a restore may turn cleanup on. A server that is already down then gets the whole
+   * threshold to return.
+   */
   async #settings(): Promise<Settings> {
     const { env, store } = this.#deps;
     const since = this.#servingSince;

@@ -13,7 +13,7 @@ import type { RaftServer } from '../../model/ha/raft.ts';
 import { heartbeatOf } from '../../model/ha/raft.ts';
 
 export type ServerHealth = RaftServer & {
-  /** It is the active node. */
+  /** Whether this server is the active node. */
   readonly leader: boolean;
   /** Undefined while it is healthy. */
   readonly problem: RaftProblem | undefined;
@@ -23,13 +23,13 @@ export type ServerHealth = RaftServer & {
   readonly lastContactMs: number;
   /** The last known state of its member. */
   readonly lastRaft: RaftServer['raft'];
-  /** What was wrong with its store when the server last answered. */
+  /** The problem of its store when the server last responded. */
   readonly storeProblem: RaftProblem | undefined;
-  /** For how long its member has not answered. */
+  /** How long its member has not responded. */
   readonly raftSilentMs: number;
-  /** For how long there was neither a heartbeat nor an answer of its member. */
+  /** How long there has been neither a heartbeat nor a response from its member. */
   readonly silentMs: number;
-  /** For how long it has been healthy, or unhealthy. */
+  /** How long it has been in its current state, healthy or unhealthy. */
   readonly stableMs: number;
   /** When that began, ms since 1970. For display only. */
   readonly stableSince: number;
@@ -41,7 +41,7 @@ export type Observation = {
   readonly leaderId: string;
   readonly servers: readonly RaftServer[];
   readonly heartbeats: readonly Member[];
-  /** Since the previous observation, on the monotonic clock. */
+  /** Time since the previous observation, on the monotonic clock. */
   readonly elapsedMs: number;
   readonly now: number;
   /** `performance_multiplier`. */
@@ -52,7 +52,7 @@ export type Observation = {
 const STEP_MS_MAX = 3000;
 /** A heartbeat of this age shows that its node is running. */
 const FRESH_MS: number = 3 * NODE_ECHO_MS;
-/** A voter that is unhealthy for less keeps its place: terms differ for a moment in every election. */
+/** A voter that is unhealthy for less than this keeps its vote: terms differ briefly in every election. */
 const FAILED_MS = 3000;
 
 export function assessHealth(
@@ -109,7 +109,7 @@ export function failureTolerance(servers: readonly ServerHealth[]): number {
   return Math.max(0, able.length - (Math.floor(voters.length / 2) + 1));
 }
 
-/** The same, if the failures come one by one and autopilot promotes a spare after each. */
+/** The failure tolerance if voters fail one at a time, and autopilot promotes a spare after each. */
 export function optimisticFailureTolerance(servers: readonly ServerHealth[]): number {
   const tolerance = failureTolerance(servers);
   const spares = servers.filter((server) => !server.voter && !server.nonVoter && isHealthy(server));
@@ -125,7 +125,10 @@ function heartbeatProblem(heartbeat: Member | undefined, settings: Settings): Ra
   return heartbeat.sealed ? 'sealed' : undefined;
 }
 
-/** It comes first, because it is also why such a node is sealed or sends no heartbeat. */
+/**
+ * Returns the damage that a server reports. It takes precedence over other problems, because it is also why such a node is sealed
+ * or sends no heartbeat.
+ */
 function reportedDamage({ store, isLogDamaged }: RaftServer): RaftProblem | undefined {
   if (isLogDamaged) return 'log-damaged';
   return typeof store === 'object' && store.state !== 'complete' ? `store-${store.state}` : undefined;
@@ -162,7 +165,7 @@ function raftProblem(
   }
   if (server.raft === undefined || reference === undefined) return undefined;
   if (server.raft.term !== reference.term) return 'other-term';
-  // A store trails by commits. One large commit is thousands of etcd's entries.
+  // A store's lag is measured in commits, because one large commit is thousands of etcd entries.
   if (server.store !== undefined) return undefined;
   return reference.appliedIndex - server.raft.appliedIndex > settings.maxTrailingLogs
     ? 'trailing'

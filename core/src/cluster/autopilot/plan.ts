@@ -1,8 +1,8 @@
 /**
- * What autopilot changes next. Pure.
+ * Plans autopilot's next membership changes. Pure.
  *
- * A replacement votes before the voter that it replaces is demoted, and a round takes away at most one vote. The active
- * node is never demoted or removed: it steps down, and its successor decides.
+ * A replacement votes before the voter that it replaces is demoted, and a round takes away at most one vote. The active node is
+ * never demoted or removed: it steps down, and its successor decides.
  */
 
 import { type Settings, STABILIZATION_MS_DEFAULT } from '../../model/ha/autopilot-settings.ts';
@@ -78,13 +78,13 @@ function votersNeeded(servers: readonly ServerHealth[], upgrade: Upgrade): numbe
   return Math.max(zones === 0 ? 0 : zones + unzoned, floor);
 }
 
-/** A server that is being promoted may take long to catch up, which is no failure. */
+/** Whether a server counts as failed. One that is being promoted may take long to catch up, which is not a failure. */
 function hasFailed(server: ServerHealth): boolean {
   if (!server.hasLastingProblem) return false;
   return server.voter || server.problem === 'no-contact' || server.problem === 'sealed';
 }
 
-/** The lowest rank has the best claim to a vote. */
+/** Ranks a server as a voter. Lower is better. */
 function rankOf(server: ServerHealth): number {
   if (server.leader) return 0;
   if (hasFailed(server)) return 4;

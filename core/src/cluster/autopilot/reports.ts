@@ -5,7 +5,10 @@ import type { Log, Metrics } from '../../base/env.ts';
 import { go, warn } from '../../replication/operations/readiness/check.ts';
 import { failureTolerance, isHealthy, type ServerHealth } from './health.ts';
 
-/** Vault's names. `askedMs` is how long the members took to answer: a contact is known to be no older than its question. */
+/**
+ * Reports the metrics under Vault's names. `askedMs` is how long the members took to respond, which bounds the age of the last
+ * contact.
+ */
 export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[], askedMs: number): void {
   metrics.gauge('vault.autopilot.healthy', Number(servers.every(isHealthy)));
   metrics.gauge('vault.autopilot.failure_tolerance', failureTolerance(servers));
@@ -25,7 +28,7 @@ export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[]
   }
 }
 
-/** -1 stands for unknown, and for no copy. */
+/** Reports the metrics of a server's store. -1 means unknown, or that no copy is running. */
 function reportStore(metrics: Metrics, { id, store, isLogDamaged }: ServerHealth): void {
   if (store === undefined) return;
   const known = store === 'unknown' ? undefined : store;
@@ -37,7 +40,7 @@ function reportStore(metrics: Metrics, { id, store, isLogDamaged }: ServerHealth
   metrics.gauge('vault.autopilot.node.copy_percent', known?.copy?.percent ?? -1, node);
 }
 
-/** A removed server would stay unhealthy for as long as its gauges are retained. */
+/** Withdraws the gauges of removed servers, which would otherwise look unhealthy for as long as the gauges are retained. */
 export function withdrawRemoved(
   metrics: Metrics,
   previous: readonly ServerHealth[],
@@ -47,7 +50,7 @@ export function withdrawRemoved(
     metrics.withdraw(/^vault\.(autopilot\.node|raft_storage\.follower)\./);
 }
 
-/** A new server is unhealthy until it has started, which is not worth a line. */
+/** Logs changes of health. A new server is unhealthy until it has started, which is not logged. */
 export function logHealthChanges(
   log: Log,
   previous: readonly ServerHealth[],
@@ -61,7 +64,7 @@ export function logHealthChanges(
   }
 }
 
-/** A cluster that has a quorum can serve and take over, so this check never fails. */
+/** The readiness check of the Raft cluster. It never fails, because a cluster that has a quorum can serve and take over. */
 export function raftCheck(servers: readonly ServerHealth[] | undefined): Check {
   const inspect = 'Run "holdfast operator raft autopilot state" on this cluster';
   if (servers === undefined)

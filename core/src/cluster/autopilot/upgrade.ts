@@ -57,7 +57,7 @@ export function upgradeStatus(servers: readonly ServerHealth[], upgrade: Upgrade
   return old.every(({ leader }) => leader) ? 'leader-transfer' : 'demoting';
 }
 
-/** A redundancy zone has one vote, and so has each server outside of a zone. */
+/** Counts the votes that these servers can have: one for each redundancy zone, and one for each server outside of a zone. */
 export function votesOf(servers: readonly RaftCandidate[]): number {
   const zoned = servers.filter(({ zone }) => zone !== '');
   return servers.length - zoned.length + new Set(zoned.map(({ zone }) => zone)).size;

@@ -1,6 +1,6 @@
 /**
- * Whether this node should be the active one. An active node that suspects a fault asks its standby nodes, in the heartbeats, to test
- * themselves.
+ * Decides from the nodes' fitness whether this node should be the active one. An active node that suspects a fault asks its
+ * standby nodes, in the heartbeats, to test themselves.
  *
  * Invariants
  *   -  The role moves only to a node that is strictly fitter by tests begun after the query. So a shared cause moves nothing.
@@ -18,23 +18,23 @@ import {
 } from '../../model/ha/fitness.ts';
 import type { Echo, Member } from '../../model/ha/nodes.ts';
 import type { ClusterParts } from './election.ts';
-import type { ClusterState } from './state.ts';
+import type { ElectionState } from './state.ts';
 
 type Parts = Pick<ClusterParts, 'env' | 'storage' | 'consensus' | 'membership' | 'fitness' | 'exclusiveUse'>;
 
-/** Heartbeats in both directions, and the slowest test, ms. */
-const ANSWER_MS_MAX = 6000;
-/** Between the active node's heartbeats during that time, ms. */
-const ASKING_ECHO_MS = 250;
-/** Of a fitter node, from the last sign of an active one, times `performance_multiplier`, ms. */
+/** How long the active node waits for replies to a fitness query, ms: heartbeats in both directions, and the slowest test. */
+const QUERY_MS_MAX = 6000;
+/** The active node's heartbeat interval while it waits for replies, ms. */
+const QUERY_HEARTBEAT_MS = 250;
+/** The head start of a fitter node, from the last sign of an active node, times `performance_multiplier`, ms. */
 const HEAD_START_MS = 3000;
-/** After a hand-over that no other node took up, ms. */
+/** Pause before the next hand-over, after one that no other node took up, ms. */
 const RETRY_MS = 60_000;
 
 export class Candidacy {
   readonly #parts: Parts;
-  readonly #state: () => ClusterState;
-  /** `about` names the suspicions. A new one needs new answers. */
+  readonly #state: () => ElectionState;
+  /** The current fitness query. `about` lists the suspected causes; a new cause needs a new query. */
   #query: (FitnessQuery & { readonly about: readonly Cause[]; readonly at: number }) | undefined;
   /** When a local cause last raised a query. */
   #suspectedAt = Number.NEGATIVE_INFINITY;
@@ -46,19 +46,19 @@ export class Candidacy {
   /** The latest period in which this node left the lease to a fitter one. */
   #yielded = { since: Number.NEGATIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
 
-  constructor(parts: Parts, state: () => ClusterState) {
+  constructor(parts: Parts, state: () => ElectionState) {
     this.#parts = parts;
     this.#state = state;
   }
 
-  /** For the node that holds the lease, which must give it up unless this is undefined. */
+  /** Returns why the lease holder must resign, or undefined if it need not. */
   whyResign(): string | undefined {
     const { env, storage, fitness } = this.#parts;
     const obstacle = storage.whyNotLead();
     const [cause] = fitness.causes();
     if (obstacle !== undefined || cause === undefined) return obstacle;
     const { core } = this.#state().instance.vault;
-    // These would not survive the change of the active node.
+    // Workflows and pending restores would not survive a change of the active node.
     const isBusy =
       (core.replication.workflows.isRunning() && !fitness.isHung()) || core.conversions?.isPending();
     if (isBusy || !this.#hasSuccessor()) return undefined;
@@ -68,16 +68,16 @@ export class Candidacy {
     return `${CAUSES[cause].reason}, and another node is fitter`;
   }
 
-  /** From the resignation for a fitter node until this one stands by. */
+  /** True from the resignation for a fitter node until this node is a standby. */
   isHandingOver(): boolean {
     return this.#isHandingOver;
   }
 
-  /** On the active node: a fitter node is known, or may still answer. */
+  /** On the active node: whether a fitter node is known, or may still reply. */
   mayHandOver(): boolean {
     if (this.#hasSuccessor()) return true;
     // An unfit primary gives up its grants, which raises a query about routes. Waiting for that would restart the failover delay.
-    const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < ANSWER_MS_MAX;
+    const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < QUERY_MS_MAX;
     const shared = this.#sharedCauses();
     const own = this.#parts.fitness
       .causes()
@@ -97,7 +97,10 @@ export class Candidacy {
     return now - this.#yielded.since < headStartMs;
   }
 
-  /** A node that has missed a heartbeat may be dead, and one that still sends a query has yet to step down. */
+  /**
+   * Whether a fitter node is known. A node that has missed a heartbeat may be dead, and one that still sends a query has yet to
+   * step down.
+   */
   #knowsFitter(): boolean {
     const { membership } = this.#parts;
     const { causes } = this.#report();
@@ -115,7 +118,7 @@ export class Candidacy {
       );
   }
 
-  /** For this node's next heartbeat. */
+  /** The fitness fields of this node's next heartbeat. */
   fields(): Pick<Echo, 'fitness' | 'fitnessQuery'> {
     const query = this.#state().kind === 'standby' ? undefined : this.#currentQuery();
     this.#reported = this.#report();
@@ -132,8 +135,8 @@ export class Candidacy {
     };
   }
 
-  /** On a standby node, after each heartbeat. */
-  heard(): void {
+  /** On a standby node: picks up the active node's fitness query after each heartbeat. */
+  afterHeartbeat(): void {
     if (this.#isHandingOver) this.#handedOverAt = this.#parts.env.clock.monotonic();
     this.#isHandingOver = false;
     this.#query = undefined;
@@ -143,14 +146,14 @@ export class Candidacy {
     this.#selfTests().asked(active.fitnessQuery);
   }
 
-  /** On a standby node: its next heartbeat should not wait. */
-  hasNews(): boolean {
+  /** On a standby node: whether its fitness has changed, so that its next heartbeat should be sent now. */
+  hasReportChanged(): boolean {
     return this.#reported !== undefined && !isSameReport(this.#reported, this.#report());
   }
 
-  /** Until the active node's next heartbeat. */
-  echoMs(): number {
-    return this.#isAwaitingAnswers() ? ASKING_ECHO_MS : NODE_ECHO_MS;
+  /** The time until the active node's next heartbeat. */
+  heartbeatIntervalMs(): number {
+    return this.#isAwaitingAnswers() ? QUERY_HEARTBEAT_MS : NODE_ECHO_MS;
   }
 
   #report(): FitnessReport {
@@ -186,7 +189,7 @@ export class Candidacy {
       about.some((cause) => !last.about.includes(cause))
     )
       this.#query = { id: `${membership.self.id} ${env.clock.now()}`, routes, about, at };
-    // Each test of the witness raises that suspicion anew, which must not void the answers.
+    // Each test of the witness raises that suspicion anew, which must not invalidate the replies.
     else
       this.#query = {
         ...last,
@@ -198,7 +201,7 @@ export class Candidacy {
 
   #isAwaitingAnswers(): boolean {
     const query = this.#currentQuery();
-    return query !== undefined && this.#parts.env.clock.monotonic() - query.at < ANSWER_MS_MAX;
+    return query !== undefined && this.#parts.env.clock.monotonic() - query.at < QUERY_MS_MAX;
   }
 
   #hasSuccessor(): boolean {
@@ -206,7 +209,7 @@ export class Candidacy {
     const query = this.#currentQuery();
     if (query === undefined || env.clock.monotonic() < this.#notBefore) return false;
     const [own, shared] = [fitness.causes(), this.#sharedCauses()];
-    // Of an earlier version, only the disk is known.
+    // A node of an earlier version sends no report, so only the state of its disk is known.
     const assumed = own.filter((cause) => cause !== 'storage' && cause !== 'disk');
     return this.#standbys().some(
       ({ id, fitness: report }) =>
@@ -223,7 +226,7 @@ export class Candidacy {
     const shared = fitness
       .causes()
       .filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
-    // Commits that wait for no disk wait for overloaded voters, or behind other work.
+    // Commits that are not waiting for a disk are waiting for overloaded voters, or behind other work.
     return consensus !== undefined && fitness.stall === 'elsewhere' ? [...shared, 'commits'] : shared;
   }
 

@@ -9,7 +9,7 @@ import { ensureNodeMaterial, type NodeMaterial } from '../../replication/link/en
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { ClusterParts, Election } from './election.ts';
-import { type ClusterState, leadershipOf } from './state.ts';
+import { type ElectionState, leadershipOf } from './state.ts';
 
 export class ClusterMode implements HaMode {
   readonly idleState = 'standby';
@@ -19,13 +19,13 @@ export class ClusterMode implements HaMode {
   readonly fitness: HaMode['fitness'];
   readonly #parts: ClusterParts;
   readonly #election: Election;
-  readonly #clusterState: () => ClusterState;
+  readonly #clusterState: () => ElectionState;
 
   constructor(
     parts: ClusterParts,
     election: Election,
     ledger: Pick<StandbyLedger, 'catchUp'>,
-    clusterState: () => ClusterState,
+    clusterState: () => ElectionState,
   ) {
     this.follower =
       parts.exclusiveUse === undefined
@@ -67,10 +67,11 @@ export class ClusterMode implements HaMode {
   mayHandOver = (): boolean => this.#parts.candidacy.mayHandOver();
 
   tested(): void {
-    if (this.#state()?.kind === 'standby' && this.#parts.candidacy.hasNews()) this.#parts.timer.wake();
+    if (this.#state()?.kind === 'standby' && this.#parts.candidacy.hasReportChanged())
+      this.#parts.timer.wake();
   }
 
-  /** A standby needs no lease: it answers about itself, or has caught up with the storage. */
+  /** A standby needs no lease: it only reports its own state, or has caught up with the storage. */
   confirmLease(): Promise<void> | undefined {
     const state = this.#state();
     return state === undefined ? Promise.reject(new NotActive()) : leadershipOf(state)?.confirm();
@@ -135,7 +136,7 @@ export class ClusterMode implements HaMode {
   }
 
   /** Undefined unless this vault is the node's current one. */
-  #state(): ClusterState | undefined {
+  #state(): ElectionState | undefined {
     const state = this.#clusterState();
     return state.instance.ha === this ? state : undefined;
   }

@@ -14,7 +14,7 @@ import { Autopilot } from '../autopilot/autopilot.ts';
 import type { Leaser } from '../lease/lease.ts';
 import { Candidacy } from './candidacy.ts';
 import { ClusterMode } from './cluster-mode.ts';
-import { type AskVersion, commitVersionOf } from './commit-version.ts';
+import { commitVersionOf, type FetchCommitVersion } from './commit-version.ts';
 import type { Consensus } from './consensus.ts';
 import { DatabaseMonitor } from './database-monitor.ts';
 import { type ClusterParts, Election } from './election.ts';
@@ -25,7 +25,7 @@ import { LeaderLoop } from './leader-loop.ts';
 import { Membership } from './membership.ts';
 import { readFailures } from './polling.ts';
 import { handleRequest } from './requests.ts';
-import { type Instance, leadershipOf } from './state.ts';
+import { leadershipOf, type VaultInstance } from './state.ts';
 import type { ClusterStorage } from './storage.ts';
 import { VersionCheck } from './version-check.ts';
 
@@ -41,12 +41,12 @@ export type ClusterNodeDeps = {
   /** Ends the wait for the first ledger. */
   readonly signal?: Signal;
   /** Without it a performance standby reads the storage for every catch-up. */
-  readonly askVersion?: AskVersion | undefined;
+  readonly askVersion?: FetchCommitVersion | undefined;
   readonly vault: Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
 };
 
 export interface ClusterNode extends Vault {
-  /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
+  /** Reports that the storage shows an older state than this node wrote. The node restarts from what is stored. */
   storeWentBack(reason: string): void;
   /** See `LeaderLoop.reopen`. */
   reopen(): Promise<void>;
@@ -88,7 +88,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
   const election = new Election(parts);
   const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
 
-  async function openInstance(signal: Signal, previous?: StandbyLedger): Promise<Instance> {
+  async function openInstance(signal: Signal, previous?: StandbyLedger): Promise<VaultInstance> {
     const ledger = await storage.openLedger(signal, previous);
     const activeNode = () => activeClusterPort(parts, loop.state.instance);
     const follower = ask === undefined ? ledger : new VersionCheck({ env, ledger, activeNode, ask });

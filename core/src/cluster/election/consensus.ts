@@ -4,14 +4,14 @@ import type { RaftRoom } from '../../model/ha/raft.ts';
 export interface Consensus {
   /** `performance_multiplier`. */
   readonly multiplier?: number;
-  /** Rejects unless a quorum answers. Reads of the storage succeed without one. */
+  /** Rejects unless a quorum responds. Reads of the storage succeed without one. */
   confirmQuorum(): Promise<void>;
   /** A linearizable read. Unlike the leader lease, it stalls with the disks of a majority. */
   readConsensus?(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
   room?(): RaftRoom;
-  /** Whether that voter has intact data, room on its disk and contact with the leader of the consensus. */
+  /** Whether that voter has intact data, free disk space and contact with the leader of the consensus. */
   canTakeOver?(nodeId: string): boolean;
   /** Tells the consensus where its leader should be. */
   setActive(active: boolean): void;

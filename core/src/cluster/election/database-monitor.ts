@@ -17,7 +17,7 @@ export const DATABASE_UNREACHABLE = 'this cluster cannot reach its database; try
 export const NO_QUORUM =
   'local node not active but active cluster node not found: this node cannot reach a quorum of its Raft cluster';
 
-/** What clients and the log are told about an outage, by the kind of the storage. */
+/** The messages for clients and the log during an outage, by kind of storage. */
 const TEXTS = {
   database: {
     code: 'unreachable',
@@ -40,7 +40,7 @@ export class DatabaseMonitor {
   readonly #texts: (typeof TEXTS)[keyof typeof TEXTS];
   readonly #multiplier: number;
   #probing: Promise<void> | undefined;
-  /** When the database last answered, on the monotonic clock. */
+  /** When the database last responded, on the monotonic clock. */
   #answered: number;
   /** Why the last probe failed. */
   #problem: string | undefined;
@@ -56,12 +56,12 @@ export class DatabaseMonitor {
     this.#answered = env.clock.monotonic();
   }
 
-  /** What clients are told during an outage. */
+  /** The error message for clients during an outage. */
   get problem(): string {
     return this.#texts.refusal;
   }
 
-  /** The same for programs. */
+  /** The machine-readable code of that error. */
   get code(): string {
     return this.#texts.code;
   }

@@ -16,7 +16,7 @@ import { type InitRequest, PendingInit } from './init-request.ts';
 import type { KeyHandover } from './key-handover.ts';
 import type { Membership } from './membership.ts';
 import { pollPauseMs, type ReadFailures } from './polling.ts';
-import type { Instance } from './state.ts';
+import type { VaultInstance } from './state.ts';
 import type { ClusterStorage } from './storage.ts';
 import { Succession } from './succession.ts';
 
@@ -38,8 +38,8 @@ export type ClusterParts = {
   readonly timer: Wakeup;
 };
 
-/** `init` is set when the lease was taken only to run it. */
-export type Won = { readonly lease: Lease; readonly init?: InitRequest | undefined };
+/** The result of a won election. `init` is set if the lease was taken only to run it. */
+export type WonLease = { readonly lease: Lease; readonly init?: InitRequest | undefined };
 
 const ALREADY_INITIALIZED = 'Vault is already initialized';
 
@@ -62,14 +62,15 @@ export class Election {
     });
   }
 
-  async campaign(instance: Instance, signal: Signal): Promise<Won> {
+  async campaign(instance: VaultInstance, signal: Signal): Promise<WonLease> {
     const { env, storage, membership, handover, candidacy, consensus, failures, timer } = this.#parts;
     const { node } = instance.vault;
     const precedence = new Precedence(env.clock);
     let wasSealed = isSealed(node);
-    // Autopilot counts a node as failed until its heartbeat reports the unseal. Nor would it get a new root key.
+    // Send a heartbeat promptly: autopilot counts a node as failed until its heartbeat reports the unseal, and the node would not
+    // get a new root key.
     const hasNews = () =>
-      isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket()) || candidacy.hasNews();
+      isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket()) || candidacy.hasReportChanged();
     const pause = () => timer.sleep(pollPauseMs(env, hasNews() ? 0 : this.#quietMs()), signal);
     for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
       try {
@@ -81,10 +82,10 @@ export class Election {
           const isServing = node.standbyReads()?.isServing();
           const reads = isServing === undefined ? undefined : ({ kind: 'asking', isServing } as const);
           await orAborted(membership.heartbeat(wasSealed, reads), signal);
-          candidacy.heard();
+          candidacy.afterHeartbeat();
           await orAborted(node.refresh(), signal);
         }
-        // A database may lose its last commits, which only a standby that has seen them can put back. Raft loses none.
+        // A database may lose its last commits, which only a standby that has seen them can rewrite. Raft loses none.
         if ((isDue || consensus === undefined) && !storage.followsByItself?.())
           await orAborted(instance.ledger.follow(), signal);
         const won = await this.#poll(node, precedence);
@@ -104,7 +105,7 @@ export class Election {
     this.#notBefore = env.clock.monotonic() + ms * (consensus?.multiplier ?? 1);
   }
 
-  /** For `sys/step-down`. */
+  /** Abstains from the next election, for `sys/step-down`. */
   stepDown(): void {
     if (!this.#parts.membership.hasOthers()) return;
     this.abstain(STEP_DOWN_MS);
@@ -122,14 +123,17 @@ export class Election {
     return init.result;
   }
 
-  /** Until the next heartbeat, or the end of a lease whose release would be reported. Undefined where only polls can tell. */
+  /**
+   * How long the next poll can wait: until the next heartbeat, or the end of a lease whose release would be reported. Undefined
+   * if the lease can only be polled.
+   */
   #quietMs(): number | undefined {
     const renewal = this.#parts.leaser.lastRenewal?.();
     // A timer may fire a little early.
     return renewal && Math.ceil(Math.min(renewal.leftMs, NODE_ECHO_MS)) + 2;
   }
 
-  async #poll(node: Node, precedence: Precedence): Promise<Won | undefined> {
+  async #poll(node: Node, precedence: Precedence): Promise<WonLease | undefined> {
     const { env, storage, leaser, membership, candidacy, database, exclusiveUse, consensus } = this.#parts;
     await membership.readLeader();
     if (consensus === undefined) database.answered();

@@ -31,7 +31,10 @@ export class ExclusiveUse {
     if (this.#isShared()) throw new Refusal(503, OTHER_NODE);
   }
 
-  /** A dead node, such as this node's previous process, holds the lease for one lease period at most. */
+  /**
+   * Whether another live node uses the database. A dead node, such as this node's previous process, holds the lease for one lease
+   * period at most.
+   */
   #isShared(): boolean {
     return this.#holder !== undefined && this.#clock.monotonic() - this.#holder.since > LEASE_MS;
   }

@@ -6,16 +6,19 @@ import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import type { ForwardTarget, RequestHead } from '../../requests/kernel/answer.ts';
 import type { ActiveNode } from './commit-version.ts';
 import type { ClusterParts } from './election.ts';
-import type { Instance } from './state.ts';
+import type { VaultInstance } from './state.ts';
 
 const NO_ACTIVE_NODE = 'local node not active but active cluster node not found';
-/** The active node may replace the root key before it answers these, which seals this node. */
+/** Paths at which the active node may replace the root key before it responds, which seals this node. */
 const REPLACES_KEYS = /^sys\/(?:unseal|storage\/raft\/snapshot-(?:force|convert))$/;
 
-/** Undefined when this node answers. `current` is called on every attempt, because a step-down replaces the instance. */
+/**
+ * Returns where to forward a request, or undefined if this node serves it. `current` is called on every attempt, because a
+ * step-down replaces the instance.
+ */
 export async function findDestination(
   parts: ClusterParts,
-  current: () => Instance,
+  current: () => VaultInstance,
   head: RequestHead,
 ): Promise<ForwardTarget | undefined> {
   const { env, database, exclusiveUse, membership } = parts;
@@ -40,7 +43,8 @@ export async function findDestination(
     if (state === 'standby') {
       exclusiveUse?.refuseIfShared();
       const found = activeNode(parts, instance, noForwarding);
-      // A node that alone has lost the database still knows the active node. If that refuses too, all have lost it.
+      // If only this node has lost the database, it still knows the active node. If the active node refuses too, all nodes have
+      // lost it.
       if (refused && database.isUnreachable()) membership.forgetLeader();
       else if (found?.kind === 'forward' || (found !== undefined && !database.isUnreachable())) return found;
     } else {
@@ -53,8 +57,11 @@ export async function findDestination(
   }
 }
 
-/** Undefined unless this node knows another one to be active, and can reach its cluster port. */
-export function activeClusterPort(parts: ClusterParts, instance: Instance): ActiveNode | undefined {
+/**
+ * Returns the cluster port of the active node. Undefined unless this node knows that another one is active, and can reach that
+ * port.
+ */
+export function activeClusterPort(parts: ClusterParts, instance: VaultInstance): ActiveNode | undefined {
   const found = activeNode(parts, instance, false);
   return found?.kind === 'forward'
     ? { clusterAddress: found.to.clusterAddress, material: found.material }
@@ -63,7 +70,7 @@ export function activeClusterPort(parts: ClusterParts, instance: Instance): Acti
 
 function activeNode(
   parts: ClusterParts,
-  { vault }: Instance,
+  { vault }: VaultInstance,
   noForwarding: boolean,
 ): ForwardTarget | undefined {
   const to = parts.membership.otherLeader();

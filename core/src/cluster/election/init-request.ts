@@ -5,7 +5,7 @@ import { NotActive } from '../../base/refusal.ts';
 export interface InitRequest {
   /** Runs `takeLedger`, then the init. Never rejects: the outcome goes to the client. */
   run(takeLedger: () => Promise<unknown>): Promise<void>;
-  /** Answers the client. Called after the node has stepped down, so that the unseal that follows finds the new vault. */
+  /** Responds to the client. Called after the node has stepped down, so that the unseal that follows finds the new vault. */
   answer(): void;
   refuse(refusal: Refusal): void;
 }

@@ -29,7 +29,7 @@ import type { Entry } from '../../storage/engine/engine.ts';
 
 export type KeyHandoverDeps = {
   readonly env: Pick<Env, 'crypto' | 'log'>;
-  /** That of the node's current vault. */
+  /** The barrier of the node's current vault. */
   barrier(): BarrierControl;
   members(): Promise<readonly Member[]>;
 };
@@ -38,7 +38,7 @@ type KeyPair = ReturnType<Crypto['x25519Generate']>;
 type Recipient = { readonly publicKey: Bytes; readonly secret: Bytes };
 
 const VERSION = 1;
-/** Of a root key, a public key, a secret and a tag. */
+/** The length of a root key, a public key, a secret and a tag, each. */
 const PART_BYTES = 32;
 const TICKET_BYTES = 3 * PART_BYTES;
 /** A sealed box adds a version, a public key and a GCM tag to the root key and the secret. */
@@ -53,7 +53,7 @@ export class KeyHandover {
     this.#deps = deps;
   }
 
-  /** For a heartbeat. A node that is between two vaults repeats its last one. */
+  /** Returns the ticket for this node's heartbeat. A node that is between two vaults repeats its last one. */
   ticket(): string | undefined {
     const { crypto } = this.#deps.env;
     const barrier = this.#deps.barrier();
@@ -70,7 +70,7 @@ export class KeyHandover {
     return this.#ticket === undefined && !this.#deps.barrier().sealed();
   }
 
-  /** The memory of a sealed node must not open the stored entry. */
+  /** Wipes the key pair, so that the memory of a sealed node cannot decrypt the stored entry. */
   forget(): void {
     wipe(this.#pair?.privateKey ?? EMPTY);
     this.#pair = undefined;
@@ -165,7 +165,7 @@ function contentOf(crypto: Crypto, pair: KeyPair, record: Bytes): Bytes | undefi
   try {
     return openBox(crypto, pair, 'key handover', record.subarray(TICKET_BYTES));
   } catch {
-    // X25519 says only by throwing that a damaged box has a public key of low order.
+    // X25519 reports a low-order public key in a damaged box only by throwing.
     return undefined;
   }
 }

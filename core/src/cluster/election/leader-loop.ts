@@ -17,12 +17,18 @@ import { type ClusterParts, type Election, isSealed } from './election.ts';
 import type { InitRequest } from './init-request.ts';
 import { Leadership } from './leadership.ts';
 import { pollPauseMs } from './polling.ts';
-import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
+import {
+  assertTransition,
+  type ElectionState,
+  type Leading,
+  leadershipOf,
+  type VaultInstance,
+} from './state.ts';
 
 export type LeaderLoopDeps = ClusterParts & {
   readonly election: Election;
   /** Opens a sealed vault. Its ledger is told what `previous` has seen, to detect lost commits. */
-  readonly openInstance: (signal: Signal, previous?: StandbyLedger) => Promise<Instance>;
+  readonly openInstance: (signal: Signal, previous?: StandbyLedger) => Promise<VaultInstance>;
 };
 
 /** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
@@ -36,7 +42,10 @@ type Term = {
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
 /** How long a Raft node keeps the lease while it reopens its storage, times `performance_multiplier`, ms. */
 const REOPEN_MS_MAX = 5000;
-/** The same while it closes its vault, if it is unfit or a commit has failed: its requests may be waiting for what has failed, ms. */
+/**
+ * How long an unfit node, or one whose commit has failed, keeps the lease while it closes its vault, ms. Its requests may be
+ * waiting for the component that failed.
+ */
 const UNFIT_DRAIN_MS_MAX = 500;
 
 const SHUTTING_DOWN = 'this node is shutting down';
@@ -48,17 +57,17 @@ export class LeaderLoop {
   readonly #deps: LeaderLoopDeps;
   readonly #log: Log;
   readonly #scope = createScope();
-  #state: ClusterState;
+  #state: ElectionState;
   #campaign: Scope | undefined;
   #reopening: PromiseWithResolvers<void> | undefined;
 
-  constructor(deps: LeaderLoopDeps, instance: Instance) {
+  constructor(deps: LeaderLoopDeps, instance: VaultInstance) {
     this.#deps = deps;
     this.#log = deps.env.log.named('core');
     this.#state = { kind: 'standby', instance };
   }
 
-  get state(): ClusterState {
+  get state(): ElectionState {
     return this.#state;
   }
 
@@ -85,7 +94,7 @@ export class LeaderLoop {
     }
   }
 
-  /** The storage shows an older state than this node wrote, so the node starts again from what is stored. */
+  /** Reports that the storage shows an older state than this node wrote. The node restarts from what is stored. */
   storeWentBack(reason: string): void {
     if (this.#state.kind === 'standby') this.#deps.storage.retreat();
     else this.#state.leadership.end('restarting', reason);
@@ -99,7 +108,7 @@ export class LeaderLoop {
     return this.#reopening.promise;
   }
 
-  #become(next: ClusterState): void {
+  #become(next: ElectionState): void {
     assertTransition(this.#state.kind, next.kind);
     const replaced = next.instance !== this.#state.instance;
     assert(
@@ -219,7 +228,7 @@ export class LeaderLoop {
     }).finally(() => reopening.end());
   }
 
-  /** Requests that are still in flight then end as after a lost lease. */
+  /** Releases the lease after `ms`. Requests that are still in flight then end as after a lost lease. */
   #releaseAfter(ms: number, leadership: Leadership, scope: Scope): void {
     const { env, consensus, failures } = this.#deps;
     scope.run(
@@ -247,7 +256,7 @@ export class LeaderLoop {
     }
   }
 
-  async #reopen(previous: StandbyLedger, rootKey: Bytes | undefined, signal: Signal): Promise<Instance> {
+  async #reopen(previous: StandbyLedger, rootKey: Bytes | undefined, signal: Signal): Promise<VaultInstance> {
     const { env, openInstance, failures, timer } = this.#deps;
     for (; ; await timer.sleep(pollPauseMs(env), signal)) {
       try {
@@ -262,7 +271,7 @@ export class LeaderLoop {
     }
   }
 
-  /** Another node may have taken the lease during the restart, and only the storage knows. */
+  /** Whether this node still holds the lease. Another node may have taken it during the restart, and only the storage knows. */
   async #keepsLease(leadership: Leadership): Promise<boolean> {
     if (leadership.status !== 'restarting') return false;
     const mayLead = this.#deps.candidacy.whyResign() === undefined;
@@ -271,7 +280,7 @@ export class LeaderLoop {
     return false;
   }
 
-  /** A lease that cannot be released expires. */
+  /** Releases the lease. If that fails, the lease expires. */
   #release(leadership: Leadership): Promise<void> {
     return leadership.release().catch((error: unknown) => this.#deps.failures.failed(error));
   }
@@ -300,7 +309,7 @@ export class LeaderLoop {
   async #sendHeartbeats(signal: Signal): Promise<void> {
     const { env, membership, failures } = this.#deps;
     for (;;) {
-      await env.timers.sleep(this.#deps.candidacy.echoMs(), signal);
+      await env.timers.sleep(this.#deps.candidacy.heartbeatIntervalMs(), signal);
       const { node, core } = this.#state.instance.vault;
       node.renewTls()?.catch((error: unknown) => failures.failed(error));
       const disarm = () => core.replication.witness.disarmForSeal();

@@ -17,7 +17,7 @@ type Status =
   | 'resigning'
   /** The storage failed. The node reopens it and keeps the lease, because it knows best which commits may be lost. */
   | 'restarting'
-  /** Another node may hold the lease, so nothing that was read here is answered any more. */
+  /** Another node may hold the lease, so nothing that was read here may be returned to a client any more. */
   | 'lost';
 
 export class Leadership {
@@ -38,7 +38,7 @@ export class Leadership {
     return this.#status;
   }
 
-  /** Random, because a counter would repeat after a database has lost commits. */
+  /** The ID of this leadership term. It is random, because a counter would repeat after a database has lost commits. */
   get term(): string {
     this.#term ??= uuid(this.#env.entropy);
     return this.#term;
@@ -54,7 +54,7 @@ export class Leadership {
     return this.#finished.promise;
   }
 
-  /** The first call decides. */
+  /** Ends the leadership. Only the first call has an effect. */
   end(how: 'resigning' | 'restarting', reason: string): void {
     if (this.#status !== 'held') return;
     this.#status = how;
@@ -88,7 +88,7 @@ export class Leadership {
     }
   }
 
-  /** Marks the lease as lost first: what was read here is older than what other nodes write from now on. */
+  /** Releases the lease, and marks it as lost first: what was read here is older than what other nodes write from now on. */
   release(): Promise<void> {
     assert(this.#status !== 'held', 'the lease is released only after the leadership has ended');
     this.#status = 'lost';
@@ -99,7 +99,7 @@ export class Leadership {
     return this.#status === 'lost';
   }
 
-  /** One attempt at a time. The lease is lost if it has expired when the attempt ends. */
+  /** Renews the lease, one attempt at a time. The lease is lost if it has expired when the attempt ends. */
   #renew(): Promise<void> {
     this.#renewal ??= this.lease
       .renew()

@@ -22,7 +22,7 @@ export class Membership {
   readonly #handover: KeyHandover;
   readonly #hostReports: () => HostReports;
   readonly #fitness: () => Pick<Echo, 'fitness' | 'fitnessQuery'>;
-  /** As of this node's last heartbeat, and as of the last read for any purpose. */
+  /** The members as of this node's last heartbeat, and as of the last read for any purpose. */
   #members: readonly Member[] = [];
   #lastRead: readonly Member[] = [];
   #leader: NodeInfo | undefined;
@@ -67,7 +67,7 @@ export class Membership {
     this.#members = await this.readMembers();
   }
 
-  /** A node that a status has shown is also among `otherNodes` from then on. */
+  /** Reads the current members. A node that a status response has shown is among `otherNodes` from then on. */
   async readMembers(): Promise<readonly Member[]> {
     this.#lastRead = await this.#leaser.members();
     return this.#lastRead;
@@ -88,7 +88,7 @@ export class Membership {
     if (this.#leader !== undefined && ageMs < LEASE_MS) this.noteServing();
   }
 
-  /** For a leaser that reports its holder. Returns whether that has changed. */
+  /** Records the holder that the leaser reports. Returns whether it has changed. */
   noteLeader(leader: NodeInfo | undefined): boolean {
     const hasChanged = leader?.id !== this.#leader?.id;
     this.#leader = leader;
@@ -101,7 +101,7 @@ export class Membership {
     return this.#leader;
   }
 
-  /** The same, unless it is this node. */
+  /** The lease holder, unless it is this node. */
   otherLeader(): NodeInfo | undefined {
     return this.#leader?.id === this.self.id ? undefined : this.#leader;
   }
@@ -124,7 +124,7 @@ export class Membership {
       .map(({ clusterAddress }) => clusterAddress);
   }
 
-  /** At the last read. A restarted node has a new ID, and its earlier process stays listed for a while. */
+  /** The other nodes at the last read. A restarted node has a new ID, and its earlier process stays listed for a while. */
   otherNodes(): readonly Member[] {
     const isRestartOf = (earlier: Member, later: Member) =>
       later.lastEchoAgoMs < earlier.lastEchoAgoMs &&
@@ -143,7 +143,7 @@ export class Membership {
     );
   }
 
-  /** Undefined if this node has never known of an active node. */
+  /** The time since an active node was last seen. Undefined if this node has never seen one. */
   activeSeenAgoMs(): number | undefined {
     const ago = this.#clock.monotonic() - this.#served.last;
     return Number.isFinite(ago) ? ago : undefined;

@@ -6,7 +6,10 @@ import type { DatabaseMonitor } from './database-monitor.ts';
 
 export type ReadFailures = { failed(error: unknown): void; succeeded(): void };
 
-/** The pause has jitter, so that the nodes do not ask for the lease in step. `knownMs` replaces it. */
+/**
+ * Returns the pause before the next poll. It has jitter, so that the nodes do not request the lease in lockstep. `knownMs`
+ * overrides it.
+ */
 export function pollPauseMs({ entropy }: Env, knownMs?: number): number {
   const [random = 0] = entropy.bytes(1);
   return knownMs ?? LEASE_TRY_MS_MIN + Math.round(((LEASE_TRY_MS_MAX - LEASE_TRY_MS_MIN) * random) / 255);

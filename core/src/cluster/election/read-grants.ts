@@ -10,7 +10,7 @@ import { uuid } from '../../base/ids.ts';
 import { NODE_ECHO_MS } from '../../base/limits.ts';
 import type { Echo, Member } from '../../model/ha/nodes.ts';
 
-/** A request and its grant take three heartbeats, and the next grant a fourth. */
+/** The maximum length of a grant. A request and its grant take three heartbeats, and the next grant a fourth. */
 const GRANT_MS_MAX = 6 * NODE_ECHO_MS;
 
 export type ReadsRole =
@@ -20,7 +20,7 @@ export type ReadsRole =
 
 export class ReadGrants {
   readonly #env: Pick<Env, 'clock' | 'entropy'>;
-  /** Names this process, because the monotonic clock starts again with the next. */
+  /** Identifies this process, because the monotonic clock restarts with each process. */
   #id: string | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'entropy'>) {

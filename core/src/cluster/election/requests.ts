@@ -5,15 +5,18 @@ import { isRead, type Request } from '../../model/logical/request.ts';
 import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { errorResult, STATUS_PATHS } from '../../requests/kernel/response/respond.ts';
 import { type ClusterParts, isSealed } from './election.ts';
-import type { ClusterState } from './state.ts';
+import type { ElectionState } from './state.ts';
 
 const SEAL_PATHS: ReadonlySet<string> = new Set(['sys/init', 'sys/unseal']);
-/** A stalled Raft log is no outage while the lease is renewed, so nothing else would end the wait for it, ms. */
+/**
+ * Time limit of a refresh, ms. A stalled Raft log does not count as an outage while the lease is renewed, so nothing else would
+ * end the wait.
+ */
 const REFRESH_MS_MAX = 1000;
 
 export async function handleRequest(
   { env, database, failures, consensus }: ClusterParts,
-  state: ClusterState,
+  state: ElectionState,
   request: Request,
 ): Promise<HttpResult> {
   const { vault, ledger } = state.instance;
@@ -34,7 +37,7 @@ export async function handleRequest(
   if (consensus !== undefined && SEAL_PATHS.has(request.path)) return vault.handle(request);
   if (await database.isStillUnreachable()) return errorResult(new DatabaseUnreachable(database.problem));
   const answer = vault.handle(request);
-  // A write is answered only when its outcome is known.
+  // A write gets its response only when its outcome is known.
   if (!isRead(request)) return answer;
   return database.orUnreachable(answer).catch((error: unknown) => {
     if (error instanceof DatabaseUnreachable) return errorResult(error);

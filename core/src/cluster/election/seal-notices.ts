@@ -7,7 +7,10 @@ import { uuid } from '../../base/ids.ts';
 import { NODE_ECHO_MS } from '../../base/limits.ts';
 import type { Echo, Member } from '../../model/ha/nodes.ts';
 
-/** Two heartbeats in each direction, and the round trip to the DR secondary, with a margin. */
+/**
+ * How long a standby node waits for the confirmation: two heartbeats in each direction, and the round trip to the DR secondary,
+ * with a margin.
+ */
 const CONFIRMATION_MS_MAX = 10 * NODE_ECHO_MS;
 const POLL_MS = 100;
 
@@ -24,7 +27,7 @@ export class SealNotices {
     this.#members = members;
   }
 
-  /** For a heartbeat. Only the active node can `disarm`. */
+  /** The seal fields of this node's next heartbeat. Only the active node can `disarm`. */
   fields(disarm: Disarm | undefined): Pick<Echo, 'sealAnnounced' | 'sealsConfirmed'> {
     if (disarm === undefined) return this.#notice ? { sealAnnounced: this.#notice.id } : {};
     const announced = this.#members()
@@ -33,7 +36,7 @@ export class SealNotices {
     return announced.length > 0 && disarm() ? { sealsConfirmed: announced } : {};
   }
 
-  /** Resolves with whether the active node has confirmed. It waits only while `hasLeader`. */
+  /** Announces the seal, and resolves with whether the active node has confirmed. It waits only while `hasLeader`. */
   announce(hasLeader: () => boolean): Promise<boolean> {
     const id = uuid(this.#env.entropy);
     this.#notice ??= {

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionError } from '../../base/assert.ts';
-import { assertTransition, type ClusterStateKind } from './state.ts';
+import { assertTransition, type ElectionStateKind } from './state.ts';
 
 /** A row is the state before, a column the state after, in the order of the rows. */
-const LEGAL: { readonly [from in ClusterStateKind]: string } = {
+const LEGAL: { readonly [from in ElectionStateKind]: string } = {
   standby: 'xx.x.',
   'taking-over': '..x.x',
   active: '....x',
   initializing: '....x',
   'stepping-down': 'x....',
 };
-const KINDS = Object.keys(LEGAL) as readonly ClusterStateKind[];
+const KINDS = Object.keys(LEGAL) as readonly ElectionStateKind[];
 
 test('every pair of HA states is either a legal transition or fails the assertion', () => {
   for (const from of KINDS) {

@@ -1,3 +1,4 @@
+/** The states of a node in the leader election, and the legal transitions between them. */
 import { legalTransitions } from '../../base/transitions.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
 import type { NodeVault } from '../../node/vault.ts';
@@ -5,13 +6,17 @@ import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Leadership } from './leadership.ts';
 
 /** A vault with its ledger. It leads at most once: stepping down replaces it. */
-export type Instance = { readonly vault: NodeVault; readonly ledger: StandbyLedger; readonly ha: HaMode };
+export type VaultInstance = {
+  readonly vault: NodeVault;
+  readonly ledger: StandbyLedger;
+  readonly ha: HaMode;
+};
 
-export type Leading = { readonly instance: Instance; readonly leadership: Leadership };
+export type Leading = { readonly instance: VaultInstance; readonly leadership: Leadership };
 
-export type ClusterState =
+export type ElectionState =
   /** Follows the WAL of the active node, sealed or not, and polls for the lease. */
-  | { readonly kind: 'standby'; readonly instance: Instance }
+  | { readonly kind: 'standby'; readonly instance: VaultInstance }
   /** Holds the lease, catches up and starts its role. */
   | ({ readonly kind: 'taking-over' } & Leading)
   | ({ readonly kind: 'active' } & Leading)
@@ -20,9 +25,9 @@ export type ClusterState =
   /** Closes the instance that wrote, and opens a new one for reading. */
   | ({ readonly kind: 'stepping-down' } & Leading);
 
-export type ClusterStateKind = ClusterState['kind'];
+export type ElectionStateKind = ElectionState['kind'];
 
-export const assertTransition = legalTransitions<ClusterStateKind>('HA', {
+export const assertTransition = legalTransitions<ElectionStateKind>('HA', {
   // A standby that reopens its storage gets a new vault.
   standby: ['taking-over', 'initializing', 'standby'],
   'taking-over': ['active', 'stepping-down'],
@@ -31,6 +36,6 @@ export const assertTransition = legalTransitions<ClusterStateKind>('HA', {
   'stepping-down': ['standby'],
 });
 
-export function leadershipOf(state: ClusterState): Leadership | undefined {
+export function leadershipOf(state: ElectionState): Leadership | undefined {
   return state.kind === 'standby' ? undefined : state.leadership;
 }

@@ -1,16 +1,16 @@
-/** What the leader election needs of a cluster's storage. A shared engine gives it, and so does the replica of a Raft member. */
+/** What the leader election needs of a cluster's storage. A shared engine provides it, and so does the replica of a Raft member. */
 import type { Env, Signal } from '../../base/env.ts';
 import type { FencingToken, RowEngine } from '../../storage/engine/engine.ts';
 import { followLedger } from '../../storage/ledger/open.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 
 export interface ClusterStorage {
-  /** For each vault in turn. `previous` is closed, and knows which commits a database may have lost. */
+  /** Opens the ledger for the node's next vault. `previous` is closed, and knows which commits a database may have lost. */
   openLedger(signal: Signal, previous?: StandbyLedger): Promise<StandbyLedger>;
   /** As those of `StorageEngine`. */
   acquire(): Promise<FencingToken>;
   retreat(): void;
-  /** A node campaigns, and stays active, only while this is undefined. */
+  /** Returns why this node must not lead. It campaigns, and stays active, only while this is undefined. */
   whyNotLead(): string | undefined;
   /** Whether the ledger of a standby gets new commits without calls of `follow`. */
   followsByItself?(): boolean;

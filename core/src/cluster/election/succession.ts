@@ -5,11 +5,14 @@
 import type { Clock } from '../../base/env.ts';
 import type { Membership } from './membership.ts';
 
-/** From the last sign of an active node, times `performance_multiplier`, ms. It ends before the Raft lease of a dead one. */
+/**
+ * The head start, from the last sign of an active node, times `performance_multiplier`, ms. It ends before the Raft lease of a
+ * dead node does.
+ */
 const HEAD_START_MS = 1000;
 /** How long a step-down counts, ms. A node that cannot lead, such as a non-voter, must not delay every later takeover. */
 const REMEMBERED_MS = 60_000;
-/** Two heartbeat intervals between standby nodes, ms. */
+/** A node that is silent for longer gets no head start. This is two heartbeat intervals between standby nodes, ms. */
 const SILENT_MS_MAX = 10_000;
 
 export class Succession {

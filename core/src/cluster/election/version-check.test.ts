@@ -8,7 +8,7 @@ import { MemoryDisk, memoryEngine } from '../../storage/engine/memory.ts';
 import { followLedger, openLedger } from '../../storage/ledger/open.ts';
 import { write } from '../../storage/ledger/testing/world.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
-import { ANSWER_MS_MAX, BACKOFF_MS, MISSES_MAX, REUSE_MS_MAX, VersionCheck } from './version-check.ts';
+import { BACKOFF_MS, MISSES_MAX, REUSE_MS_MAX, VERSION_WAIT_MS_MAX, VersionCheck } from './version-check.ts';
 
 const KEY = 'own/role';
 const NOTHING = new Uint8Array();
@@ -130,7 +130,7 @@ test('one error or timeout starts the backoff', async () => {
     const { world, catchUp, clock } = await pair();
     world.answer = answer;
     const waiting = catchUp();
-    await clock.advance(ANSWER_MS_MAX);
+    await clock.advance(VERSION_WAIT_MS_MAX);
     assert.deepEqual([await waiting, await catchUp()], ['first: ask,storage', 'first: storage']);
   }
 });

@@ -1,6 +1,6 @@
 /**
  * Spares a standby node its catch-up with the storage while nothing is committed. On Raft storage that catch-up is a quorum read,
- * which costs far more than one question to the active node.
+ * which costs far more than one query to the active node.
  *
  * Invariant: a result is reused only if the active node gives, after the call, the version that it gave before the storage read
  * began. That read saw every commit of the version, and there has been none since.
@@ -10,29 +10,32 @@ import type { Env } from '../../base/env.ts';
 import { withDeadline } from '../../base/scope.ts';
 import type { Key } from '../../storage/engine/engine.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
-import type { ActiveNode, AskVersion } from './commit-version.ts';
+import type { ActiveNode, FetchCommitVersion } from './commit-version.ts';
 
-/** After that the storage is read whatever the version is, so a node without a quorum stops serving, ms. */
+/**
+ * How long a result may be reused, ms. After that the storage is read whatever the version is, so a node without a quorum stops
+ * serving.
+ */
 export const REUSE_MS_MAX = 1000;
 /** How long reads wait for the active node, ms. */
-export const ANSWER_MS_MAX = 100;
-/** After so many misses in a row, or one failure, the active node is not asked for BACKOFF_MS. */
+export const VERSION_WAIT_MS_MAX = 100;
+/** After this many misses in a row, or one failure, the active node is not asked for BACKOFF_MS. */
 export const MISSES_MAX = 3;
 export const BACKOFF_MS = 1000;
 
 export type VersionCheckDeps = {
   readonly env: Pick<Env, 'clock' | 'timers' | 'metrics'>;
   readonly ledger: Pick<StandbyLedger, 'catchUp' | 'head'>;
-  /** Undefined while this node knows of none that it can reach. */
+  /** Returns the active node, or undefined while this node knows of none that it can reach. */
   readonly activeNode: () => ActiveNode | undefined;
-  readonly ask: AskVersion;
+  readonly ask: FetchCommitVersion;
 };
 
 type Values = readonly (Bytes | undefined)[];
 
 /** A successful catch-up with the storage. */
 type Result = {
-  /** Received before it began. */
+  /** The commit version that was received before the catch-up began. */
   readonly version: string | undefined;
   /** On the monotonic clock. */
   readonly begun: number;
@@ -85,12 +88,12 @@ export class VersionCheck {
     try {
       return await withDeadline(
         env.timers,
-        ANSWER_MS_MAX,
+        VERSION_WAIT_MS_MAX,
         'the active node did not respond in time',
         (signal) => ask(active, signal),
       );
     } catch {
-      // The storage answers instead, whatever the reason is.
+      // Whatever the failure is, fall back to reading the storage.
       this.#backOff();
       return undefined;
     }

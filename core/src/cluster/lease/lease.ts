@@ -6,11 +6,11 @@ import type { Echo, Member, NodeInfo } from '../../model/ha/nodes.ts';
 
 export interface Lease {
   /**
-   * On this node's monotonic clock: until then no other node can hold it. Counted from before the request that won or
-   * renewed it was sent.
+   * The time, on this node's monotonic clock, until which no other node can hold the lease. It is counted from before the request
+   * that won or renewed it was sent.
    */
   until(): number;
-  /** False if another node holds it, or the storage did not answer in time. */
+  /** Renews the lease. False if another node holds it, or the storage did not respond in time. */
   renew(): Promise<boolean>;
   /** Lets another node take it at once. Idempotent. */
   release(): Promise<void>;
@@ -20,15 +20,15 @@ export interface Lease {
 export type Renewal = { readonly holder: NodeInfo; readonly ageMs: number; readonly leftMs: number };
 
 export interface Leaser {
-  /** One attempt. Undefined while another node holds it. */
+  /** Tries once to acquire the lease. Undefined while another node holds it. */
   acquire(info: NodeInfo): Promise<Lease | undefined>;
   /** The holder according to the storage. */
   holder(): Promise<NodeInfo | undefined>;
   /** Sends a heartbeat. Standbys send them too. */
   echo(info: Echo): Promise<void>;
   members(): Promise<readonly Member[]>;
-  /** Where the holder renews the lease with the other nodes, which then need not poll. */
+  /** Present if the holder renews the lease with the other nodes, which then need not poll. */
   lastRenewal?(): Renewal | undefined;
-  /** Sets the one listener that is told of each such renewal, and of the release. */
+  /** Sets the one listener that is notified of each such renewal, and of the release. */
   watch?(listener: () => void): void;
 }

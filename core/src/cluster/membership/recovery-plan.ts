@@ -1,6 +1,6 @@
 /**
- * From which log and which store a Raft cluster continues after it has lost its quorum. The log is trimmed and lacks the files
- * of swaps, so the most recent one is of use only with a store that it continues. Pure.
+ * Chooses the log and the store from which a Raft cluster continues after it has lost its quorum. The log is trimmed and lacks
+ * the files of swaps, so the most recent log is useful only with a store that it continues. Pure.
  */
 
 /** A stopped member's store. `prepared` is the swap whose files it has, and `time` that of its last write. */
@@ -21,17 +21,17 @@ export type LogSummary = {
   readonly obstacles: readonly Obstacle[];
 };
 
-/** Either is absent if it is lost. */
+/** A member's log and store. Either is absent if it is lost. */
 export type Holdings = { readonly log?: LogSummary | undefined; readonly store?: StoreSummary | undefined };
 
-/** `end` is the last entry of its Raft log. */
+/** A surviving member. `end` is the last entry of its Raft log. */
 export type Survivor = Holdings & {
   readonly id: string;
   readonly end: { readonly term: number; readonly index: number };
 };
 
 export type RecoveryPlan = {
-  /** Its member becomes the only one, or it starts a new one if it has no log. */
+  /** The node whose member becomes the only one. It starts a new member if it has no log. */
   readonly leader: Survivor;
   readonly source: string;
   readonly store: StoreSummary;
@@ -41,7 +41,10 @@ export type RecoveryPlan = {
 };
 
 /** The last commit that `store` gets from `log`, or has already. */
-export function reachOf({ applied, prepared }: StoreSummary, log: LogSummary | undefined): number {
+export function lastReachableCommit(
+  { applied, prepared }: StoreSummary,
+  log: LogSummary | undefined,
+): number {
   if (log === undefined || applied >= log.last || applied + 1 < log.oldest) return applied;
   const obstacle = log.obstacles.find(
     ({ sequence, swapId }) =>
@@ -50,7 +53,7 @@ export function reachOf({ applied, prepared }: StoreSummary, log: LogSummary | u
   return obstacle === undefined ? log.last : obstacle.sequence - 1;
 }
 
-/** Every survivor gets the same plan. Undefined if none has a store. */
+/** Plans the recovery. Every survivor computes the same plan. Undefined if none has a store. */
 export function planRecovery(survivors: readonly Survivor[]): RecoveryPlan | undefined {
   const withLog = survivors.filter(({ log }) => log !== undefined);
   const term = Math.max(...withLog.map(({ end }) => end.term));
@@ -63,7 +66,9 @@ export function planRecovery(survivors: readonly Survivor[]): RecoveryPlan | und
   const plans = survivors.flatMap((source) => {
     const { id, store } = source;
     return (recent.length > 0 ? recent : [source]).flatMap((leader) =>
-      store === undefined ? [] : [{ leader, source: id, store, known, last: reachOf(store, leader.log) }],
+      store === undefined
+        ? []
+        : [{ leader, source: id, store, known, last: lastReachableCommit(store, leader.log) }],
     );
   });
   const isOwn = ({ leader, source }: RecoveryPlan) => Number(leader.id === source);

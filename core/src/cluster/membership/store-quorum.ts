@@ -1,16 +1,16 @@
 /**
- * Which changes of a Raft cluster's voters keep its data safe. The log is trimmed, and the files of a swap never pass through
- * it, so a vote does not prove that a node has the data. Pure. An undefined status is unknown, and counts as no store.
+ * Decides which changes of a Raft cluster's voters keep its data safe. The log is trimmed, and the files of a swap never pass
+ * through it, so a vote does not prove that a node has the data. Pure. An undefined status is unknown, and counts as no store.
  */
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 
-type Known = StoreStatus | undefined;
+type KnownStatus = StoreStatus | undefined;
 
 /** A store that is further behind would delay the trimming of the log, and a takeover. */
 const TRAILING_COMMITS_MAX = 1000;
 
 /** Whether the node of `store` may become a voter. `all` are the stores of the cluster. */
-export function isCurrent(store: Known, all: readonly Known[]): boolean {
+export function isCurrent(store: KnownStatus, all: readonly KnownStatus[]): boolean {
   return (
     store !== undefined &&
     holdsData(store, all) &&
@@ -19,10 +19,14 @@ export function isCurrent(store: Known, all: readonly Known[]): boolean {
 }
 
 /**
- * Whether the node of a damaged store has to become a voter all the same. A recovery can leave only voters without data. They take
- * no copy of a damaged store, and only a voter becomes active, where an operator can repair it.
+ * Whether the node of a damaged store has to become a voter anyway. A recovery can leave only voters without data. They take no
+ * copy of a damaged store, and only a voter becomes active, where an operator can repair it.
  */
-export function isLastResort(store: Known, voters: readonly Known[], all: readonly Known[]): boolean {
+export function isLastResort(
+  store: KnownStatus,
+  voters: readonly KnownStatus[],
+  all: readonly KnownStatus[],
+): boolean {
   return (
     store?.state === 'damaged' &&
     voters.every((voter) => voter?.state === 'incomplete') &&
@@ -30,27 +34,36 @@ export function isLastResort(store: Known, voters: readonly Known[], all: readon
   );
 }
 
-/** Undefined if the stores of the voters that would remain are enough. */
-export function whyNoStoreMajority(remaining: readonly Known[], all: readonly Known[]): string | undefined {
+/** Returns why too few of the remaining voters have the data, or undefined if enough do. */
+export function whyNoStoreMajority(
+  remaining: readonly KnownStatus[],
+  all: readonly KnownStatus[],
+): string | undefined {
   const holders = remaining.filter((store) => store !== undefined && holdsData(store, all)).length;
   return holders > remaining.length / 2
     ? undefined
     : `only ${holders} of the other ${remaining.length} voters are known to have a complete copy of the data, which is not a majority. See "operator raft autopilot state"`;
 }
 
-/** Whether the remaining voters are enough by their own reports only. After a swap that lasts until each has read the log. */
-export function isStoreMajorityPending(remaining: readonly Known[], all: readonly Known[]): boolean {
+/** Whether the remaining voters suffice only by their own reports. After a swap, that lasts until each has read the log. */
+export function isStoreMajorityPending(
+  remaining: readonly KnownStatus[],
+  all: readonly KnownStatus[],
+): boolean {
   return whyNoStoreMajority(remaining, all) !== undefined && whyNoStoreMajority(remaining, []) === undefined;
 }
 
-/** A store reports itself as complete until it meets a trim, or a swap whose files it lacks, so the others' reports count too. */
-function holdsData(store: StoreStatus, all: readonly Known[]): boolean {
-  const lacksSwapOf = (other: Known) =>
+/**
+ * Whether a store has the data. A store reports itself as complete until it meets a trim, or a swap whose files it lacks, so the
+ * others' reports count too.
+ */
+function holdsData(store: StoreStatus, all: readonly KnownStatus[]): boolean {
+  const lacksSwapOf = (other: KnownStatus) =>
     other !== undefined &&
     other.state !== 'incomplete' &&
     ((other.swapped ?? 0) > store.applied ||
       (other.prepared !== undefined && other.prepared !== store.prepared && other.problem === undefined));
-  const isBehindLogOf = (other: Known) => (other?.logStart ?? 0) > store.synced.sequence + 1;
+  const isBehindLogOf = (other: KnownStatus) => (other?.logStart ?? 0) > store.synced.sequence + 1;
   return (
     store.state === 'complete' &&
     store.problem === undefined &&

@@ -3,7 +3,7 @@ import type { KeyWrapper } from '../../storage/seal/key-wrapper.ts';
 import type { SealDeps } from '../../storage/seal/seal.ts';
 
 export function withConfiguredKeysOnly({ seals, sealMemory }: SealDeps): SealDeps {
-  // The health of a seal is remembered by its object.
+  // The health of a seal is tracked by object identity, so each wrapper is created once.
   const known = new WeakMap<KeyWrapper, KeyWrapper>();
   const restricted = (wrapper: KeyWrapper): KeyWrapper => {
     const { type, name, priority, disabled } = wrapper;

@@ -22,8 +22,8 @@ export type ConversionDeps = {
   stopServing(): Promise<SealEntries>;
 };
 
-/** After a rejection the node is still a lone one. */
-export async function convert({ host, store, self, stopServing }: ConversionDeps): Promise<Member> {
+/** Converts the node. If this rejects, it is still a lone node. */
+export async function convertToMember({ host, store, self, stopServing }: ConversionDeps): Promise<Member> {
   await host.saveNodeId(self.id);
   await store.setUncommittedMember(true);
   let member: Member | undefined;

@@ -1,4 +1,7 @@
-/** The embedded store of a Raft node. Its root says what the node is, and each change of that is one commit. */
+/**
+ * The embedded store of a Raft node. Its root rows record whether the node is lone or a member, and each change of that is one
+ * commit.
+ */
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
@@ -30,7 +33,7 @@ export async function storeKindOf(
   return (await isMovedToRaft(engine, sha256)) ? 'member-without-data' : 'lone';
 }
 
-/** Undefined on a node that is no member. */
+/** Returns the saved seal entries, or undefined on a node that is not a member. */
 export async function savedSealEntries(root: Pick<StorageEngine, 'get'>): Promise<SealEntries | undefined> {
   const row = await root.get(SEAL_ROW);
   return row && parseSealEntries(JSON.parse(text(row)));
@@ -65,7 +68,7 @@ export class EmbeddedStore {
     return this.#commit([{ key: UNCOMMITTED_ROW, value: present ? Uint8Array.of(1) : undefined }]);
   }
 
-  /** From this commit on, the data is the cluster's. */
+  /** Makes this node the first member. From this commit on, the data is the cluster's. */
   becomeFounder(entries: SealEntries): Promise<void> {
     return becomeMemberStore(this.engine, this.fence, this.#env, membership(entries));
   }
@@ -102,7 +105,7 @@ export class EmbeddedStore {
     await this.#commit([{ key: SEAL_ROW, value: utf8(wanted) }]);
   }
 
-  /** Makes it the empty store of a new node. */
+  /** Resets it to the empty store of a new node. */
   reset(): Promise<void> {
     return resetMemberStore(this.engine, this.fence, [{ key: SEAL_ROW, value: undefined }]);
   }

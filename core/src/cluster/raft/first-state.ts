@@ -29,7 +29,10 @@ export async function firstState(deps: LifecycleDeps, settings: RaftSettings): P
   return { kind: 'lone', local };
 }
 
-/** Throws Fault for a directory with which the node cannot start. */
+/**
+ * Cleans up after a crash, and returns whether the node is a member. Throws Fault for a directory with which the node cannot
+ * start.
+ */
 export async function isMemberAfterRepair(
   env: Env,
   host: Pick<RaftHost, 'hasMember' | 'discardMember'>,

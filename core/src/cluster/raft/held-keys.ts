@@ -42,7 +42,7 @@ export class HeldKeys {
     return this.#entries;
   }
 
-  /** Still owned by this object. */
+  /** The root key, if it is held. This object keeps ownership of the buffer. */
   get rootKey(): Bytes | undefined {
     return this.#state.kind === 'open' ? this.#state.rootKey : undefined;
   }
@@ -69,9 +69,13 @@ export class HeldKeys {
     return hasFingerprint(this.#entries.config, fingerprint(this.#env.crypto, share));
   }
 
-  /** After a rekey, the shares submitted so far no longer count. Fault for entries that this version cannot read. */
+  /**
+   * Replaces the seal entries. After a rekey, the shares submitted so far no longer count. Throws Fault for entries that this
+   * version cannot read.
+   */
   update(entries: SealEntries): void {
-    // They come from the network, and `status` must not throw: timers ask for the node's state too.
+    // Validate the entries now. They come from the network, and `status` must not throw, because timers also read the node's
+    // state.
     this.#opener.status(entries);
     const before = this.#entries;
     const state = this.#state;
@@ -88,15 +92,18 @@ export class HeldKeys {
     if (quorum !== undefined) wipeQuorum(quorum);
   }
 
-  /** Asks the key service, if there is one and the key is not held yet. Refusal 503 says why that failed. */
+  /**
+   * Unwraps the root key with the key service, if there is one and the key is not held yet. Throws Refusal 503 with the reason if
+   * that fails.
+   */
   async unwrap(signal: Signal): Promise<void> {
     if (this.#state.kind !== 'collecting' || !this.opensByItself()) return;
     this.hold(await this.#opener.unwrap(this.#entries, signal));
   }
 
   /**
-   * For a join. Undefined while unseal keys are missing. Refusal 503 says why the key service gives no proof. Wipe the result after
-   * use.
+   * Returns the proof of the seal for a join, or undefined while unseal keys are missing. Throws Refusal 503 if the key service
+   * fails. Wipe the result after use.
    */
   async prove(wrappedSecret: readonly WrappedCopy[], signal: Signal): Promise<SealProof | undefined> {
     if (this.#unsealKey === undefined && this.opensByItself()) {
@@ -116,7 +123,7 @@ export class HeldKeys {
     return undefined;
   }
 
-  /** A share that arrives during the hand-over follows the others. */
+  /** Submits a key share. One that arrives during the hand-over is submitted after the others. */
   submit(share: Bytes, options: UnsealOptions, signal: Signal): Promise<void> {
     return this.#submissions.run(async () => {
       const state = this.#state;
@@ -174,7 +181,7 @@ export class HeldKeys {
     });
   }
 
-  /** Owns `rootKey` from then on. */
+  /** Stores `rootKey`, and takes ownership of the buffer. */
   hold(rootKey: Bytes): void {
     if (this.#state.kind === 'collecting')
       this.#state = { kind: 'open', rootKey, shares: this.#state.shares };

@@ -17,11 +17,11 @@ import type { Upgrade } from './upgrade/upgrade.ts';
 /** The data of a cluster that 0.2.0 has founded, as rows in its etcd. */
 export interface OldRows {
   readonly engine: RowEngine;
-  /** Once they are frozen: begins the commit log, unless there is one. The engine only reads afterwards. */
+  /** Starts the commit log once the rows are frozen, unless it exists. The engine is read-only afterwards. */
   raise(): Promise<void>;
-  /** Once there is a commit log. Afterwards the values of the other rows may be incomplete. */
+  /** Deletes a range of rows, once there is a commit log. Afterwards the values of the other rows may be incomplete. */
   delete(from: Key, to: Key): Promise<void>;
-  /** Gives the disk space of the deleted rows back. */
+  /** Reclaims the disk space of the deleted rows. */
   compact(): Promise<void>;
 }
 
@@ -31,11 +31,11 @@ export interface Member extends Consensus {
   readonly cluster: RaftCluster;
   /** Resolves when the cluster has removed this node. */
   readonly removed: Promise<void>;
-  /** After a start their calls fail until the member has seen a quorum. */
+  /** After a start, calls to these fail until the member has seen a quorum. */
   readonly log: CommitLog;
   readonly leaser: Leaser;
   readonly peers: Peers;
-  /** Undefined if the cluster never had them, or has deleted them. Needs a quorum. */
+  /** Returns the rows of 0.2.0, or undefined if the cluster never had them or has deleted them. Needs a quorum. */
   oldRows(): Promise<OldRows | undefined>;
   /** For a node that is stopping. Resolves when too few voters respond, which is long before a call would time out. */
   quorumLost(): Promise<void>;
@@ -61,26 +61,26 @@ export interface RaftHost {
   /** The `node_id` that is configured, or was saved. */
   nodeId(): string | undefined;
   saveNodeId(id: string): Promise<void>;
-  /** Refusal 400 names the command that installs etcd when it is missing. */
+  /** Returns the installed etcd version. If etcd is missing, throws Refusal 400 with the command that installs it. */
   etcdVersion(): Promise<string>;
 
   /** Whether the storage directory holds the files of a member. */
   hasMember(): Promise<boolean>;
-  /** Deletes them, and whatever an interrupted attempt left. */
+  /** Deletes the member's files, and whatever an interrupted attempt left. */
   discardMember(): Promise<void>;
   /** Starts the only member of a new cluster, with an empty commit log. */
   foundCluster(self: RaftCandidate): Promise<Member>;
   joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member>;
-  /** Does not wait for a quorum. */
+  /** Starts the existing member. It does not wait for a quorum. */
   resumeMember(self: RaftCandidate): Promise<Member>;
   /** A lone node loads none of these three. */
   createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode>;
   startReplica(deps: ReplicaDeps): Promise<Replica>;
   loadUpgrade(): Promise<{ readonly Upgrade: typeof Upgrade; readonly cleanUp: typeof cleanUp }>;
 
-  /** Refusal 400 for an address, a query or certificates that can never work. */
+  /** Throws Refusal 400 for an address, a query or certificates that can never work. */
   checkTarget(target: JoinTarget): Promise<void>;
-  /** The API addresses that a target stands for now. */
+  /** Resolves a target to its current API addresses. */
   addressesOf(target: JoinTarget, signal: Signal): Promise<readonly string[]>;
   /** One request without a token. Rejects when no response comes. */
   call(request: ApiRequest, signal: Signal): Promise<ApiReply>;

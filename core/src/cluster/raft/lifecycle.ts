@@ -10,7 +10,7 @@ import type { RaftCandidate } from '../../model/ha/raft.ts';
 import type { Vault } from '../../node/vault.ts';
 import { readSealEntries } from '../../storage/seal/seal-entries.ts';
 import type { ClusterNode } from '../election/cluster-node.ts';
-import { convert } from './conversion.ts';
+import { convertToMember } from './conversion.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import { HeldKeys } from './held-keys.ts';
 import type { Member, RaftHost } from './host.ts';
@@ -130,7 +130,7 @@ export class Lifecycle {
     return this.#firstUse.run(work);
   }
 
-  /** False if the node was initialized meanwhile. It replaces a join that still waits for keys. */
+  /** Begins a join, replacing one that still waits for keys. False if the node was initialized meanwhile. */
   beginJoin(joiner: Joiner): Promise<boolean> {
     return this.#firstUse.run(async () => {
       if (this.#state.kind === 'joining' && this.mayJoin()) await this.#state.scope.end();
@@ -178,7 +178,10 @@ export class Lifecycle {
 
   // Converting.
 
-  /** Resolves when the node is the active member of its new cluster. After a rejection it is a lone node as before. */
+  /**
+   * Converts a lone node. Resolves when the node is the active member of its new cluster. After a rejection it is a lone node as
+   * before.
+   */
   convert(self: RaftCandidate): Promise<void> {
     const state = this.#state;
     assert(state.kind === 'lone', 'only a lone node is converted');
@@ -206,7 +209,7 @@ export class Lifecycle {
     };
     this.#log.write('info', 'converting this node to a Raft cluster');
     try {
-      const member = await convert({ host, store, self, stopServing });
+      const member = await convertToMember({ host, store, self, stopServing });
       const keys = new HeldKeys(env, vault, await store.sealEntries());
       if (stop.rootKey !== undefined) keys.hold(stop.rootKey.slice());
       await this.#connect(member, keys);

@@ -15,7 +15,7 @@ export type EmptyVault = LocalVault & { loading(progress: string | undefined): v
 
 export type LocalVaultDeps = Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
 
-/** A member that has just been started may need so long to answer. Until then its silence is no news, ms. */
+/** How long a member that has just started may take to respond, ms. Until then its silence is not reported. */
 export const CONNECTING_MS = 5000;
 
 export async function openLocalVault(
@@ -28,8 +28,8 @@ export async function openLocalVault(
 }
 
 /**
- * A vault without data. It answers the status endpoints, and `deps.standIn` speaks for its seal. That of a connecting node
- * reports the missing quorum once a start has had its time.
+ * Opens a vault without data. It serves the status endpoints, and `deps.standIn` acts as its seal. On a connecting node it
+ * reports the missing quorum after CONNECTING_MS.
  */
 export async function openEmptyVault(
   env: Env,

@@ -1,4 +1,7 @@
-/** The root of a member's store only names its data, so the member can write it again from the generations on its disk. */
+/**
+ * Rebuilds the lost root rows of a member's store. They only point to its data, so the member can write them again from the
+ * generations on its disk.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { prefixEnd, type StorageEngine } from '../../storage/engine/engine.ts';
@@ -7,7 +10,10 @@ import { readSealEntries } from '../../storage/seal/seal-entries.ts';
 import { readApplied } from '../replica/local-store.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 
-/** False unless the root is empty, and a generation has followed the commit log. Any other may be half written. */
+/**
+ * Returns whether it has rebuilt the root. It does so only if the root is empty, and a generation has followed the commit log.
+ * Any other generation may be half written.
+ */
 export async function recoverRoot(env: Env, store: EmbeddedStore): Promise<boolean> {
   const { engine } = store;
   if ((await engine.get(CURRENT_ROW)) !== undefined) return false;

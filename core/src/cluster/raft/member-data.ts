@@ -6,7 +6,7 @@ import type { EmbeddedStore } from './embedded-store.ts';
 import type { Member, RaftHost } from './host.ts';
 import { NO_QUORUM_YET } from './member-tasks.ts';
 import type { RequestPause } from './request-pause.ts';
-import { retried } from './retried.ts';
+import { retryUntilSuccess } from './retried.ts';
 import type { Upgrade } from './upgrade/upgrade.ts';
 
 export type MemberDataDeps = { readonly env: Env; readonly host: RaftHost; readonly store: EmbeddedStore };
@@ -24,7 +24,7 @@ export class MemberData {
   async open(pause: RequestPause, signal: Signal): Promise<Pick<ClusterNodeDeps, 'storage' | 'leaser'>> {
     const { env, host, store, member } = this.#deps;
     if ((await store.kind()) === 'member-without-data') {
-      const rows = await retried(env, 'read the Raft storage format', NO_QUORUM_YET, signal, () =>
+      const rows = await retryUntilSuccess(env, 'read the Raft storage format', NO_QUORUM_YET, signal, () =>
         member.oldRows(),
       );
       if (rows !== undefined) {
@@ -47,11 +47,13 @@ export class MemberData {
     const replica = this.#replica;
     if (
       replica === undefined ||
-      !(await retried(env, 'read the Raft storage format', NO_QUORUM_YET, signal, () => member.oldRows()))
+      !(await retryUntilSuccess(env, 'read the Raft storage format', NO_QUORUM_YET, signal, () =>
+        member.oldRows(),
+      ))
     )
       return;
     const { cleanUp } = await host.loadUpgrade();
-    await retried(
+    await retryUntilSuccess(
       env,
       'delete the old Raft data',
       'could not delete the data of the earlier format; retrying',
@@ -73,7 +75,7 @@ export class MemberData {
     return `this node is loading the data of its Raft cluster${problem === undefined ? '' : `: ${problem}`}`;
   }
 
-  /** After the signal of `open` was aborted. */
+  /** Call it after the signal of `open` was aborted. */
   async close(): Promise<void> {
     await this.#upgrade?.close();
     await this.#replica?.close();

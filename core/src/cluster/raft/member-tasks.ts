@@ -11,7 +11,7 @@ import type { EmbeddedStore } from './embedded-store.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Member, RaftHost } from './host.ts';
 import { CONNECTING_MS, type EmptyVault, type LocalVaultDeps } from './local-vault.ts';
-import { retried } from './retried.ts';
+import { retryUntilSuccess } from './retried.ts';
 
 const OPEN_RETRY_MS = 200;
 /** A restarted member hears from the leader within a heartbeat, so the first retries come sooner. */
@@ -53,14 +53,14 @@ export async function openMemberNode(
   }
 }
 
-/** Keeps the status of a connecting node current: it lacks a quorum, or `progress` says what it does. */
+/** Keeps the status of a connecting node current: it lacks a quorum, or `progress` reports what it is doing. */
 export async function showProgress(
   env: Env,
   { member, local, progress }: { readonly member: Member; readonly local: EmptyVault; progress(): string },
   signal: Signal,
 ): Promise<void> {
   for (; ; await env.timers.sleep(PROGRESS_MS, signal)) {
-    await retried(env, 'confirm the Raft quorum', NO_QUORUM_YET, signal, () =>
+    await retryUntilSuccess(env, 'confirm the Raft quorum', NO_QUORUM_YET, signal, () =>
       member.confirmQuorum().catch((error: unknown) => {
         local.loading(undefined);
         throw error;

@@ -1,11 +1,14 @@
-/** A node with data never joins. If its `retry_join` names a node of another cluster, both were initialized by mistake. */
+/**
+ * Detects two clusters that were meant to be one. A node with data never joins. If its `retry_join` names a node of another
+ * cluster, both were initialized by mistake.
+ */
 
 import { backoffMs } from '@holdfast/api/retry';
 import type { Env, Signal } from '../../base/env.ts';
 import type { JoinTarget } from '../../model/ha/join-target.ts';
 import type { LeaderClient } from './join/leader-client.ts';
 
-/** Between two rounds, ms: doubled from the first to the last. */
+/** Pause between two rounds, ms. It doubles from the minimum to the maximum. */
 const PAUSE_MS_MIN = 2000;
 const PAUSE_MS_MAX = 600_000;
 

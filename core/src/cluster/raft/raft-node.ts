@@ -12,7 +12,7 @@ import { SealMemory } from '../../storage/seal/seal-memory.ts';
 import { EmbeddedStore } from './embedded-store.ts';
 import { firstState } from './first-state.ts';
 import type { RaftHost } from './host.ts';
-import { Admission } from './join/admission.ts';
+import { JoinAdmission } from './join/admission.ts';
 import { JoinRequests } from './join/join-requests.ts';
 import { Lifecycle } from './lifecycle.ts';
 import type { LocalVaultDeps } from './local-vault.ts';
@@ -26,7 +26,7 @@ export type RaftNodeDeps = {
   readonly engine: StorageEngine;
   readonly settings: RaftSettings;
   readonly vault: LocalVaultDeps;
-  /** The node cannot continue, and the process must end. */
+  /** Reports that the node cannot continue, and the process must end. */
   failed(reason: string): void;
 };
 
@@ -58,7 +58,7 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
   const parts = { env, host, vault, failed, store: await EmbeddedStore.open(env, deps.engine) };
   life = new Lifecycle(parts, await firstState(parts, settings));
   const joins = new JoinRequests({ env, host, vault, settings, life });
-  const admission = new Admission({ env, host, vault, settings, life });
+  const admission = new JoinAdmission({ env, host, vault, settings, life });
   life.start();
   joins.start();
   return facadeOf(life, joins);
@@ -109,7 +109,10 @@ async function handle(life: Lifecycle, request: Request): Promise<HttpResult> {
   return handle(life, { ...request, operation: 'read', path: 'sys/seal-status', body: {} });
 }
 
-/** An unsealed node that cannot read its storage yet knows no active node. A request waits for that as on any standby. */
+/**
+ * Returns where to forward a request. An unsealed node that cannot read its storage yet knows no active node. A request waits for
+ * that as on any standby.
+ */
 async function findDestination(life: Lifecycle, head: RequestHead): Promise<ForwardTarget | undefined> {
   if (life.pause.ended !== undefined) await life.pause.ended;
   const { state } = life;

@@ -7,7 +7,7 @@ export class RequestPause {
     return this.#current?.ended.promise;
   }
 
-  /** Returns the function that ends it. Pauses may overlap. */
+  /** Begins a pause, and returns the function that ends it. Pauses may overlap. */
   begin(): () => void {
     this.#current ??= { ended: Promise.withResolvers(), holders: 0 };
     const pause = this.#current;

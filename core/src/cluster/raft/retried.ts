@@ -4,11 +4,11 @@ import { withTracker } from '../../base/jobs.ts';
 import { orAborted } from '../../base/scope.ts';
 
 const RETRY_MS = 200;
-/** An election or a start may take so long, and failures meanwhile are no news, ms. */
+/** Failures within this time are expected, because an election or a start may take that long, ms. */
 const QUIET_MS = 5000;
 
 /** Repeats `work` until it succeeds, or `signal` is aborted. Until then it is listed as the job `name`. */
-export function retried<T>(
+export function retryUntilSuccess<T>(
   env: Env,
   name: string,
   message: string,

@@ -1,4 +1,4 @@
-/** What a node says about itself to its Raft cluster. */
+/** The description that a node gives of itself to its Raft cluster. */
 import { badRequest } from '../../base/refusal.ts';
 import type { JoinTarget } from '../../model/ha/join-target.ts';
 import type { RaftCandidate } from '../../model/ha/raft.ts';
@@ -9,7 +9,10 @@ export type RaftSettings = Pick<RaftCandidate, 'nonVoter' | 'upgradeVersion' | '
   readonly retryJoin: readonly JoinTarget[];
 };
 
-/** Refusal 400 names what this node lacks to be a member. `fallbackId` is used when it has no `node_id`. */
+/**
+ * Describes this node as a candidate. Throws Refusal 400 with what it lacks to be a member. `fallbackId` is used if it has no
+ * `node_id`.
+ */
 export async function describeSelf(
   host: RaftHost,
   { clusterAddress, version }: CoreConfig,
@@ -20,7 +23,10 @@ export async function describeSelf(
   return { id, address, nonVoter, version, upgradeVersion, zone, etcdVersion: await host.etcdVersion() };
 }
 
-/** Refusal 400 when one is missing. `clusterAddress` is empty with `disable_clustering`. */
+/**
+ * Returns the node's ID and cluster address, or throws Refusal 400 if one is missing. `clusterAddress` is empty with
+ * `disable_clustering`.
+ */
 export function idAndAddress(
   id: string | undefined,
   clusterAddress: string,

@@ -1,4 +1,4 @@
-/** What a node reports and does as its seal while it has no storage to read: joining, connecting or removed. */
+/** The substitute for a node's seal while it has no storage to read: when it is joining, connecting or removed. */
 import { Refusal } from '../../base/refusal.ts';
 import type { SealStandIn, SealStatus } from '../../storage/seal/control.ts';
 import type { HeldKeys } from './held-keys.ts';

@@ -1,3 +1,4 @@
+/** The states of a node with Raft storage, and the legal transitions between them. */
 import type { Scope } from '../../base/scope.ts';
 import { legalTransitions } from '../../base/transitions.ts';
 import type { ClusterNode } from '../election/cluster-node.ts';

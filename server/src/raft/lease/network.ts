@@ -6,10 +6,10 @@ import type { TLSSocket } from 'node:tls';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import type {
-  Answer,
-  Configuration,
+  LeaseMessage,
   LeaseNetwork,
-  Question,
+  LeaseReply,
+  RaftConfiguration,
 } from '@holdfast/core/cluster/lease/quorum/ports';
 import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { votes } from '../member/registry.ts';
@@ -20,7 +20,10 @@ import type { Tunnels } from '../member/tunnels.ts';
 /** A connection with so many unanswered questions, times `performance_multiplier`, is replaced: it may be half-open. */
 const UNANSWERED_MAX = 10;
 
-type Link = { readonly connection: Promise<FrameSocket>; readonly waiting: PromiseWithResolvers<Answer>[] };
+type Link = {
+  readonly connection: Promise<FrameSocket>;
+  readonly waiting: PromiseWithResolvers<LeaseReply>[];
+};
 
 export class TunnelNetwork implements LeaseNetwork {
   readonly self: string;
@@ -36,7 +39,7 @@ export class TunnelNetwork implements LeaseNetwork {
     this.#unansweredMax = UNANSWERED_MAX * multiplier;
   }
 
-  configuration(): Configuration {
+  configuration(): RaftConfiguration {
     const { registry, peers } = this.#roster;
     return {
       generation: registry.generation,
@@ -45,11 +48,11 @@ export class TunnelNetwork implements LeaseNetwork {
     };
   }
 
-  ask(pin: string, question: Question): Promise<Answer> {
+  ask(pin: string, question: LeaseMessage): Promise<LeaseReply> {
     const present = this.#links.get(pin);
     if (present !== undefined && present.waiting.length >= this.#unansweredMax) this.#drop(pin, present);
     const link = this.#links.get(pin) ?? this.#connect(pin);
-    const answer = Promise.withResolvers<Answer>();
+    const answer = Promise.withResolvers<LeaseReply>();
     link.waiting.push(answer);
     link.connection.then((connection) => send(connection, question)).catch(() => this.#drop(pin, link));
     return answer.promise;
@@ -60,7 +63,9 @@ export class TunnelNetwork implements LeaseNetwork {
     const drop = () => this.#drop(pin, link);
     this.#links.set(pin, link);
     link.connection
-      .then((connection) => receive<Answer>(connection, (answer) => link.waiting.shift()?.resolve(answer)))
+      .then((connection) =>
+        receive<LeaseReply>(connection, (answer) => link.waiting.shift()?.resolve(answer)),
+      )
       .then(drop, drop);
     return link;
   }
@@ -74,13 +79,13 @@ export class TunnelNetwork implements LeaseNetwork {
 }
 
 /** Answers a caller that the tunnels have admitted. */
-export function serveLease(socket: TLSSocket, answer: (question: Question) => Answer): void {
+export function serveLease(socket: TLSSocket, answer: (question: LeaseMessage) => LeaseReply): void {
   const connection = statusConnection(socket);
   const close = () => connection.close();
-  receive<Question>(connection, (question) => send(connection, answer(question))).then(close, close);
+  receive<LeaseMessage>(connection, (question) => send(connection, answer(question))).then(close, close);
 }
 
-function send(connection: FrameSocket, message: Question | Answer): Promise<void> {
+function send(connection: FrameSocket, message: LeaseMessage | LeaseReply): Promise<void> {
   return connection.send(utf8(JSON.stringify(message)));
 }
 

@@ -1,21 +1,24 @@
 /**
  * Decides whether a node claims the leader lease. A claim ends the present lease, so the node first asks the others, as in Raft's
- * pre-vote: one that alone has lost contact with the holder changes nothing.
+ * pre-vote: a single node that has lost contact with the holder cannot disrupt it.
  */
 import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN, RAFT_LEASE_MS } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { NodeInfo } from '../../../model/ha/nodes.ts';
 import { type Claim, decodeClaim, isMajority, meetsEveryMajority } from './claim.ts';
 import type { Bid, LeaseParts } from './held-lease.ts';
-import { type Answer, NO_TERM } from './ports.ts';
+import { type LeaseReply, NO_TERM } from './ports.ts';
 
-/** By node. Undefined for one that cannot be reached. */
-type Answers = ReadonlyMap<string, Answer | undefined>;
+/** The replies by node; undefined for a node that cannot be reached. */
+type Replies = ReadonlyMap<string, LeaseReply | undefined>;
 
 /** The promises of one round expire within about this time of each other, ms. */
 const SPREAD_MS = 50;
 
-/** Undefined while the lease is held, or too few voters answer. `id` becomes that of the new term. */
+/**
+ * Runs the pre-vote, and returns the bid. Undefined while the lease is held, or too few voters respond. `id` becomes the ID of
+ * the new term.
+ */
 export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string): Promise<Bid | undefined> {
   const { record, network, promiser, ms } = parts;
   const stored = await record.read();
@@ -64,18 +67,18 @@ async function survey(
   last: Claim | undefined,
   present: readonly string[],
   voters: readonly string[],
-): Promise<Answers> {
-  const answers = new Map<string, Answer | undefined>();
+): Promise<Replies> {
+  const answers = new Map<string, LeaseReply | undefined>();
   const { others } = network.configuration();
   const isAwaited = (node: string) => others.includes(node) && !answers.has(node);
   const { term, node: claimant } = last ?? { term: NO_TERM, node: network.self };
   const wasAnnounced = promiser.state().newest.id === term.id;
-  contacts.askAll({ kind: 'status' }, (node, answer) => answers.set(node, answer));
+  contacts.broadcast({ kind: 'status' }, (node, answer) => answers.set(node, answer));
   const isWon = () =>
     isMajority(present, (node) => isFree(answers.get(node))) &&
     (meetsEveryMajority(voters, (node) => answers.get(node) !== undefined) || !voters.some(isAwaited));
   const isLost = () => !isMajority(present, (node) => isAwaited(node) || isFree(answers.get(node)));
-  // A promise may expire in a moment, so a silent node is not worth a long wait once a majority has answered.
+  // A promise may expire in a moment, so a silent node is not worth a long wait once a majority has responded.
   await contacts.until(
     () => isLost() || isMajority(present, (node) => answers.get(node) !== undefined),
     ms / 2,
@@ -92,6 +95,6 @@ async function survey(
   return answers;
 }
 
-function isFree(answer: Answer | undefined): boolean {
+function isFree(answer: LeaseReply | undefined): boolean {
   return answer !== undefined && (answer.promise?.leftMs ?? 0) < SPREAD_MS;
 }

@@ -13,9 +13,9 @@ export type Claim = {
   /** Counts the holder's changes, so that a delayed compare-and-swap never finds its value again. */
   readonly edition: number;
   readonly generation: number;
-  /** Every lease that may still be valid rests on a majority of these nodes, and is held by one of them. */
+  /** Every lease that may still be valid was promised by a majority of these nodes, and is held by one of them. */
   readonly voters: readonly string[];
-  /** No promise to such a lease is longer. */
+  /** The maximum length of a promise to such a lease. */
   readonly ms: number;
 };
 
@@ -23,7 +23,7 @@ export function encodeClaim(claim: Claim): string {
   return JSON.stringify({ format: FORMAT, ...claim });
 }
 
-/** Undefined for a damaged value, which the next claim replaces. */
+/** Decodes a claim. Returns undefined for a damaged value, which the next claim replaces. */
 export function decodeClaim(stored: string): Claim | undefined {
   const document = tryParseJson(stored);
   if (!isObject(document)) return undefined;
@@ -49,7 +49,7 @@ export function isMajority(voters: readonly string[], counts: (node: string) => 
   return 2 * voters.filter(counts).length > voters.length;
 }
 
-/** Whether every majority includes one that counts. */
+/** Whether every majority of `voters` includes a node for which `counts` is true. */
 export function meetsEveryMajority(voters: readonly string[], counts: (node: string) => boolean): boolean {
   return !isMajority(voters, (node) => !counts(node));
 }

@@ -2,18 +2,18 @@
 import type { Env } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Echo, Member } from '../../../model/ha/nodes.ts';
-import type { Answer, LeaseNetwork, Request } from './ports.ts';
+import type { LeaseNetwork, LeaseReply, LeaseRequest } from './ports.ts';
 
-/** How long a node that says nothing is still listed, ms. */
+/** How long a silent node is still listed, ms. */
 const LISTED_MS = 60_000;
 
 export type ContactsDeps = {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly network: LeaseNetwork;
-  /** This node's answer to its own request. */
-  answer(request: Request): Answer;
-  /** Sees every answer of another node first. */
-  heard(answer: Answer): void;
+  /** This node's reply to its own request. */
+  answer(request: LeaseRequest): LeaseReply;
+  /** Called first with every reply from another node. */
+  heard(answer: LeaseReply): void;
 };
 
 export class Contacts {
@@ -27,15 +27,15 @@ export class Contacts {
     this.#deps = deps;
   }
 
-  /** Asks every node, this one first. `answered` gets undefined for one that cannot be reached. */
-  askAll(request: Request, answered: (node: string, answer: Answer | undefined) => void): void {
+  /** Sends a request to every node, this one first. `answered` gets undefined for a node that cannot be reached. */
+  broadcast(request: LeaseRequest, answered: (node: string, answer: LeaseReply | undefined) => void): void {
     const { network, answer } = this.#deps;
     answered(network.self, answer(request));
     for (const node of network.configuration().others) this.#ask(node, request, answered);
   }
 
   /** Exchanges heartbeats with the nodes whose last one is at least `ageMs` old. */
-  greet(ageMs: number): void {
+  exchangeHeartbeats(ageMs: number): void {
     const { env, network } = this.#deps;
     const since = env.clock.monotonic() - ageMs;
     for (const node of network.configuration().others)
@@ -57,7 +57,7 @@ export class Contacts {
       .sort((one, other) => (one.id < other.id ? -1 : 1));
   }
 
-  /** Whether `holds` became true within `msMax`. It is checked after each answer, and by `recheck`. */
+  /** Whether `holds` became true within `msMax`. It is checked after each reply, and by `recheck`. */
   async until(holds: () => boolean, msMax: number): Promise<boolean> {
     if (holds()) return true;
     const waiting = createScope();
@@ -74,8 +74,12 @@ export class Contacts {
     for (const check of this.#waiting) check();
   }
 
-  #ask(node: string, request: Request, answered?: (node: string, answer: Answer | undefined) => void): void {
-    const settle = (answer?: Answer) => {
+  #ask(
+    node: string,
+    request: LeaseRequest,
+    answered?: (node: string, answer: LeaseReply | undefined) => void,
+  ): void {
+    const settle = (answer?: LeaseReply) => {
       this.note(node, answer?.echo);
       if (answer !== undefined) this.#deps.heard(answer);
       answered?.(node, answer);

@@ -14,7 +14,7 @@ import type { NodeInfo } from '../../../model/ha/nodes.ts';
 import type { Lease } from '../lease.ts';
 import { type Claim, encodeClaim, meetsEveryMajority } from './claim.ts';
 import type { Contacts } from './contacts.ts';
-import type { Answer, LeaseNetwork, LeaseRecord, Term } from './ports.ts';
+import type { LeaseNetwork, LeaseRecord, LeaseReply, Term } from './ports.ts';
 import type { Promiser } from './promiser.ts';
 
 /** The part of a promise that the holder uses. The rest allows for clocks that run at different rates. */
@@ -38,7 +38,7 @@ export type Bid = {
   /** The value of the record that `claim` replaces. */
   readonly stored: string | undefined;
   readonly claim: Claim;
-  /** By node, the processes that have answered before the claim. */
+  /** The processes that replied before the claim, by node. */
   readonly processes: ReadonlyMap<string, string>;
   /** Whether the holders of all earlier leases are among the claim's voters. After a recovery they may not be. */
   readonly knowsHolders: boolean;
@@ -74,7 +74,10 @@ export class HeldLease implements Lease {
     this.#trusted = new Map(bid.processes);
   }
 
-  /** Request workers go on until the time that they were given, also when the lease has been replaced. */
+  /**
+   * Whether this node may still be serving under the lease. Request workers continue until the time that they were given, even if
+   * the lease has been replaced.
+   */
   get mayServe(): boolean {
     return this.#end !== 'released' && this.#now() < this.#until;
   }
@@ -83,7 +86,7 @@ export class HeldLease implements Lease {
     return !this.#isOver() && this.#missedRounds * LEASE_RENEW_MS < this.#parts.ms / 2;
   }
 
-  /** Records the claim, and waits for earlier leases to end. Unless it gives true, the caller releases the lease. */
+  /** Records the claim, and waits for earlier leases to end. Unless it returns true, the caller must release the lease. */
   async win(): Promise<boolean> {
     const { record, contacts, ms } = this.#parts;
     const { stored, claim, earlierMs } = this.#bid;
@@ -119,7 +122,7 @@ export class HeldLease implements Lease {
     return false;
   }
 
-  /** Writes nothing. A node that does not get the message waits for its promise to expire. */
+  /** Releases the lease without a write. A node that misses the message waits for its promise to expire. */
   async release(): Promise<void> {
     const { contacts, network } = this.#parts;
     if (this.#end === 'released') return;
@@ -128,7 +131,7 @@ export class HeldLease implements Lease {
     // A term that lost the compare-and-swap must not become known: it could be ordered after the winner's.
     if (this.#phase === 'claiming') return;
     const waiting = new Set(network.configuration().others);
-    contacts.askAll({ kind: 'release', term: this.term, isSole: this.#phase === 'sole' }, (node) =>
+    contacts.broadcast({ kind: 'release', term: this.term, isSole: this.#phase === 'sole' }, (node) =>
       waiting.delete(node),
     );
     await contacts.until(() => waiting.size === 0, LEASE_RENEW_MS);
@@ -162,12 +165,12 @@ export class HeldLease implements Lease {
     const asked = this.#now();
     const holder = this.#until > NEVER && this.isDefended ? this.#bid.info : undefined;
     const request = { kind: 'promise', term: this.term, ms, isSole: this.#phase === 'sole', holder } as const;
-    contacts.askAll(request, (node, answer) => {
+    contacts.broadcast(request, (node, answer) => {
       if (answer !== undefined && !this.#isOver()) this.#count(node, answer, asked + ms * USED_PART);
     });
   }
 
-  #count(node: string, answer: Answer, until: number): void {
+  #count(node: string, answer: LeaseReply, until: number): void {
     if (!answer.mayServe) this.#notHolding.add(node);
     if (answer.promise?.term.id === this.term.id) {
       // The node's previous process may have given a promise just before it ended.
@@ -185,7 +188,7 @@ export class HeldLease implements Lease {
     this.review();
   }
 
-  /** The present voters count too, in case the record came from a damaged copy. */
+  /** Whether all earlier leases have ended. The current voters count too, in case the record came from a damaged copy. */
   #haveEarlierEnded(): boolean {
     const sets = [this.#claim.voters, this.#parts.network.configuration().voters];
     return (
@@ -223,8 +226,9 @@ export class HeldLease implements Lease {
   }
 
   /**
-   * An expired lease trusts no new process: that may have forgotten a successor, which a diverged record would not show. It ends once
-   * the read shows that an election is possible, because its requests keep those processes from holding one.
+   * Decides whether to count the promises of restarted processes. An expired lease trusts no new process, which may have
+   * forgotten a successor that a diverged record would not show. The lease ends once the read shows that an election is possible,
+   * because its requests keep those processes from holding one.
    */
   async #reviewNewProcesses(): Promise<void> {
     const started = this.#isValid() ? [...this.#untrusted] : [];

@@ -12,10 +12,17 @@ import type { Lease, Leaser, Renewal } from '../lease.ts';
 import { prepareBid } from './bid.ts';
 import { Contacts } from './contacts.ts';
 import { HeldLease, type LeaseParts } from './held-lease.ts';
-import type { Answer, LeaseNetwork, LeaseRecord, PromiserState, Question, Request } from './ports.ts';
+import type {
+  LeaseMessage,
+  LeaseNetwork,
+  LeaseRecord,
+  LeaseReply,
+  LeaseRequest,
+  PromiserState,
+} from './ports.ts';
 import { Promiser } from './promiser.ts';
 
-/** Between the heartbeats of two standby nodes, ms. Those to and from the holder travel with its renewals. */
+/** The heartbeat interval between two standby nodes, ms. Heartbeats to and from the holder travel with its renewals. */
 const STANDBY_ECHO_MS = 5 * NODE_ECHO_MS;
 
 export type QuorumLeaserDeps = {
@@ -53,7 +60,7 @@ export class QuorumLeaser implements Leaser {
     };
   }
 
-  /** One call at a time, and none while this node still uses a lease. */
+  /** Tries to acquire the lease. Only one call may run at a time, and none while this node still uses a lease. */
   async acquire(info: NodeInfo): Promise<Lease | undefined> {
     await this.#lease?.release();
     if (this.#parts.promiser.state().promise !== undefined) return undefined;
@@ -101,7 +108,7 @@ export class QuorumLeaser implements Leaser {
       isSameReport(contacts.echo?.fitness, info.fitness) &&
       (promiser.state().promise?.ageMs ?? NODE_ECHO_MS) < NODE_ECHO_MS;
     this.describe(info);
-    contacts.greet(isCalm ? STANDBY_ECHO_MS : 0);
+    contacts.exchangeHeartbeats(isCalm ? STANDBY_ECHO_MS : 0);
   }
 
   async members(): Promise<readonly Member[]> {
@@ -127,8 +134,8 @@ export class QuorumLeaser implements Leaser {
     await this.#parts.record.read();
   }
 
-  /** `from` is an authenticated node of the cluster. */
-  answer(from: string, question: Question): Answer {
+  /** Handles a lease message. `from` is an authenticated node of the cluster. */
+  answer(from: string, question: LeaseMessage): LeaseReply {
     const { contacts } = this.#parts;
     contacts.note(from, question.echo);
     const answer = this.#answer(question);
@@ -145,7 +152,7 @@ export class QuorumLeaser implements Leaser {
     this.#lease?.abandon();
   }
 
-  #answer(request: Request): Answer {
+  #answer(request: LeaseRequest): LeaseReply {
     const { promiser, contacts } = this.#parts;
     const lease = this.#lease;
     promiser.take(request);
@@ -158,7 +165,7 @@ export class QuorumLeaser implements Leaser {
     };
   }
 
-  #heard({ newest, isVacant, promise }: Answer): void {
+  #heard({ newest, isVacant, promise }: LeaseReply): void {
     const { promiser } = this.#parts;
     promiser.learn(newest);
     if (isVacant) promiser.take({ kind: 'release', term: newest, isSole: true });

@@ -10,7 +10,7 @@ export interface LeaseRecord {
 }
 
 /** The Raft configuration as this node knows it. It may be outdated. */
-export type Configuration = {
+export type RaftConfiguration = {
   /** Counts recoveries with `peers.json`. */
   readonly generation: number;
   readonly voters: readonly string[];
@@ -20,36 +20,37 @@ export type Configuration = {
 
 export interface LeaseNetwork {
   readonly self: string;
-  configuration(): Configuration;
-  /** `QuorumLeaser.answer` of that node. Messages may be lost, delayed and reordered. */
-  ask(node: string, question: Question): Promise<Answer>;
+  configuration(): RaftConfiguration;
+  /** Sends a message to `QuorumLeaser.answer` on that node. Messages may be lost, delayed and reordered. */
+  ask(node: string, question: LeaseMessage): Promise<LeaseReply>;
 }
 
-/** Names one lease. The random `id` orders equal numbers, which a damaged copy of the record can give out. */
+/** Identifies one lease. The random `id` orders equal numbers, which a damaged copy of the record can produce. */
 export type Term = { readonly number: number; readonly id: string };
 
-export type Request =
+export type LeaseRequest =
   | { readonly kind: 'status' }
   | {
       readonly kind: 'promise';
       readonly term: Term;
       readonly ms: number;
-      /** Every earlier lease has ended for good. */
+      /** Whether every earlier lease has ended permanently. */
       readonly isSole: boolean;
       /** Set once the lease has been won. */
       readonly holder?: NodeInfo | undefined;
     }
   | { readonly kind: 'release'; readonly term: Term; readonly isSole: boolean };
 
-export type Question = Request & { readonly echo?: Echo | undefined };
+/** A request as it is sent, with the sender's heartbeat. */
+export type LeaseMessage = LeaseRequest & { readonly echo?: Echo | undefined };
 
 export type PromiserState = {
-  /** Random for each start, which forgets all promises. */
+  /** A random ID of the process. A restart forgets all promises. */
   readonly process: string;
   readonly uptimeMs: number;
   /** The newest term that it knows. It promises nothing to an older one. */
   readonly newest: Term;
-  /** The lease of that term and all earlier ones have ended for good. */
+  /** Whether the lease of that term and all earlier ones have ended permanently. */
   readonly isVacant: boolean;
   readonly promise?:
     | {
@@ -61,7 +62,8 @@ export type PromiserState = {
     | undefined;
 };
 
-export type Answer = PromiserState & {
+/** A node's reply to a lease message. */
+export type LeaseReply = PromiserState & {
   /** The node may still be serving under a lease of its own. */
   readonly mayServe: boolean;
   /** The term that it is acquiring or holding, unless its renewals fail. */

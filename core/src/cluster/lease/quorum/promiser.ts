@@ -8,9 +8,9 @@
 import type { Clock, Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { NodeInfo } from '../../../model/ha/nodes.ts';
-import { isAfter, NO_TERM, type PromiserState, type Request, type Term } from './ports.ts';
+import { isAfter, type LeaseRequest, NO_TERM, type PromiserState, type Term } from './ports.ts';
 
-type Given = {
+type GivenPromise = {
   readonly term: Term;
   readonly at: number;
   readonly ms: number;
@@ -24,7 +24,7 @@ export class Promiser {
   #newest = NO_TERM;
   /** Set when the newest term has been released. */
   #released: { readonly isSole: boolean } | undefined;
-  #given: Given | undefined;
+  #given: GivenPromise | undefined;
 
   constructor({ clock, entropy }: Pick<Env, 'clock' | 'entropy'>) {
     this.#clock = clock;
@@ -58,7 +58,7 @@ export class Promiser {
     if (isAfter(term, this.#newest)) [this.#newest, this.#released] = [term, undefined];
   }
 
-  take(request: Request): void {
+  take(request: LeaseRequest): void {
     if (request.kind === 'status') return;
     const { term, isSole } = request;
     const now = this.#clock.monotonic();
@@ -73,7 +73,7 @@ export class Promiser {
     }
   }
 
-  #current(now: number): Given | undefined {
+  #current(now: number): GivenPromise | undefined {
     const given = this.#given;
     return given !== undefined && now < given.at + given.ms ? given : undefined;
   }

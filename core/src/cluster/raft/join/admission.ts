@@ -26,12 +26,12 @@ export type AdmissionDeps = {
   readonly life: Lifecycle;
 };
 
-/** How long an answer waits for the conversion before its sender is told to come again, ms. */
+/** How long a challenge answer waits for the conversion before its sender is told to retry, ms. */
 const CONVERSION_WAIT_MS_MAX = 8000;
-/** Each conversion may pause requests, so one that failed is not repeated for so long, ms. */
+/** Minimum pause before a failed conversion is repeated, ms. Each conversion may pause requests. */
 const CONVERSION_RETRY_MS = 15_000;
 
-export class Admission {
+export class JoinAdmission {
   readonly #deps: AdmissionDeps;
   readonly #challenges: Challenges;
   readonly #wrappedSecret: WrappedSecret;
@@ -49,7 +49,7 @@ export class Admission {
     });
   }
 
-  /** A lone node that could not become a member says so now, before key holders are called. */
+  /** Issues a challenge. A lone node that could not become a member fails here, before key holders are called. */
   async challenge(serverId: string): Promise<JoinChallenge> {
     if (this.#deps.life.state.kind === 'lone') await this.#self();
     const entries = await this.#entries();
@@ -68,7 +68,7 @@ export class Admission {
     }
   }
 
-  /** Otherwise the node would become a member, and then refuse the data. */
+  /** Refuses a candidate that lacks a required feature. It would otherwise become a member, and then refuse the data. */
   #mustSupportFeatures({ candidate, features = [] }: JoinAnswer): void {
     const { life } = this.#deps;
     const format = life.upgradeStatus() === undefined ? [COMMIT_LOG_FEATURE] : [];

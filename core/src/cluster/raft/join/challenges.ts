@@ -23,10 +23,10 @@ import { answerMac, type SealProof, unsealKeyOf } from './join-protocol.ts';
 
 /** Vault's text. The joining node asks for a new challenge when it reads this. */
 export const UNKNOWN_CHALLENGE = 'no expected answer for the server id provided';
-/** A node asks for its challenge just before it answers; only a call to its key service lies in between, ms. */
+/** The lifetime of a challenge, ms. A node requests it just before it answers; only a call to its key service lies in between. */
 export const CHALLENGE_MS = 60_000;
 
-/** Challenges share a secret for so long, which limits the calls to a key service that their callers cause, ms. */
+/** How long challenges share a secret, ms. This limits the calls to a key service that their callers can cause. */
 const SECRET_MS = 15_000;
 const INVALID_ANSWER = 'invalid answer given';
 const RETIRED_KEYS =
@@ -41,7 +41,7 @@ export class Challenges {
   readonly #env: Env;
   readonly #key: MacKey;
   readonly #secretKey: MacKey;
-  /** With their expiry on the monotonic clock. */
+  /** The answered challenges, with their expiry on the monotonic clock. */
   readonly #answered = new Map<string, number>();
 
   constructor(env: Env) {
@@ -50,7 +50,7 @@ export class Challenges {
     this.#secretKey = env.crypto.macKey(env.entropy.bytes(KEY_BYTES));
   }
 
-  /** Challenges with the same `secretId` have the same secret. */
+  /** Issues a challenge. Challenges with the same `secretId` have the same secret. */
   issue(serverId: string, entries: SealEntries): { readonly challenge: string; readonly secretId: string } {
     const body = this.#env.entropy.bytes(BODY_BYTES);
     const expiry = Math.floor(this.#env.clock.monotonic()) + CHALLENGE_MS;
@@ -58,14 +58,14 @@ export class Challenges {
     return { challenge: this.#signed(body, serverId, entries), secretId: secretIdOf(expiry, entries) };
   }
 
-  /** It must leave this process only wrapped by a seal. Wipe it after use. */
+  /** Returns the secret of `secretId`. It must leave this process only wrapped by a seal. Wipe it after use. */
   secret(secretId: string): Bytes {
     return this.#secretKey.mac(utf8(secretId));
   }
 
   /**
-   * Uses the challenge up. Refusal unless it is a current one of this process, and the answer proves `rootKey` and the seal of
-   * `entries`. Wipe the secret of the result after use.
+   * Consumes the challenge. Throws Refusal unless it is a current one of this process, and the answer proves `rootKey` and the
+   * seal of `entries`. Wipe the secret of the result after use.
    */
   redeem(answer: JoinAnswer, rootKey: Bytes, entries: SealEntries): SealProof {
     const { challenge, candidate } = answer;
@@ -105,7 +105,10 @@ export class Challenges {
     throw badRequest(RETIRED_KEYS);
   }
 
-  /** The texts are compared, so another base64 spelling of a used challenge is not a new one. */
+  /**
+   * Returns the expiry of a valid challenge. The strings are compared, so another base64 spelling of a used challenge is not a
+   * new one.
+   */
   #expiryOf(challenge: string, serverId: string, entries: SealEntries): number | undefined {
     const body = fromBase64(challenge)?.subarray(0, BODY_BYTES);
     if (body?.length !== BODY_BYTES) return undefined;
@@ -119,7 +122,7 @@ export class Challenges {
   }
 }
 
-/** It changes with every rekey, rotation of the root key, rewrap and seal migration. */
+/** Returns an ID of the seal entries. It changes with every rekey, rotation of the root key, rewrap and seal migration. */
 function sealIdOf({ config, sealedRootKey, wrappedRootKey }: SealEntries): string {
   return `${config.nonce} ${toBase64(sealedRootKey)} ${wrappedRootKey === undefined ? '' : toBase64(wrappedRootKey)}`;
 }

@@ -11,10 +11,10 @@ import type { Env } from '../../../base/env.ts';
 import type { RaftCandidate } from '../../../model/ha/raft.ts';
 import type { JoinAnswer } from '../../../model/ha/raft-lifecycle.ts';
 
-/** A joining node names it among its features if it can follow a commit log. */
+/** The feature that a joining node announces if it can follow a commit log. */
 export const COMMIT_LOG_FEATURE = 'raft-format-4';
 
-type World = Pick<Env, 'crypto' | 'entropy'>;
+type CryptoEnv = Pick<Env, 'crypto' | 'entropy'>;
 type Exchange = Pick<JoinAnswer, 'challenge' | 'nonce'>;
 
 /** `secret` is the key that the shares combine to, or the value that the active node has wrapped with its seals. */
@@ -38,7 +38,7 @@ export function wipeProof({ rootKey, secret }: SealProof): void {
 }
 
 export function answerChallenge(
-  env: World,
+  env: CryptoEnv,
   proof: SealProof,
   challenge: string,
   candidate: RaftCandidate,
@@ -52,8 +52,8 @@ export function answerChallenge(
   return { ...unsigned, mac: toBase64(answerMac(env, proof, unsigned)) };
 }
 
-/** Undefined unless the sender has the root key. Wipe it after use. */
-export function unsealKeyOf(env: World, rootKey: Bytes, answer: JoinAnswer): Bytes | undefined {
+/** Decrypts the unseal key in an answer. Undefined unless the sender has the root key. Wipe it after use. */
+export function unsealKeyOf(env: CryptoEnv, rootKey: Bytes, answer: JoinAnswer): Bytes | undefined {
   const key = deriveKey(env, [rootKey], answer, UNSEAL_KEY_LABEL);
   const unsealKey = decrypt(env, key, answer.unsealKey);
   wipe(key);
@@ -61,7 +61,7 @@ export function unsealKeyOf(env: World, rootKey: Bytes, answer: JoinAnswer): Byt
 }
 
 export function answerMac(
-  env: World,
+  env: CryptoEnv,
   { rootKey, secret }: SealProof,
   answer: Omit<JoinAnswer, 'mac'>,
 ): Bytes {
@@ -73,25 +73,30 @@ export function answerMac(
   return mac;
 }
 
-/** Wipe it after use. */
-export function grantKey(env: World, { rootKey, secret }: SealProof, exchange: Exchange): Bytes {
+/** Derives the key that encrypts the grant. Wipe it after use. */
+export function grantKey(env: CryptoEnv, { rootKey, secret }: SealProof, exchange: Exchange): Bytes {
   return deriveKey(env, [rootKey, secret], exchange, GRANT_LABEL);
 }
 
-export function encrypt(env: World, key: Bytes, plaintext: Bytes): string {
+export function encrypt(env: CryptoEnv, key: Bytes, plaintext: Bytes): string {
   const nonce = env.entropy.bytes(GCM_NONCE_BYTES);
   return toBase64(concat(nonce, env.crypto.aeadKey(key).seal(nonce, plaintext, EMPTY)));
 }
 
-/** Undefined unless it was encrypted under `key`. */
-export function decrypt(env: World, key: Bytes, encrypted: string): Bytes | undefined {
+/** Returns the plaintext, or undefined unless it was encrypted under `key`. */
+export function decrypt(env: CryptoEnv, key: Bytes, encrypted: string): Bytes | undefined {
   const bytes = fromBase64(encrypted);
   if (bytes === undefined || bytes.length < GCM_NONCE_BYTES + GCM_TAG_BYTES) return undefined;
   const nonce = bytes.subarray(0, GCM_NONCE_BYTES);
   return env.crypto.aeadKey(key).open(nonce, bytes.subarray(GCM_NONCE_BYTES), EMPTY);
 }
 
-function deriveKey(env: World, keys: readonly Bytes[], { challenge, nonce }: Exchange, label: Bytes): Bytes {
+function deriveKey(
+  env: CryptoEnv,
+  keys: readonly Bytes[],
+  { challenge, nonce }: Exchange,
+  label: Bytes,
+): Bytes {
   const material = concat(...keys);
   const key = env.crypto.hkdf(material, utf8(JSON.stringify([challenge, nonce])), label, KEY_BYTES);
   wipe(material);

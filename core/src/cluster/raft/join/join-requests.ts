@@ -50,13 +50,13 @@ export class JoinRequests {
     this.#problem = new FailureLog(deps.env.clock, deps.env.log.named('raft'));
   }
 
-  /** For sys/seal-status, while the node is uninitialized. */
+  /** Why the node has not joined, for sys/seal-status while it is uninitialized. */
   reason(): string | undefined {
     if (this.#obstacle === undefined || !this.#deps.life.mayJoin()) return undefined;
     return `this node cannot join a Raft cluster: ${this.#obstacle}`;
   }
 
-  /** Acts on `retry_join`. */
+  /** Starts the search that `retry_join` configures. */
   start(): void {
     const { env, life, settings } = this.#deps;
     const { retryJoin: targets, nonVoter } = settings;
@@ -103,7 +103,10 @@ export class JoinRequests {
     return this.#isMember();
   }
 
-  /** Before an unseal: a script unseals the next node at once after the first, when this one has not looked again yet. */
+  /**
+   * Searches for the cluster now, before an unseal. A script may unseal this node right after the first, before its next regular
+   * attempt.
+   */
   async searchNow(): Promise<void> {
     const { life, settings } = this.#deps;
     const { retryJoin: targets, nonVoter } = settings;
@@ -124,7 +127,7 @@ export class JoinRequests {
     });
   }
 
-  /** It never replaces a join that began meanwhile. */
+  /** Makes one attempt. It never replaces a join that began meanwhile. */
   async #attempt(request: JoinRequest, signal: Signal, track: Tracker = (work) => work()): Promise<void> {
     const { life } = this.#deps;
     try {
@@ -142,7 +145,7 @@ export class JoinRequests {
     }
   }
 
-  /** Undefined if the node was initialized meanwhile. */
+  /** Begins a join. Undefined if the node was initialized meanwhile. */
   async #begin(request: JoinRequest, signal: Signal, isWanted: () => boolean): Promise<Joiner | undefined> {
     const { env, host, vault, settings, life } = this.#deps;
     const nonVoter = request.nonVoter || settings.nonVoter;
@@ -165,8 +168,9 @@ export class JoinRequests {
   }
 
   /**
-   * Provisioning scripts repeat the join on every node, the first one too, and that succeeds as in Vault. The request needs no
-   * token, so a node with data calls nobody for it.
+   * Whether a join request succeeds because this node is already in the cluster. Provisioning scripts repeat the join on every
+   * node, the first one too, and that succeeds as in Vault. The request needs no token, so a node with data makes no outbound
+   * call for it.
    */
   async #isJoined({ targets, retry }: JoinRequest): Promise<boolean> {
     const { life, vault } = this.#deps;
@@ -187,7 +191,7 @@ export class JoinRequests {
   }
 }
 
-/** In Kubernetes `api_addr` has the pod's IP address, and only `cluster_addr` its name. */
+/** Whether a target is this node. In Kubernetes `api_addr` has the pod's IP address, and only `cluster_addr` its name. */
 function isOwn(target: JoinTarget, { apiAddress, clusterAddress }: CoreConfig): boolean {
   if (target.kind !== 'address') return false;
   const [named, api, cluster] = [target.address, apiAddress, clusterAddress].map(hostAndPort);

@@ -15,9 +15,9 @@ import type { HeldKeys } from '../held-keys.ts';
 import { wipeProof } from './join-protocol.ts';
 import { type Challenge, JoinRefused, type LeaderClient, type Peer } from './leader-client.ts';
 
-/** Between two attempts, ms: Vault's interval. */
+/** Pause between two attempts, ms: Vault's interval. */
 export const JOIN_RETRY_MS = 2000;
-/** The same once the root key is held, and after a refusal that needs an operator. */
+/** The pause once the root key is held, and the pause after a refusal that needs an operator. */
 const ANSWER_RETRY_MS = 500;
 const REFUSED_RETRY_MS = 10_000;
 
@@ -54,7 +54,7 @@ export class Joiner {
     return this.#refusal;
   }
 
-  /** For sys/seal-status. */
+  /** The state of the join, for sys/seal-status. */
   reason(): string {
     const joining = `this node is joining the Raft cluster at ${this.#peer.address}`;
     const needsKeys = this.keys.rootKey === undefined && !this.keys.opensByItself();
@@ -93,7 +93,10 @@ export class Joiner {
     });
   }
 
-  /** Undefined while unseal keys are missing. The attempt then keeps the seal entries current. */
+  /**
+   * Makes one attempt, and returns the grant. While unseal keys are missing it only refreshes the seal entries, and returns
+   * undefined.
+   */
   async #attempt(signal: Signal): Promise<Bytes | undefined> {
     const challenge = await this.#challenge(signal);
     this.#peer = challenge.peer;
@@ -103,7 +106,10 @@ export class Joiner {
     return this.#deps.client.answer(challenge, proof, this.self, signal).finally(() => wipeProof(proof));
   }
 
-  /** It stays with one node while that responds: the targets may belong to different clusters by mistake. */
+  /**
+   * Requests a challenge. It keeps to one node while that responds, because the targets may belong to different clusters by
+   * mistake.
+   */
   #challenge(signal: Signal): Promise<Challenge> {
     const { client, request } = this.#deps;
     return client.challenge(this.#peer, this.self.id, signal).catch((error: unknown) => {
@@ -127,7 +133,7 @@ export class Joiner {
   }
 }
 
-/** With Vault's status and first words. */
+/** Converts a failure to a refusal with Vault's status and message prefix. */
 export function joinFailure(error: unknown): Refusal {
   return new Refusal(500, `failed to join raft cluster: ${messageOf(error)}`);
 }

@@ -27,9 +27,12 @@ export type Challenge = {
 /** The cluster will refuse the same request again until an operator acts. */
 export class JoinRefused extends Fault {}
 
-/** Longer than a standby waits for an active node, and than that lets an answer wait for its conversion, ms. */
+/**
+ * Request timeouts, ms. They are longer than a standby node waits for an active node, and than the active node lets an answer
+ * wait for its conversion.
+ */
 const TIMEOUT_MS = { status: 5000, challenge: 7000, answer: 30_000 } as const;
-/** Of another server's error text, which is logged and reported. */
+/** Maximum length of another server's error text, which is logged and reported. */
 const REASON_LENGTH_MAX = 1000;
 
 export class LeaderClient {
@@ -43,7 +46,7 @@ export class LeaderClient {
     this.#host = host;
   }
 
-  /** Without this node, because all nodes of a cluster usually have the same targets. */
+  /** Resolves a target to its peers, without this node, because all nodes of a cluster usually have the same targets. */
   async peersOf(target: JoinTarget, signal: Signal): Promise<readonly Peer[]> {
     const addresses = await this.#host.addressesOf(target, signal);
     return addresses
@@ -113,7 +116,7 @@ export class LeaderClient {
     }
   }
 
-  /** Undefined while the peer is sealed or uninitialized. Rejects when it does not respond. */
+  /** Returns the peer's cluster ID, or undefined while the peer is sealed or uninitialized. Rejects when it does not respond. */
   async clusterIdOf(peer: Peer, signal: Signal): Promise<string | undefined> {
     const { json } = await this.#host.call(
       { ...peer, path: 'sys/seal-status', timeoutMs: TIMEOUT_MS.status },

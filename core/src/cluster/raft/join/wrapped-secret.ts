@@ -32,7 +32,7 @@ export class WrappedSecret {
     this.#opener = new RootKeyOpener(deps.env, deps.vault.seals, deps.vault.sealMemory);
   }
 
-  /** One copy from each seal that has worked so far. */
+  /** Returns the wrapped secret: one copy from each seal that has worked so far. */
   copies(secretId: string, entries: SealEntries): Promise<readonly WrappedCopy[]> {
     if (this.#last?.secretId !== secretId) this.#last = { secretId, copies: this.#wrap(secretId, entries) };
     return this.#last.copies;

@@ -1,4 +1,4 @@
-/** The last step of the conversion: the active node deletes the frozen rows, and gives their disk space back. */
+/** The last step of the conversion: the active node deletes the frozen rows, and reclaims their disk space. */
 import type { Env, Signal } from '../../../base/env.ts';
 import type { ClusterNode } from '../../election/cluster-node.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -6,7 +6,7 @@ import type { Member } from '../host.ts';
 import { deleteFrozenRows } from './frozen-rows.ts';
 import { mayDeleteRows } from './gate.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Resolves when this node is active and the rows are gone. */
 export async function cleanUp(
@@ -20,7 +20,7 @@ export async function cleanUp(
 ): Promise<void> {
   const log = env.log.named('raft');
   while (node.forwardedBy?.() === undefined || !mayDeleteRows(replica.status(), member.peers))
-    await env.timers.sleep(LOOK_MS, signal);
+    await env.timers.sleep(POLL_MS, signal);
   const rows = await member.oldRows();
   if (rows === undefined) return;
   log.write('info', 'deleting the data of the earlier format from etcd');

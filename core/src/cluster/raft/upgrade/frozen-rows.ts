@@ -1,7 +1,7 @@
 /**
- * The end of the rows that a cluster of 0.2.0 keeps in etcd. One commit freezes them: it gives the row `current` a format that no
- * ledger of any version opens. That row stays for ever. Of the others the head row is deleted first, so whoever finds it after
- * reading has read whole data.
+ * Freezes and deletes the rows that a cluster of 0.2.0 keeps in etcd. One commit freezes them: it gives the row `current` a
+ * format that no ledger of any version opens. That row is never deleted. Of the others the head row is deleted first, so a reader
+ * that still finds it afterwards has read complete data.
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
@@ -16,15 +16,15 @@ import {
 } from '../../../storage/ledger/layout/rows.ts';
 import type { OldRows } from '../host.ts';
 
-/** Version 0.2.0 shows it in its error. */
+/** The format of frozen rows. Version 0.2.0 shows it in its error. */
 const FROZEN = '4 (Raft storage of Holdfast 0.3.0)';
-/** etcd applies one transaction at a time, and commits wait behind a deletion. */
+/** Maximum number of rows in one deletion. etcd applies one transaction at a time, and commits wait behind it. */
 const DELETED_ROWS_MAX = 2048;
 const DELETION_PAUSE_MS = 20;
 
 export type CurrentRows = { readonly keys: RowKeys; readonly isFrozen: boolean };
 
-/** Needs a quorum. Later reads of the engine are at least as new. */
+/** Reads the row `current`, which needs a quorum. Later reads of the engine are at least as new. */
 export async function currentRows({ crypto }: Env, engine: StorageEngine): Promise<CurrentRows> {
   const [row] = (await engine.latest?.([CURRENT_ROW])) ?? [await engine.get(CURRENT_ROW)];
   if (row === undefined) throw new Fault('the row that names the current generation is missing');
@@ -36,7 +36,8 @@ export async function currentRows({ crypto }: Env, engine: StorageEngine): Promi
   return { keys: new RowKeys(generation), isFrozen: format === FROZEN };
 }
 
-export function freezing({ crypto }: Env, { generation }: RowKeys): Write {
+/** Returns the write that freezes the rows. */
+export function freezeWrite({ crypto }: Env, { generation }: RowKeys): Write {
   return {
     key: CURRENT_ROW,
     value: encodeDocument({ format: FROZEN, generation }, (bytes) => crypto.sha256(bytes)),

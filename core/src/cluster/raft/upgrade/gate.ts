@@ -7,10 +7,10 @@ import { compareVersions } from '../../autopilot/upgrade.ts';
 import type { Peers } from '../../replica/peers.ts';
 
 const LAST_VERSION_WITH_ROWS = '0.2.0';
-/** An older heartbeat says nothing about now, ms. */
+/** A heartbeat older than this is ignored, ms. */
 const HEARTBEAT_MS_MAX = 10_000;
 
-export type Gate =
+export type ConversionGate =
   /** A node could not follow, so nothing is copied yet. */
   | { readonly kind: 'closed'; readonly reason: string }
   | { readonly kind: 'preparing'; readonly reason: string }
@@ -18,7 +18,11 @@ export type Gate =
   | { readonly kind: 'majority'; readonly reason: string; readonly hasLeader: boolean }
   | { readonly kind: 'open' };
 
-export function gateOf(servers: readonly RaftServer[], members: readonly Member[], multiplier: number): Gate {
+export function conversionGateOf(
+  servers: readonly RaftServer[],
+  members: readonly Member[],
+  multiplier: number,
+): ConversionGate {
   const nodes = servers.map((server) => ({
     ...server,
     echo: members.find(

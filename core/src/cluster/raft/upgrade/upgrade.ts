@@ -25,9 +25,9 @@ import { isSource } from '../../replica/retention.ts';
 import type { EmbeddedStore } from '../embedded-store.ts';
 import type { Member, OldRows, RaftHost } from '../host.ts';
 import type { RequestPause } from '../request-pause.ts';
-import { retried } from '../retried.ts';
-import { currentRows, freezing } from './frozen-rows.ts';
-import { type Gate, gateOf } from './gate.ts';
+import { retryUntilSuccess } from '../retried.ts';
+import { currentRows, freezeWrite } from './frozen-rows.ts';
+import { type ConversionGate, conversionGateOf } from './gate.ts';
 import { Preparation } from './preparation.ts';
 import { withReads } from './with-reads.ts';
 
@@ -64,7 +64,7 @@ export class Upgrade implements ClusterStorage {
   readonly #overRows: ClusterStorage;
   /** The one that gave the current ledger. */
   #storage: ClusterStorage;
-  #gate: Gate = { kind: 'closed', reason: 'the state of the other nodes is unknown' };
+  #gate: ConversionGate = { kind: 'closed', reason: 'the state of the other nodes is unknown' };
   /** Since when the gate has been of its kind, and when this node may next try to freeze, on the monotonic clock. */
   #gateSince = 0;
   #freezeAt = 0;
@@ -177,7 +177,11 @@ export class Upgrade implements ClusterStorage {
 
   async #review(node: ClusterNode, waiting: FailureLog): Promise<void> {
     const { env, member } = this.#deps;
-    const gate = gateOf(await member.cluster.servers(), await member.leaser.members(), member.multiplier);
+    const gate = conversionGateOf(
+      await member.cluster.servers(),
+      await member.leaser.members(),
+      member.multiplier,
+    );
     const now = env.clock.monotonic();
     if (gate.kind !== this.#gate.kind) this.#gateSince = now;
     this.#gate = gate;
@@ -212,7 +216,7 @@ export class Upgrade implements ClusterStorage {
       const fence = await engine.acquire();
       const { keys } = await currentRows(env, engine);
       await this.#preparation.confirm(keys);
-      await engine.commit([freezing(env, keys)], fence, 'urgent');
+      await engine.commit([freezeWrite(env, keys)], fence, 'urgent');
     } catch (error) {
       this.#log.write('warn', 'could not convert the Raft storage; retrying', { reason: messageOf(error) });
     } finally {
@@ -231,7 +235,7 @@ export class Upgrade implements ClusterStorage {
 
   async #convert(keys: RowKeys): Promise<Replica> {
     const { env, rows, store, member, startReplica } = this.#deps;
-    const generation = await retried(
+    const generation = await retryUntilSuccess(
       env,
       'finish the Raft conversion',
       'could not finish the conversion of the Raft storage; retrying',

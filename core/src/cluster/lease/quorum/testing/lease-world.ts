@@ -6,7 +6,7 @@ import { LEASE_RENEW_MS, LEASE_TRY_MS_MAX, LEASE_TRY_MS_MIN, NODE_ECHO_MS } from
 import { Fault } from '../../../../base/refusal.ts';
 import type { Lease } from '../../lease.ts';
 import { QuorumLeaser } from '../leaser.ts';
-import type { Answer, Question } from '../ports.ts';
+import type { LeaseMessage, LeaseReply } from '../ports.ts';
 
 const RECORD_MS_MAX = 2500;
 
@@ -178,7 +178,7 @@ export class LeaseWorld {
     }
   }
 
-  #ask(node: LeaseNode, to: string, question: Question): Promise<Answer> {
+  #ask(node: LeaseNode, to: string, question: LeaseMessage): Promise<LeaseReply> {
     const delayMs = () => 1 + this.random(this.delayMsMax);
     return new Promise((resolve, reject) => {
       const other = this.nodes.get(to);
