@@ -19,7 +19,7 @@ const NO_SUCH_RUN =
 export class Conversions implements ConversionControl {
   readonly pending: PendingRestore;
   readonly #deps: () => Omit<JobDeps, 'pending'>;
-  /** The latest. */
+  /** The latest job. */
   #job: Job | undefined;
 
   /** `deps` is a function, because the core is built later. */
@@ -32,7 +32,7 @@ export class Conversions implements ConversionControl {
     const deps = { ...this.#deps(), pending: this.pending };
     const { startJob } = await import('../convert/restore/start.ts');
     const before = this.#job?.status();
-    // Whoever began it may have left at the prompt.
+    // The operator who began the dry run may have left it at the prompt.
     if (before?.dry_run && before.state === 'awaiting-keys') await this.#job?.cancel();
     if (this.#running() !== undefined) throw badRequest(BUSY);
     if (deps.core.nodeState() !== 'active') throw sealedRefusal();
@@ -62,7 +62,7 @@ export class Conversions implements ConversionControl {
     else if (this.pending.marker() !== undefined) await this.pending.end(undefined);
   }
 
-  /** The node is being sealed, or steps down. That is also a step of the restore's own swap. */
+  /** Stops the job because the node is being sealed or steps down. That is also a step of the restore's own swap. */
   async stop(): Promise<void> {
     if (this.#job?.status().state === 'installing') return;
     await this.#job?.abandon();
@@ -70,7 +70,10 @@ export class Conversions implements ConversionControl {
     this.pending.forget();
   }
 
-  /** The cluster has become a DR secondary. An earlier dry run or restore would hide the report of a warm standby. */
+  /**
+   * Drops the last job when the cluster becomes a DR secondary. An earlier dry run or restore would hide the report of a warm
+   * standby.
+   */
   forgetEarlier(): void {
     if (this.#running()?.isDryRun === false) return;
     // Not awaited: a role change must not wait for a dry run to clean up.
@@ -113,7 +116,7 @@ export class Conversions implements ConversionControl {
     }
     const marker = this.pending.marker();
     if (marker === undefined) return undefined;
-    // Its holder would take "unsealed" for the success of the restore.
+    // The key holder would mistake "unsealed" for the success of the restore.
     throw badRequest(`this is not a key of the stored data: ${marker.message}`);
   }
 

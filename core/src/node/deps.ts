@@ -1,4 +1,4 @@
-/** Everything that a vault needs from the outside world. */
+/** The dependencies of a vault: the part of a node that `vault.ts` wires over one ledger. */
 
 import type { BackupEdge } from '../backup/deps.ts';
 import type { Env } from '../base/env.ts';
@@ -39,7 +39,7 @@ export type VaultDeps = SealDeps & {
   readonly backupEdge?: BackupEdge;
   /** Absent in the isolated copy of a drill or restore test, which runs no hook. */
   readonly hookEdge?: ReplicationDeps['hookEdge'];
-  /** The isolated copy of a drill or restore test, which says nothing about the fitness of its node. */
+  /** Whether this is the isolated copy of a drill or restore test, which does not affect the fitness of its node. */
   readonly isCopy?: boolean;
   readonly divertAuditTo?: AuditBrokerDeps['divertTo'];
   readonly mustLog?: MustLog;

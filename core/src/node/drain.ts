@@ -14,11 +14,15 @@ export type DrainDeps = {
   readonly role: ActiveRole | undefined;
 };
 
-/** Clients wait so long for the calls that began during a stop. After that they are served again, until those calls have ended. */
+/**
+ * How long clients are held for the calls that began during a stop. After that they are served again, until those calls have
+ * ended.
+ */
 const HOLD_MS = 2000;
-/** Between two checks of whether a refusal is due. */
+/** Interval between two checks of whether new requests must be refused. */
 const REFUSAL_POLL_MS = 100;
 
+/** Waits for the external calls of the active role, then runs `stop`. */
 export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options: Drain): Promise<T> {
   const { env, gate, role } = deps;
   const { closesAtOnce, refusal, announce, waitsForRequests, isBrief } = options;
@@ -56,7 +60,7 @@ export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options:
   }
 }
 
-/** Until the returned function is called. */
+/** Refuses new requests as soon as `isDue` is true, until the returned function is called. */
 function refuseWhenDue({ env, gate }: DrainDeps, { as, isDue }: NonNullable<Drain['refusal']>): () => void {
   if (isDue === undefined || isDue()) return gate.refuse(as);
   const watch = createScope();

@@ -21,7 +21,7 @@ const NONE = { nonce: '', target_address: '', progress: 0, required: 0, dry_run:
 export class Exports implements ExportControl {
   readonly #deps: () => ExportDeps;
   readonly #changes = new Mutex();
-  /** The latest. */
+  /** The latest job. */
   #job: ExportJob | undefined;
 
   /** `deps` is a function, because the core is built later. */

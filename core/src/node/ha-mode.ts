@@ -18,7 +18,7 @@ export interface HaMode extends HaState {
   readonly idleState: 'sealed' | 'standby';
   /** Cluster addresses of the other nodes. Undefined where there can be none. */
   readonly otherAddresses: (() => readonly string[]) | undefined;
-  /** Their last heartbeats. Absent where there can be none. */
+  /** The last heartbeats of the other nodes. Absent where there can be none. */
   readonly otherNodes?: () => readonly Member[];
   /** Absent where there can be no other node. */
   readonly announceSeal?: () => Promise<boolean>;
@@ -28,11 +28,11 @@ export interface HaMode extends HaState {
   readonly fitness?: Fitness | undefined;
   /** Undefined outside of a Raft cluster. */
   raftRoom?(): RaftRoom | undefined;
-  /** On the active node: a fitter node is known, or may still answer. */
+  /** On the active node: whether a fitter node is known, or may still reply. */
   mayHandOver?(): boolean;
   /** As `Consensus.readConsensus`. */
   readConsensus?(): Promise<void>;
-  /** A self-test has ended. */
+  /** Called when a self-test has ended. */
   tested?(): void;
   /** Whether this node has given up or lost its leadership, so that it is about to be retired. */
   isSteppingDown(): boolean;
@@ -40,15 +40,18 @@ export interface HaMode extends HaState {
   ensureTls(barrier: BarrierControl): Promise<NodeMaterial | undefined>;
   /** Runs the init, which writes although the node is sealed. */
   withWriteAccess<T>(work: () => Promise<T>): Promise<T>;
-  /** The barrier was opened: chooses the node's next step. */
+  /** Called when the barrier was opened. It chooses the node's next step. */
   unsealed(next: { start(): Promise<void>; standBy(): Promise<void> }): Promise<void>;
-  /** The barrier was closed. Resolves when another node may take over and this one can be unsealed again. */
+  /** Called when the barrier was closed. Resolves when another node may take over and this one can be unsealed again. */
   sealed(): Promise<void>;
   /** For sys/step-down. */
   stepDown(restartRole: () => Promise<void>): Promise<void>;
 }
 
-/** The leader lease of a dead node expires, another wins it and takes over. Times `performance_multiplier`. */
+/**
+ * The time for a dead node's leader lease to expire, and for another node to win it and take over. Times
+ * `performance_multiplier`.
+ */
 const ELECTION_MS: number = 2 * RAFT_LEASE_MS;
 
 export function leadershipOf(ha: HaMode): NonNullable<ReplicationDeps['leadership']> {

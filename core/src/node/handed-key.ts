@@ -1,11 +1,11 @@
-/** How a node that is not active gets over a rotation of the root key. `cluster/election/key-handover.ts` has the cryptography. */
+/** How a node that is not active gets the new root key after a rotation. `cluster/election/key-handover.ts` has the cryptography. */
 import { type Bytes, sameValue, wipe } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import { type BarrierControl, HANDOVER_KEY } from '../storage/barrier/barrier.ts';
 import type { HaMode } from './ha-mode.ts';
 
 export type HandedKey =
-  /** It opens the stored keyring. Wipe it after use. */
+  /** The key decrypts the stored keyring. Wipe it after use. */
   | { readonly kind: 'received'; readonly rootKey: Bytes }
   /** `advice` is for the operator of a Shamir seal. */
   | { readonly kind: 'missing'; readonly advice: string };
@@ -16,7 +16,10 @@ const UNDER_OTHER_KEYS =
 const MISSED_ROTATION =
   'the root key was replaced while this node was out of contact; unseal it with the current unseal keys';
 
-/** For a node whose root key does not open the stored keyring. Fault if another rotation comes in between. */
+/**
+ * Returns the handed-over key for a node whose root key does not decrypt the stored keyring. Throws Fault if another rotation
+ * happens in between.
+ */
 export async function handedKey(barrier: BarrierControl, ha: HaMode): Promise<HandedKey> {
   const read = () => barrier.ledger.begin().get(HANDOVER_KEY);
   const stored = await read();

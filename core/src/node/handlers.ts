@@ -1,4 +1,4 @@
-/** Everything that answers a request: the endpoints below sys/, and those of each backend. */
+/** All request handlers: the endpoints below sys/, and those of each backend. */
 import { BACKENDS } from '../backends/backends.ts';
 import type { Backend } from '../model/logical/backend.ts';
 import type { Handlers } from '../requests/kernel/routing/handler-table.ts';

@@ -114,7 +114,10 @@ export class Node {
     return this.#deps.gate.enter().then((leave) => leave());
   }
 
-  /** The end of a role aborts calls to external systems, so every planned stop runs through here. A fenced cluster stores nothing more. */
+  /**
+   * Runs a planned stop after waiting for calls to external systems, which the end of a role would abort. A fenced cluster stores
+   * nothing more.
+   */
   drain<T>(stop: () => Promise<T>, options: Drain = {}): Promise<T> {
     const { env, barrier } = this.#core;
     const role = barrier.ledger.frozen() ? undefined : this.activeRole();
@@ -153,7 +156,7 @@ export class Node {
     }
   }
 
-  /** The caller holds the gate. */
+  /** Starts the role and begins serving. The caller holds the gate. */
   async #serve(cluster: ClusterInfo, since: number): Promise<void> {
     assert(cluster.identity !== undefined, 'a role starts only when the cluster has an identity');
     this.#become({ kind: 'serving', cluster, since, role: await startRole(this.#deps) });
@@ -163,7 +166,10 @@ export class Node {
       workers?.serve({ core, gate, rateLimits, scope, servesForMs: () => this.servesForMs() });
   }
 
-  /** Not awaited: sealing waits for the gate and for the command whose role change failed. */
+  /**
+   * Seals the node in the background. It is not awaited, because sealing waits for the gate and for the command whose role change
+   * failed.
+   */
   #sealAfterFailure(): void {
     this.#log.write('error', 'no role is running; sealing this node');
     this.#core.seal.seal().catch((failure: unknown) => {
@@ -171,7 +177,10 @@ export class Node {
     });
   }
 
-  /** Submitted shares outlive neither the keys nor the role: a leftover attempt would block those of the next role. */
+  /**
+   * Cancels the key ceremonies. Submitted shares outlive neither the keys nor the role: a leftover attempt would block those of
+   * the next role.
+   */
   #cancelCeremonies(): void {
     this.#core.ceremonies.generateRoot.cancel();
     this.#core.ceremonies.rekey.cancel();
@@ -354,7 +363,7 @@ export class Node {
     if (this.#state.kind === 'standby') this.#become({ ...this.#state, cluster });
   }
 
-  /** Returns what to tell the operator if this node lacks the root key of the stored keyring. */
+  /** Reloads the keyring. Returns advice for the operator if this node lacks its root key. */
   async #reloadKeys(): Promise<string | undefined> {
     const { barrier } = this.#core;
     try {
@@ -398,7 +407,7 @@ export class Node {
     return readClusterInfo(this.#core.store);
   }
 
-  /** DR secondaries may have WAL entries that this cluster has lost. A new epoch makes them notice. */
+  /** Starts a new epoch, so that DR secondaries notice if they have WAL entries that this cluster has lost. */
   async #openEpochAfterLoss(): Promise<void> {
     const { barrier, replication } = this.#core;
     const identity = this.cluster()?.identity;
@@ -420,24 +429,24 @@ export class Node {
     return this.isServing() ? roleState(this.#core.replication) : this.#ha.idleState;
   }
 
-  /** By the DR role of its cluster, or the last one of a node that has stopped. Undefined until it has loaded one. */
+  /** The state by the DR role of the cluster; on a stopped node, the last one. Undefined until a role has been loaded. */
   knownRole(): RoleState | undefined {
     if (this.#hasRole()) return roleState(this.#core.replication);
     return this.#state.kind === 'unsealing' ? undefined : this.#lastRole;
   }
 
-  /** A DR role that is not loaded reads as `disabled`. */
+  /** Whether the DR role is loaded. One that is not reads as `disabled`. */
   #hasRole(): boolean {
     const { kind } = this.#state;
     return kind !== 'unsealing' && kind !== 'stopped' && kind !== 'sealing' && kind !== 'retired';
   }
 
-  /** Whether this node answers for its cluster. A role change only delays requests. */
+  /** Whether this node serves requests for its cluster. A role change only delays requests. */
   isServing(): boolean {
     return 'since' in this.#state && !this.#ha.isSteppingDown();
   }
 
-  /** Undefined during every transition. */
+  /** Whether this is the active or a standby node. Undefined during every transition. */
   position(): 'active' | 'standby' | undefined {
     if (this.#state.kind === 'standby') return 'standby';
     return this.#state.kind === 'serving' && this.isServing() ? 'active' : undefined;

@@ -1,6 +1,6 @@
 /**
- * What a node knows of a restore that waits for key shares or converts. Meanwhile every node reports that it is sealed, but keeps
- * its barrier open: the active node keeps the leader lease, standby nodes forward to it, and a failure needs no unseal.
+ * Tracks a restore that is waiting for key shares or converting. Meanwhile every node reports that it is sealed, but keeps its
+ * barrier open: the active node keeps the leader lease, standby nodes forward to it, and a failure needs no unseal.
  *
  * Invariant: no write is acknowledged between the marker and the swap. The active node runs no role, and any node that takes over
  * abandons the restore first. Its fencing token rules the swap out.
@@ -83,7 +83,7 @@ export class PendingRestore {
     if (ha.otherNodes?.().length) await env.timers.sleep(NOTICED_MS);
   }
 
-  /** Leaves `notice` in place of the marker. */
+  /** Ends the restore, and replaces its marker with `notice`. */
   async end(notice: RestoreMarker | undefined): Promise<void> {
     const { env, barrier } = this.#deps;
     this.#marker = notice;
@@ -104,17 +104,17 @@ export class PendingRestore {
     }
   }
 
-  /** The restore of this node is over. If it has left its marker, the next takeover ends that. */
+  /** Notes that this node's restore is over. If its marker remains, the next takeover removes it. */
   forget(): void {
     if (this.#runs === 'here') this.#runs = undefined;
   }
 
-  /** An initial sync does not carry the stored one over. */
+  /** Drops the notice of a failed restore, because an initial sync does not keep the stored one. */
   forgetNotice(): void {
     if (this.#marker?.state === 'failed') this.#marker = undefined;
   }
 
-  /** Before this node starts a role: no restore survives that. */
+  /** Abandons any pending restore. Called before this node starts a role. */
   async takeOver(): Promise<void> {
     const { env, barrier, sealMemory } = this.#deps;
     const marker = await readMarker(barrier.ledger);
@@ -128,7 +128,10 @@ export class PendingRestore {
 
   // On a standby node.
 
-  /** `reload` seals the node if the data has another root key. It runs before the node stops reporting the restore. */
+  /**
+   * Reads the marker again. `reload` seals the node if the data has another root key. It runs before the node stops reporting the
+   * restore.
+   */
   async follow(reload: () => Promise<void>): Promise<void> {
     const marker = await readMarker(this.#deps.barrier.ledger);
     await reload();
@@ -139,7 +142,7 @@ export class PendingRestore {
     this.#runs = isUnderWay(marker) && (wasPending || this.#hasOtherLeader()) ? 'elsewhere' : undefined;
   }
 
-  /** A node that cannot read the storage in time reports what it knows. */
+  /** Refreshes the marker. A node that cannot read the storage in time reports what it knows. */
   async catchUp(): Promise<void> {
     const { env, ha } = this.#deps;
     const { follower } = ha;
@@ -152,7 +155,7 @@ export class PendingRestore {
     }).catch(() => undefined);
   }
 
-  /** A share that was submitted to this node also counts for its own unseal after the swap. */
+  /** Keeps a share that was submitted to this node, for its own unseal after the swap. */
   keep(share: Bytes | 'reset'): void {
     const kept = this.#deps.sealMemory.restoreShares;
     if (share !== 'reset' && !kept.some((other) => equalConstantTime(other, share)))
@@ -172,7 +175,7 @@ export class PendingRestore {
       }
       for (const share of shares) {
         await seal.unseal(share, { rejectsWrong: true }).catch((error: unknown) => {
-          // Some are wrong, or those of a namespace.
+          // Some shares are wrong, or belong to a namespace.
           if (!(error instanceof Refusal)) throw error;
         });
       }
@@ -185,7 +188,7 @@ export class PendingRestore {
     return { ...marker, state: 'failed', message: ABANDONED, time: this.#deps.env.clock.now() };
   }
 
-  /** The lease of this node's previous process may not have expired yet. */
+  /** Whether another node holds the leader lease. The lease of this node's previous process may not have expired yet. */
   #hasOtherLeader(): boolean {
     const { ha, config } = this.#deps;
     const leader = ha.follower && ha.leader();

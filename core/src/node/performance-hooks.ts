@@ -1,4 +1,4 @@
-/** What performance replication asks of the layers above it. */
+/** The hooks through which performance replication calls the layers above it. */
 
 import { Refusal } from '../base/refusal.ts';
 import { revokePrefix } from '../model/leases/revoke-prefix.ts';

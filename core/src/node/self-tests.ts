@@ -52,9 +52,9 @@ type Test = {
 
 const TICK_MS = 1000;
 const ROUTINE_MS = 60_000;
-/** Grants come every second, and renewals at the witness every two, ms. */
+/** A write lease renewal is overdue after this long, ms. Grants come every second, and renewals at the witness every two. */
 const LEASE_OVERDUE_MS = 2500;
-/** For one call out of the site, ms. It is the same on every node, so a slow witness makes none fitter. */
+/** Timeout of one call to another site, ms. It is the same on every node, so a slow witness makes none fitter. */
 const CALL_MS_MAX = 2000;
 /** Ticks in which this node's disk completes no write, times `performance_multiplier`. `Fitness` waits another 3 s. */
 const DISK_TICKS_MAX = 5;
@@ -99,7 +99,7 @@ export class SelfTests {
     );
   }
 
-  /** It does not wait, because a test may hang. */
+  /** Stops the tests without waiting, because a test may hang. */
   stop(next: 'sealed' | 'retired'): void {
     if (next === 'sealed') this.#deps.fitness.sealed();
     void this.#scope?.end();
@@ -107,20 +107,23 @@ export class SelfTests {
     this.#diskWait.ticks = 0;
   }
 
-  /** On a standby node. */
-  asked(query: FitnessQuery | undefined): void {
+  /** On a standby node: sets the active node's fitness query, and starts the tests if it is new. */
+  setQuery(query: FitnessQuery | undefined): void {
     const isNew = query !== undefined && query.id !== this.#query?.id;
     this.#query = query;
     if (isNew) this.#startTests();
   }
 
-  /** On a DR secondary. That prevents an automatic failover, which another node may be able to run. */
+  /**
+   * On a DR secondary: schedules an audit test after a failed probe. The failure prevents an automatic failover, which another
+   * node may be able to run.
+   */
   auditProbeFailed(): void {
     this.#isAuditDue = this.#usesWitness();
   }
 
-  /** On a DR secondary. After a failure the test repeats, so that a fitter node takes over. */
-  async takesAuditLine(): Promise<boolean> {
+  /** On a DR secondary: whether an audit line can be written. After a failure the test repeats, so that a fitter node takes over. */
+  async testAuditWrite(): Promise<boolean> {
     const { core, fitness } = this.#deps;
     const problem = await core.audit.test('write');
     if (problem === undefined) return true;
@@ -130,7 +133,10 @@ export class SelfTests {
     return false;
   }
 
-  /** From a primary with automatic failover, which commits regularly. It also reports while a start or a stop hangs. */
+  /**
+   * Records whether the regular commit of a primary with automatic failover is overdue. It is also called while a start or a stop
+   * hangs.
+   */
   commitChecked(isOverdue: boolean): void {
     this.#isCheckOverdue = isOverdue;
     this.#noteStall();
@@ -142,7 +148,10 @@ export class SelfTests {
     return query && { ...query, isAnswered: this.#tests.every(({ answers }) => answers === query.id) };
   }
 
-  /** On the active node. A lost route shows only by a timeout, and the standby nodes test theirs meanwhile. */
+  /**
+   * On the active node: the causes that it suspects. A lost route shows only by a timeout, and the standby nodes test theirs
+   * meanwhile.
+   */
   suspicions(): readonly Cause[] {
     return ALL_CAUSES.filter(
       (cause) => this.#deps.fitness.isFailing(cause) || (cause === 'witness' && this.#isTestingRoutes),
@@ -311,7 +320,10 @@ export class SelfTests {
     return this.#missesRoutes() && witness !== 'passed' ? { witness, secondary, primary } : skipped;
   }
 
-  /** Without the witness, a primary serves only on the grants of its secondary's active node. */
+  /**
+   * On a DR secondary: tests the route to the primary. Without the witness, a primary serves only on the grants of its
+   * secondary's active node.
+   */
   async #testPrimaryOfActive(): Promise<Outcome> {
     const { core, fitness } = this.#deps;
     if (core.replication.drMode() !== 'secondary' || !fitness.isFailing('witness')) return 'skipped';
@@ -337,7 +349,10 @@ export class SelfTests {
     return replication.drSetId() !== undefined && replication.witness.view().settings.mode === 'on';
   }
 
-  /** It uses this cluster's record for test writes, never that of the replication set. A conflict is a response too. */
+  /**
+   * Tests the witness. It uses this cluster's record for test writes, never that of the replication set. A conflict is a response
+   * too.
+   */
   async #testWitness(writes: boolean): Promise<Outcome> {
     const { core, witness } = this.#deps;
     if (witness === undefined) return { problem: 'the configuration has no witness block' };
@@ -350,7 +365,10 @@ export class SelfTests {
     return this.#call((signal) => witness.swap(name, version, uuid(core.env.entropy), signal));
   }
 
-  /** Only the active nodes have a link, so the peer's API stands in for it. The request carries no secret. */
+  /**
+   * Tests the route to the peer cluster. Only the active nodes have a replication link, so this calls the peer's API instead. The
+   * request carries no secret.
+   */
   async #testPeer(role: 'primary' | 'secondary'): Promise<Outcome> {
     const { core, outside } = this.#deps;
     const ask = (address: string) =>
@@ -364,7 +382,7 @@ export class SelfTests {
     return outcomes.includes('passed') ? 'passed' : (outcomes[0] ?? 'skipped');
   }
 
-  /** Rejects if this process was paused. */
+  /** Runs one call with a timeout, and returns its outcome. Rejects if this process was paused. */
   async #call(work: (signal: Signal) => Promise<unknown>): Promise<Outcome> {
     const { clock, timers } = this.#deps.core.env;
     const begun = clock.monotonic();

@@ -64,7 +64,7 @@ export const assertTransition = legalTransitions<StateKind>('node', {
   retired: [],
 });
 
-/** What clients see of a node whose seal has a stand-in. It cannot be active, because it has no storage. */
+/** The state that clients see while the node's seal is a stand-in. The node cannot be active, because it has no storage. */
 export function standInState(standIn: SealStandIn | undefined): NodeState | undefined {
   return standIn && (standIn.status().sealed ? 'sealed' : 'standby');
 }

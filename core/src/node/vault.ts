@@ -56,6 +56,7 @@ import { standInState } from './state.ts';
 
 export type { VaultDeps };
 
+/** One instance of the server over one ledger. A cluster node replaces its vault when it steps down. */
 export interface Vault extends RequestHandler {
   /** On a Raft node: no join begins while `work` runs. */
   withoutJoin?<T>(work: () => Promise<T>): Promise<T>;
@@ -77,7 +78,7 @@ export interface NodeVault extends Vault {
   reopen(rootKey: Bytes): Promise<void>;
 }
 
-/** What supervisors, load balancers and `status` ask of a server that has just started. */
+/** The routes that supervisors, load balancers and `status` call on a server that has just started. */
 const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatusRoute];
 
 /** Builds a sealed vault over an open ledger. */
@@ -171,7 +172,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),
     auditProbeFailed: () => selfTests.auditProbeFailed(),
-    takesAuditLine: () => selfTests.takesAuditLine(),
+    takesAuditLine: () => selfTests.testAuditWrite(),
     commitChecked: (isOverdue) => selfTests.commitChecked(isOverdue),
     unfitCauses: () => fitness.causes(),
     commitsFail: () => fitness.suspectsCommits || fitness.isFailing('commits'),

@@ -143,7 +143,7 @@ export class Candidacy {
     const active = this.#parts.membership.otherNodes().find((node) => node.active);
     if (active === undefined) return;
     this.#notBefore = Number.NEGATIVE_INFINITY;
-    this.#selfTests().asked(active.fitnessQuery);
+    this.#selfTests().setQuery(active.fitnessQuery);
   }
 
   /** On a standby node: whether its fitness has changed, so that its next heartbeat should be sent now. */

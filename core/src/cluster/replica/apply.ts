@@ -7,7 +7,7 @@ import { walEntryIn } from '../../storage/ledger/wal/record.ts';
 import { type Commit, positionAfter } from './commit.ts';
 import type { LocalStore } from './local-store.ts';
 
-/** So many bytes of commits have fewer rows than an engine takes at once. */
+/** Size limit of a batch. Commits of this size have fewer rows than an engine accepts at once. */
 const BATCH_BYTES_MAX: number = 1024 * 1024;
 
 /** How many of `commits`, from the first, go into one frame. A frame has WAL entries or the patches of a repair, never both. */
@@ -21,7 +21,10 @@ export function batchLength(commits: readonly Commit[], isRepairing: boolean): n
   return commits.length;
 }
 
-/** A store that ends with another Merkle root than the writer's is marked as damaged. Only for work that runs in `exclusive`. */
+/**
+ * Applies a batch of commits. A store whose Merkle root then differs from the writer's is marked as damaged. Call it only within
+ * `exclusive`.
+ */
 export async function applyBatch(local: LocalStore, batch: readonly Commit[], pace: Pace): Promise<void> {
   const { machine } = local;
   const { command, oldest, repairing, root } = batch.at(-1) as Commit;

@@ -1,11 +1,14 @@
-/** One member asks all for a scrub that begins now. Request and answers travel in the statuses, so they need no commit. */
+/**
+ * Lets one member ask all members for an immediate scrub. The request and the results travel in the status messages, so they need
+ * no commit.
+ */
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import type { MemberCheck } from '../../storage/ledger/member/view.ts';
 import type { Peer } from './peers.ts';
 
-/** More than the members that may ask at once. */
+/** The number of results that are kept: more than the members that may ask at once. */
 const ANSWERS_MAX = 8;
 
 export class CheckRequests {
@@ -28,18 +31,18 @@ export class CheckRequests {
     return this.#answers;
   }
 
-  /** Returns the ID of the request. One that is still open stands for it. */
+  /** Requests a scrub, and returns the ID of the request. A request that is still open is reused. */
   ask(): string {
     this.#wanted ??= uuid(this.#env.entropy);
     return this.#wanted;
   }
 
-  /** Scrubs that have begun go on. */
+  /** Withdraws a request. Scrubs that have begun continue. */
   withdraw(id: string): void {
     if (this.#wanted === id) this.#wanted = undefined;
   }
 
-  /** At each tick. */
+  /** Closes this node's request once all members have reported. Called at each tick. */
   review(): void {
     if (this.#wanted !== undefined && this.isAnswered(this.#wanted)) this.#wanted = undefined;
   }

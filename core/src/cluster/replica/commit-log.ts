@@ -6,13 +6,13 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { FencingToken, SpacePriority } from '../../storage/engine/engine.ts';
 
-/** One state of the log. */
+/** A page of commits, with the bounds of the log at the time of the read. */
 export type LogPage = {
   /** Whole commits, from the one that was asked for. Empty exactly when that one is not within `oldest` and `last`. */
   readonly commits: readonly Bytes[];
   /** The oldest commit that is kept; `last + 1` when none is. */
   readonly oldest: number;
-  /** 0 in a new log. */
+  /** The last commit; 0 in a new log. */
   readonly last: number;
 };
 
@@ -27,14 +27,14 @@ export interface CommitLog {
    * when nothing was or will be appended. After any other rejection the outcome is unknown, and the fence is spent.
    */
   append(sequence: number, commit: Bytes, fence: FencingToken, need: SpacePriority): Promise<void>;
-  /** About `bytesMax` bytes, and at least one commit. */
+  /** Reads about `bytesMax` bytes, and at least one commit. */
   read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage>;
   /** Deletes the commits before `sequence`. It may overlap with an append. */
   trim(sequence: number, fence: FencingToken): Promise<void>;
-  /** Gives writing up. A call of the writer that still waits is rejected. */
+  /** Stops being the writer. A call of the writer that is still waiting is rejected. */
   retreat(): void;
   /** As `StorageEngine.compact`, for the trimmed commits on every node. */
   compact(): Promise<boolean>;
-  /** `read` gave a commit that does not match its hash, so the copy of the log that it came from is damaged. */
+  /** Reports that `read` returned a commit that does not match its hash, so the copy of the log that it came from is damaged. */
   reportDamage(reason: string): void;
 }

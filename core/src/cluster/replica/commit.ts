@@ -15,6 +15,7 @@ type Sha256 = (message: Bytes) => Bytes;
 
 const FORMAT = 4;
 
+/** What a commit tells the members to do. */
 export type Command =
   /** `settled` ends a repair at that head. */
   | { readonly kind: 'write'; readonly settled?: Head }
@@ -34,7 +35,7 @@ export type PendingSwap = {
   readonly root: string;
 };
 
-/** What follows from the log up to one commit. Equal hashes mean equal histories. */
+/** The state that results from the log up to one commit. Equal hashes mean equal histories. */
 export type LogPosition = LogMark & {
   readonly hash: string;
   readonly swap?: PendingSwap | undefined;
@@ -50,7 +51,7 @@ type Header = {
   readonly format: typeof FORMAT;
   readonly previous: Pick<LogPosition, 'sequence' | 'bytes' | 'hash'>;
   readonly command: Command;
-  /** The Merkle root afterwards. A writer whose index is lost gives none. */
+  /** The Merkle root after the commit. Undefined if the writer has lost its index. */
   readonly root: string | undefined;
   readonly repairing: boolean;
 };
@@ -68,7 +69,7 @@ export type Commit = Header &
 
 export const NO_CHANGES: Changes = { records: [], entries: [] };
 
-/** Of the rows of one engine commit. Generation numbers differ between the nodes, so they are left out. */
+/** Extracts the changes from the rows of one engine commit. Generation numbers differ between the nodes, so they are left out. */
 export function changesIn(writes: readonly Write[], { rows }: Content): Changes {
   const records: Bytes[] = [];
   const entries: Write[] = [];
@@ -80,7 +81,7 @@ export function changesIn(writes: readonly Write[], { rows }: Content): Changes 
   return { records, entries };
 }
 
-/** The commit after `position`, which leads to `content`. */
+/** Encodes the commit after `position`, which leads to `content`. */
 export function encodeCommit(
   position: LogPosition,
   command: Command,
@@ -104,7 +105,7 @@ export function encodeCommit(
   return { bytes, position: positionAfter(position, { command, hash: toHex(hash), size: bytes.length }) };
 }
 
-/** Undefined when the bytes do not match their hash. Its values are views. */
+/** Decodes a commit, or returns undefined if the bytes do not match their hash. Its values are views into `bytes`. */
 export function decodeCommit(bytes: Bytes, sha256: Sha256): Commit | undefined {
   const frame = bytes.subarray(0, Math.max(0, bytes.length - HASH_BYTES));
   const hash = sha256(frame);

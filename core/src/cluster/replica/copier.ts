@@ -28,7 +28,7 @@ export type CopierDeps = {
   readonly log: CommitLog;
   readonly peers: Peers;
   readonly scrub: Scrub;
-  /** A source has sent damaged data, and does not know it. */
+  /** Reports that a source has sent damaged data without knowing it. */
   foundDamage(): void;
   ledger(): EngineLedger<IndexPages>;
 };
@@ -64,7 +64,7 @@ export class Copier {
     return swap?.source === peers.selfId || swap?.id === local.store.prepared()?.id ? undefined : swap;
   }
 
-  /** The complete member that has failed least, and then the one that is furthest. */
+  /** Chooses the source: the complete member that has failed least, and among those the most advanced. */
   source(): string | undefined {
     const failures = (id: string) => this.#failures.get(id) ?? 0;
     return this.#sources().toSorted(
@@ -72,7 +72,7 @@ export class Copier {
     )[0]?.id;
   }
 
-  /** The store stays as it is until the copy is verified. */
+  /** Replaces the store with a copy from `source`. The store is unchanged until the copy is verified. */
   async replaceStore(source: string, reason: string, signal: Signal): Promise<void> {
     const { env, local, follower, ledger } = this.#deps;
     env.log.write('info', 'taking a copy of the data from another Raft node', { source, reason });
@@ -118,7 +118,7 @@ export class Copier {
     return this.#withCopy(source, undefined, signal, use);
   }
 
-  /** A store that follows the log does not give up intact entries below `own/` for damaged ones. */
+  /** Returns the possible sources. A store that follows the log does not give up intact entries below `own/` for damaged ones. */
   #sources(): readonly Peer[] {
     const { peers, follower, scrub } = this.#deps;
     const whole = peers.list().filter(isWholeSource);
@@ -134,7 +134,7 @@ export class Copier {
     );
   }
 
-  /** The generation is dropped afterwards, unless `use` has made it the current or the prepared one. */
+  /** Fetches a copy for `use`. The generation is dropped afterwards, unless `use` has made it the current or the prepared one. */
   async #withCopy(
     source: string,
     swapId: string | undefined,

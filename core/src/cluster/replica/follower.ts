@@ -35,7 +35,7 @@ export class Follower {
   readonly #local: LocalStore;
   readonly #log: CommitLog;
   readonly #ledger: () => EngineLedger<IndexPages>;
-  /** A read that waits for a quorum holds up no local one. */
+  /** One mutex for each consistency, so that a read that waits for a quorum delays no local read. */
   readonly #reads = { latest: new Mutex(), local: new Mutex() };
   readonly #spread = new Spread();
   /** Whether the last commit of the store is known to be one of this log. */
@@ -56,7 +56,7 @@ export class Follower {
     return this.#isAnchored;
   }
 
-  /** Why only a copy can continue the store. */
+  /** Set when the log does not continue the store, so that it needs a copy. The value is the reason. */
   get gap(): string | undefined {
     return this.#gap;
   }
@@ -66,7 +66,7 @@ export class Follower {
     return this.#failure;
   }
 
-  /** A copy has taken the place of the store. */
+  /** Resets the follower after a copy has replaced the store. */
   reset(): void {
     this.#isAnchored = false;
     this.#failure = undefined;
@@ -121,7 +121,7 @@ export class Follower {
     return { from, page: this.#log.read(from, READ_BYTES, consistency).catch(() => undefined) };
   }
 
-  /** A recovery from a lost quorum may have given the number of the store's last commit to another. */
+  /** Checks that the store's last commit is in this log. A rebuild of the quorum may have given its number to another commit. */
   async #anchor(): Promise<boolean> {
     const { position } = this.#local;
     const { sequence, hash } = position;
@@ -146,7 +146,7 @@ export class Follower {
     });
   }
 
-  /** Another reader may have applied some of them. False at a gap. */
+  /** Applies commits, skipping those that another reader has applied. Returns false at a gap. */
   #apply(commits: readonly Commit[]): Promise<boolean> {
     const local = this.#local;
     const { machine } = local;
@@ -181,7 +181,7 @@ export class Follower {
     while (hasStaleRows) hasStaleRows = await sweepLog(machine);
   }
 
-  /** False without intact files. */
+  /** Applies a `swap` commit. Returns false if this node lacks intact files for it. */
   async #swap(commit: Commit): Promise<boolean> {
     const local = this.#local;
     const { store, generations, position, compacted } = local;

@@ -2,7 +2,7 @@
 import type { Job, Jobs } from '../../base/jobs.ts';
 
 const RETRY_MS_MIN = 100;
-/** A start, an election and a step-down make jobs fail for a moment. */
+/** Failures within this time are expected: a start, an election or a step-down makes jobs fail briefly. */
 const QUIET_MS = 10_000;
 
 const JOBS = {
@@ -17,7 +17,7 @@ const JOBS = {
   own: { name: 'check the cluster-local entries', pauseMs: 0, retryMsMax: 60_000 },
 } as const;
 
-/** Does nothing while the job runs or pauses. */
+/** Starts a job, unless it is running or in its backoff. */
 export function startJob(jobs: Jobs, kind: keyof typeof JOBS, run: Job['run']): void {
   const { name, pauseMs, retryMsMax } = JOBS[kind];
   const failure = ['warn', `could not ${name}; retrying`] as const;

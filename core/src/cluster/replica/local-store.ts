@@ -1,5 +1,6 @@
 /**
- * A member's data and its place in the commit log. It outlives the vaults of its node, each of which gets a state machine of its own.
+ * A member's data and its position in the commit log. It outlives the vaults of its node, each of which gets a state machine of
+ * its own.
  *
  * Invariants
  *   -    The store holds only what the log has committed. The row `applied` is written in the same frame.
@@ -27,14 +28,14 @@ type Summed = Required<Applied>;
 export class LocalStore {
   readonly store: MemberStore;
   readonly generations: Generations<IndexPages>;
-  /** Why it began empty although it had data. */
+  /** Why the store started empty although it had data. */
   loss: string | undefined;
   #machine: StateMachine<IndexPages>;
   #applied: Summed;
   readonly #ownChecks = new Set<OwnCheck>();
   #synced: LogMark;
 
-  /** Data that is too damaged to open gives way to an empty store, which a copy then replaces. */
+  /** Opens the store. Data that is too damaged to open is replaced by an empty store, which a copy then fills. */
   static async open(store: MemberStore, env: LedgerEnv, membership: Membership): Promise<LocalStore> {
     try {
       return await LocalStore.#load(store, env, membership);
@@ -92,12 +93,15 @@ export class LocalStore {
     return this.#synced;
   }
 
-  /** A cluster begins with the data of its first node, so the log alone never fills a store. */
+  /** Whether the store has no data yet. A cluster begins with the data of its first node, so the log alone never fills a store. */
   get isEmpty(): boolean {
     return this.position.sequence === 0 && this.#machine.content.head.index === 0;
   }
 
-  /** When the last state machine has ended. Its content is still that of the store, whatever became of its last append. */
+  /**
+   * Creates a new state machine after the last one has ended. The content of the last one is still that of the store, whatever
+   * became of its last append.
+   */
   renewMachine(): void {
     const { engine, env, content, index, membership, integrity } = this.#machine;
     this.#machine = new StateMachine(engine, undefined, env, { content, index }, membership);
@@ -119,7 +123,10 @@ export class LocalStore {
     for (const check of this.#ownChecks) check.follow(changes);
   }
 
-  /** The result says nothing if another generation has become the current one meanwhile. */
+  /**
+   * Compares the entries of `own/` with their checksum. The result is meaningless if another generation has become the current
+   * one meanwhile.
+   */
   ownBalance(pace: () => Promise<void>): Promise<OwnBalance> {
     const check = new OwnCheck(this.#applied.own);
     this.#ownChecks.add(check);
@@ -142,7 +149,10 @@ export class LocalStore {
     this.#synced = markOf(applied);
   }
 
-  /** After a power loss the store may be before the `prepare` commit again, and still needs the generation. */
+  /**
+   * Whether the prepared generation can be deleted. After a power loss the store may be before the `prepare` commit again, and
+   * still needs the generation.
+   */
   hasObsoletePrepared(): boolean {
     const prepared = this.store.prepared();
     const { sequence, swap } = this.position;
@@ -164,7 +174,7 @@ export async function readApplied(
     : (decodeDocument('applied', row, sha256) as Applied);
 }
 
-/** A generation from a single node, or a staged one, has no sum yet. */
+/** Adds the checksum of `own/` if it is missing, as in a generation from a single node, or a staged one. */
 async function summed(
   applied: Applied,
   machine: StateMachine<IndexPages>,

@@ -18,7 +18,7 @@ export type MemberLedgerDeps = WriterDeps & {
   readonly follower: Follower;
   readonly view: MemberView;
   whyNotLead(): string | undefined;
-  /** Told when the state machine has ended. The store stays open for the next ledger. */
+  /** Called when the state machine has ended. The store stays open for the next ledger. */
   closed(): void;
 };
 
@@ -55,7 +55,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return this.#offered?.machine;
   }
 
-  /** A store that cannot follow still answers for its own node, which goes on forwarding requests. */
+  /** A store that cannot follow the log still serves its own node, which keeps forwarding requests. */
   override async follow(): Promise<void> {
     const { follower } = this.#deps;
     this.#mustBeOpen();
@@ -70,7 +70,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return content.rows === this.#machine.content.rows ? values : this.catchUp(ownKeys);
   }
 
-  /** The log loses no commit, so nothing is ever put back. */
+  /** Starts writing. The log loses no commit, so nothing ever has to be rewritten. */
   async write(fence: FencingToken): Promise<boolean> {
     const { local, whyNotLead } = this.#deps;
     const machine = this.#machine;
@@ -106,7 +106,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     }
   }
 
-  /** Of a writer. Until the log cancels such a swap, the members keep its files or keep asking for them. */
+  /** On the writer: whether a swap was abandoned. Until the log cancels it, the members keep its files or keep asking for them. */
   get hasAbandonedSwap(): boolean {
     return this.#offered === undefined && this.#deps.local.position.swap !== undefined;
   }

@@ -13,7 +13,7 @@ import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { LocalStore } from './local-store.ts';
 import { type OwnChange, ownChanges } from './own-sum.ts';
 
-/** Every combination of them is tried. */
+/** Maximum number of differing entries. Every combination of them is tried. */
 const DIFFERENCES_MAX = 14;
 
 /** Returns how many entries it has repaired. */
@@ -45,7 +45,7 @@ export async function repairOwn(local: LocalStore, other: Content): Promise<numb
   });
 }
 
-/** The keys of `one`, as far as it can be read, that have another value in `other` or none. */
+/** Adds the readable keys of `one` that have another value, or none, in `other`. */
 async function addDifferences(
   keys: Set<Key>,
   { engine, env }: StateMachine,

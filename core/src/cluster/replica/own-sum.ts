@@ -17,14 +17,14 @@ export type OwnSum = readonly number[];
 
 export type OwnChange = { readonly row: Key; readonly difference: EntrySum };
 
-/** The sum less the stored entries, which no commit changes. Undefined if they cannot be read. */
+/** The checksum minus the sum of the stored entries. No commit changes it. Undefined if the entries cannot be read. */
 export type OwnBalance = EntrySum | undefined;
 
 export function isBalanced(balance: OwnBalance): boolean {
   return balance !== undefined && isEmpty(balance);
 }
 
-/** Of a generation that nobody writes. What cannot be read is left for the first check to report. */
+/** Computes the checksum of a generation that nobody writes. Unreadable entries are left for the first check to report. */
 export async function ownSumOf(machine: StateMachine, rows: RowKeys): Promise<OwnSum> {
   const [sum, pace] = [emptySum(), paceOf(machine.env)];
   try {
@@ -38,7 +38,7 @@ export async function ownSumOf(machine: StateMachine, rows: RowKeys): Promise<Ow
   return [...sum];
 }
 
-/** Before `writes`, all below `own/`, are committed. */
+/** Computes how `writes`, all below `own/`, change the checksum. Call it before they are committed. */
 export function ownChanges(machine: StateMachine, writes: readonly Write[]): Promise<readonly OwnChange[]> {
   const { rows } = machine.content;
   return Promise.all(
@@ -69,7 +69,7 @@ export class OwnCheck {
     this.#balance = Int32Array.from(sum);
   }
 
-  /** After each commit. */
+  /** Accounts for the changes of a commit. Called after each commit. */
   follow(changes: readonly OwnChange[]): void {
     for (const { row, difference } of changes)
       if (compareKeys(row, this.#position) > 0) addSum(this.#balance, 1, difference);

@@ -7,7 +7,7 @@ import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 export type Peer = {
   readonly id: string;
   readonly isVoter: boolean;
-  /** Whether it answered the last status exchange. */
+  /** Whether it responded to the last status exchange. */
   readonly isLive: boolean;
   /** Its last report to this process, also if it has been silent since. */
   readonly status: StoreStatus | undefined;
@@ -25,12 +25,12 @@ export interface Peers {
   readonly selfId: string;
   /** Whether this node votes. */
   isVoter(): boolean;
-  /** Every other node of the Raft configuration. It asks nobody. */
+  /** Every other node of the Raft configuration. It makes no network call. */
   list(): readonly Peer[];
   /** Exchanges the status with them now. Never rejects. */
   refresh(): Promise<void>;
   /** `exportCopy` of the node `id`. This and the calls of the result reject with Fault when that node stalls or is gone. */
   openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<HeldFiles>;
-  /** Answers the other members with `service` from now on. */
+  /** Serves the other members' requests with `service` from now on. */
   serve(service: ReplicaService | undefined): void;
 }

@@ -46,10 +46,10 @@ type Parts = {
   ledger: MemberLedger;
 };
 
-/** A standby applies the commits of so long at once, ms. */
+/** The interval at which a standby node applies commits, in one batch, ms. */
 const TICK_MS = 250;
 const STARTING_TICK_MS = 50;
-/** The log is read at each tick for so long after a commit, and otherwise this often, ms. */
+/** After a commit, the log is read at each tick for this long, and otherwise every IDLE_READ_MS, ms. */
 const BUSY_MS = 1000;
 const IDLE_READ_MS = 5000;
 
@@ -61,7 +61,7 @@ export class Replica implements ReplicaService {
   readonly #caughtUp = Promise.withResolvers<void>();
   #parts: Parts | undefined;
   #hasCaughtUp = false;
-  /** The ledger that a vault has. */
+  /** The ledger that a vault is using. */
   #lent: MemberLedger | undefined;
   /** On the monotonic clock. */
   #readAt = 0;
@@ -83,7 +83,7 @@ export class Replica implements ReplicaService {
     );
   }
 
-  /** For each vault in turn. The first call waits until the store has caught up with a quorum. */
+  /** Opens the ledger for the node's next vault. The first call waits until the store has caught up with a quorum. */
   async openLedger(signal: Signal): Promise<StandbyLedger> {
     const parts = await orAborted(this.#opening, signal);
     await orAborted(orAborted(this.#caughtUp.promise, this.#scope.signal), signal);
@@ -104,7 +104,10 @@ export class Replica implements ReplicaService {
     this.#deps.log.retreat();
   }
 
-  /** Damaged data is better than none, so a damaged store leads when a majority has reported and none is intact. */
+  /**
+   * Returns why this node must not lead, if so. Damaged data is better than none, so a damaged store leads when a majority has
+   * reported and none is intact.
+   */
   whyNotLead(): string | undefined {
     const [status, follower] = [this.status(), this.#parts?.follower];
     if (status === undefined || follower?.isAnchored !== true)
@@ -159,7 +162,7 @@ export class Replica implements ReplicaService {
     return exportGeneration(offered);
   }
 
-  /** The store and the log stay the caller's. */
+  /** Closes the replica. The caller still owns the store and the log. */
   async close(): Promise<void> {
     const ended = this.#scope.end();
     this.#deps.peers.serve(undefined);

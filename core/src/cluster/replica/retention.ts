@@ -4,24 +4,27 @@ import type { LogMark } from '../../storage/ledger/member/store-status.ts';
 import type { Peer } from './peers.ts';
 
 export type LogLimits = {
-  /** The log keeps so much for a node that is behind. A writer that is further ahead of the majority waits. */
+  /** How much the log retains for a node that is behind. A writer that is further ahead of the majority waits. */
   readonly bytesMax: number;
-  /** The same while a node takes a copy, which it has to continue from the log. */
+  /** The limit while a node takes a copy, which it must then continue from the log. */
   readonly copyBytesMax: number;
 };
 
 const MIB = 1024 * 1024;
 
-/** etcd keeps some 300 bytes of memory for each commit, however small. */
+/** The minimum size at which a commit is counted. etcd keeps some 300 bytes of memory for each commit, however small. */
 const COMMIT_BYTES_MIN = 4096;
 
-/** Of the log's limit. A trim is a synced write on every member, which would double the cost of an occasional commit. */
+/**
+ * The smallest trim, as a fraction of the log's limit. A trim is a synced write on every member, which would double the cost of
+ * an occasional commit.
+ */
 const TRIM_PART_MIN = 1 / 256;
 
 export const LOG_LIMITS: LogLimits = { bytesMax: 256 * MIB, copyBytesMax: 2048 * MIB };
 
 export type LogState = {
-  /** This node too. */
+  /** All nodes, including this one. */
   readonly nodes: readonly Peer[];
   /** Where the log was last trimmed, and its end. */
   readonly tail: LogMark;
@@ -50,7 +53,7 @@ export function isLogFull(state: LogState, limits: LogLimits): boolean {
   return bytesBetween(syncedByMajority(state), state.end) > bytesMaxOf(state, limits);
 }
 
-/** As the limits count them. */
+/** The bytes between two marks, as the limits count them. */
 export function bytesBetween(from: LogMark, to: LogMark): number {
   return Math.max(to.bytes - from.bytes, (to.sequence - from.sequence) * COMMIT_BYTES_MIN);
 }
@@ -66,7 +69,10 @@ function syncedByMajority(state: LogState): LogMark {
   return marks.sort((a, b) => b.sequence - a.sequence)[Math.floor(marks.length / 2)] ?? state.tail;
 }
 
-/** A store that is unknown, or that a copy is going to replace, may need all that is left. */
+/**
+ * Returns how far a node has synced the log. A store that is unknown, or that a copy is going to replace, may need all that is
+ * left.
+ */
 function syncedBy({ status }: Peer, { nodes, tail, end }: LogState): LogMark {
   if (status === undefined || status.state === 'incomplete') return tail;
   if (status.state === 'damaged' && nodes.some(isSource)) return tail;
@@ -79,7 +85,10 @@ export function isSource({ isLive, status }: Peer): boolean {
   return isLive && status?.state === 'complete';
 }
 
-/** A store with damage below `own/` is complete while no member has a better one. */
+/**
+ * Whether a node can give a copy without any damage. A store with damage below `own/` reports itself as complete while no member
+ * has a better one.
+ */
 export function isWholeSource(node: Peer): boolean {
   return isSource(node) && node.status?.unindexed !== 'own-damaged';
 }

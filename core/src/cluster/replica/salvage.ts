@@ -24,15 +24,15 @@ export type SalvageDeps = {
   readonly scrub: Scrub;
 };
 
-/** Each attempt copies all files of a node, ms. */
+/** Pause before the same node is tried again, ms. Each attempt copies all of its files. */
 const AGAIN_MS: number = 60 * 60 * 1000;
 
 export class Salvage {
   readonly #deps: SalvageDeps;
   #damaged = { entries: false, own: false };
-  /** By node, since `#damaged` has changed, on the monotonic clock. */
+  /** When each node was last tried since `#damaged` changed, on the monotonic clock. */
   #triedAt = new Map<string, number>();
-  /** So that a node whose copy fails does not keep the others from being asked. */
+  /** Rotates the source, so that a node whose copy fails does not keep the others from being tried. */
   #attempts = 0;
 
   constructor(deps: SalvageDeps) {
@@ -74,7 +74,7 @@ export class Salvage {
     let entries = 0;
     if (machine.integrity.count > 0 || damaged.own) {
       await copier.borrow(source, signal, async ({ content }) => {
-        entries = await healFromFiles(machine, content, signal);
+        entries = await repairFromFiles(machine, content, signal);
         if (damaged.own) entries += await orAborted(repairOwn(local, content), signal);
       });
     }
@@ -89,7 +89,7 @@ export class Salvage {
   }
 }
 
-async function healFromFiles(machine: StateMachine, content: Content, signal: Signal): Promise<number> {
+async function repairFromFiles(machine: StateMachine, content: Content, signal: Signal): Promise<number> {
   let healed = 0;
   for (const { key } of machine.integrity.findings()) {
     if (key === undefined) continue;

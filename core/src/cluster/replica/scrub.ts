@@ -31,8 +31,8 @@ export type ScrubDeps = {
   readonly requests: CheckRequests;
 };
 
-/** What is known of one generation. */
-type Known = {
+/** The scrub state of one generation. */
+type ScrubState = {
   readonly rows: RowKeys;
   /** On the monotonic clock. */
   ownDueAt: number;
@@ -41,12 +41,12 @@ type Known = {
   hole: number | undefined;
 };
 
-/** No read verifies them against a hash, and there are few. */
+/** Minimum pause between checks of `own/`. No read verifies these entries against a hash, and there are few. */
 const OWN_PAUSE_MS_MIN = 15_000;
 
 export class Scrub {
   readonly #deps: ScrubDeps;
-  #known: Known | undefined;
+  #known: ScrubState | undefined;
   #dueAt: number;
   /** The damage that was logged, until it is repaired. */
   #logged: { readonly rows: RowKeys; readonly entries: number } | undefined;
@@ -88,7 +88,7 @@ export class Scrub {
       : undefined;
   }
 
-  /** At each tick, while the log continues the store. */
+  /** Starts the checks that are due. Called at each tick while the log continues the store. */
   startDue(jobs: Jobs): void {
     const { env, local, requests } = this.#deps;
     const { integrity, reads, content } = local.machine;
@@ -145,7 +145,7 @@ export class Scrub {
     return hole >= oldest && hole <= head.index;
   }
 
-  #current(): Known {
+  #current(): ScrubState {
     const { rows } = this.#deps.local.machine.content;
     if (this.#known?.rows !== rows)
       this.#known = { rows, ownDueAt: Number.NEGATIVE_INFINITY, own: undefined, hole: undefined };

@@ -1,4 +1,4 @@
-/** The store and the commit log of a member that does not run: what they hold, and the two together. */
+/** Inspects the store and the commit log of a stopped member, and applies the log to the store. */
 import type { Bytes } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import { DamagedData, type StorageEngine } from '../../storage/engine/engine.ts';
@@ -17,7 +17,7 @@ type Sha256 = (message: Bytes) => Bytes;
 const READ_BYTES: number = 1024 * 1024;
 const OBSTACLES_MAX = 1000;
 const POLL_MS = 25;
-/** Applying is given up after so long without progress, ms. */
+/** Applying the log fails after this long without progress, ms. */
 const STALLED_MS = 120_000;
 
 const NOBODY: Peers = {
@@ -29,7 +29,7 @@ const NOBODY: Peers = {
   serve: () => undefined,
 };
 
-/** Undefined if it is empty, or does not open. */
+/** Summarizes a store. Undefined if it is empty, or does not open. */
 export async function summarizeStore(
   engine: StorageEngine,
   sha256: Sha256,

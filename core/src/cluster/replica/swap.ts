@@ -17,7 +17,7 @@ import { hasMajority } from './retention.ts';
 import type { Writer } from './writer.ts';
 
 const POLL_MS = 100;
-/** The swap is given up when no member has made progress for so long, ms. */
+/** The swap is aborted when no member has made progress for this long, ms. */
 const STALLED_MS = 45_000;
 /** How long the other live members may take after a majority, ms. They are incomplete until they have the files. */
 const STRAGGLERS_MS = 2000;

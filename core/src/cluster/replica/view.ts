@@ -46,7 +46,7 @@ export function memberView({ env, local, follower, peers, requests, salvage, sta
       void peers.refresh();
       return async (waitMsMax, signal) => {
         const end = env.clock.monotonic() + waitMsMax;
-        // A node that awaits a copy has to answer before it steps down.
+        // A node that awaits a copy has to respond before it steps down.
         while (env.clock.monotonic() < end && !requests.isAnswered(id) && !awaitsCopy()) {
           void peers.refresh();
           await env.timers.sleep(POLL_MS, signal);

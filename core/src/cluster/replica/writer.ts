@@ -62,7 +62,7 @@ export class Writer {
   #logStart: number;
   #isAnnounced = false;
 
-  /** The store is at the end of the log, which `fence` has closed to earlier writers. */
+  /** Starts a term. The store must be at the end of the log, which `fence` has closed to earlier writers. */
   static async open(deps: WriterDeps, fence: FencingToken): Promise<Writer> {
     const { log, local } = deps;
     const { oldest } = await log.read(local.position.sequence + 1, 1, 'local');
@@ -94,7 +94,7 @@ export class Writer {
     });
   }
 
-  /** The rows of a draft, which lead to `content`. */
+  /** Commits the rows of a draft, which lead to `content`. */
   async commit(writes: readonly Write[], content: Content, need: SpacePriority): Promise<void> {
     const { local, limits } = this.deps;
     if (need !== 'urgent' && bytesBetween(this.#tail, local.position) > limits.bytesMax)
@@ -106,7 +106,7 @@ export class Writer {
     );
   }
 
-  /** A commit that changes no entry. */
+  /** Appends a commit that changes no entry. */
   propose(command: Command): Promise<void> {
     const { local } = this.deps;
     return this.#append(command, NO_CHANGES, this.machine.content, 'urgent', (position) =>
@@ -151,7 +151,7 @@ export class Writer {
   /** Asks the peers for their status after `ms`. Rejects when the term has ended. */
   async poll(ms: number): Promise<void> {
     const { env, peers } = this.deps;
-    // A silent peer must not hold up the answers of the others.
+    // A silent peer must not delay the responses of the others.
     void peers.refresh();
     await env.timers.sleep(ms);
     if (this.machine.failure !== undefined) throw this.machine.failure;

@@ -1,9 +1,10 @@
 /**
- * Which of the new Raft nodes initializes itself. Each candidate shows a random ID at sys/init, with the IDs that it saw in its
- * last round. The lowest ID is the founder, once every node of `retry_join` is uninitialized and every candidate sees the same IDs.
+ * Decides which of the new Raft nodes initializes itself. Each candidate shows a random ID at sys/init, with the IDs that it saw
+ * in its last round. The lowest ID is the founder, once every node of `retry_join` is uninitialized and every candidate sees the
+ * same IDs.
  *
- * A founder runs no further round, so nobody that it saw can agree with it on another founder, even after a restart. A node
- * that does not respond may have the data, so a node with a new disk waits for it.
+ * A founder runs no further round, so nobody that it saw can agree with it on another founder, even after a restart. A node that
+ * does not respond may have the data, so a node with a new disk waits for it.
  */
 import { isObject } from '@holdfast/api/values';
 

@@ -9,7 +9,7 @@ import type { Vault } from '../vault.ts';
 import { isWanted, mayFail, requestOf, type Step, stepProblem } from './steps.ts';
 import type { Sources } from './values.ts';
 
-/** On a shared storage the node wins an election first, in which other nodes may come before it. */
+/** How long to wait until this node is active. On shared storage it must first win an election, and other nodes may win before it. */
 const ACTIVE_MS_MAX = 60_000;
 const POLL_MS = 50;
 
@@ -20,7 +20,10 @@ const REVOCATION: Step = {
   fields: { operation: 'update', path: 'auth/token/revoke-self' },
 };
 
-/** Does nothing if another node of a shared storage was first. No client may reach `vault` meanwhile. */
+/**
+ * Runs the self-initialization. Does nothing if another node of a shared storage was first. No client may reach `vault`
+ * meanwhile.
+ */
 export async function selfInitialize(
   vault: Vault,
   processId: string,
@@ -88,7 +91,7 @@ async function runStep(vault: Vault, step: Step, sources: Sources, rootToken: st
   log.write('warn', stepProblem(step, `${problem} (allow_failure is set)`));
 }
 
-/** Undefined for an empty or raw response. */
+/** Parses the body of a response. Undefined for an empty or raw one. */
 function jsonOf({ body }: HttpResult): unknown {
   try {
     return JSON.parse(text(body));

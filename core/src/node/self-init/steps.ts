@@ -30,7 +30,7 @@ const OPERATIONS = new Map<unknown, OperationName>([
   ...(['read', 'update', 'patch', 'delete', 'list'] as const).map((name) => [name, name] as const),
 ]);
 
-/** They seal the node, or replace the data that has the root token and the marker. */
+/** Paths that end the run: they seal the node, or replace the data that has the root token and the marker. */
 const ENDS_THE_RUN =
   /^sys\/(seal|step-down|replication\/\w+\/(secondary\/enable|primary\/demote|source\/enable|backup\/restore|follow))\/?$/;
 
@@ -77,6 +77,7 @@ export function stepProblem({ name }: Step, error: unknown): string {
   return `initialize request "${name}": ${messageOf(error)}`;
 }
 
+/** Whether the `when` conditions of a step hold. */
 export function isWanted({ conditions }: Step, sources: Sources): boolean {
   return conditions.every((condition) => truthOf('when', evaluate(condition, sources)));
 }

@@ -31,7 +31,7 @@ const asMap = (value: unknown) => (isObject(value) ? value : undefined);
 const asNumber = (fits: (number: number) => boolean) => (value: unknown) =>
   asText(value)?.trim() && fits(Number(value)) ? Number(value) : undefined;
 
-/** Each gives undefined for a value that it cannot convert. */
+/** Converters by type name. Each returns undefined for a value that it cannot convert. */
 const TYPES = new Map<unknown, (value: unknown) => unknown>([
   ['string', asText],
   ['int', asNumber(Number.isSafeInteger)],
@@ -80,7 +80,7 @@ export function needsNoRequest(value: unknown): boolean {
   return sourcesIn(value).every((source) => ['env', 'file'].includes(String(source['eval_source'])));
 }
 
-/** What a source yields is not evaluated again. */
+/** Replaces the sources in `value` with their results, which are not evaluated again. */
 export function evaluate(value: unknown, sources: Sources): unknown {
   if (Array.isArray(value)) return value.map((item) => evaluate(item, sources));
   if (!isObject(value)) return value;

@@ -29,7 +29,7 @@ export type LiveCopyDeps = {
   readonly env: Env;
   readonly source: StorageEngine;
   readonly store: { readonly engine: StorageEngine; readonly fence: FencingToken };
-  /** Awaited after each page, with the rows so far. It may throttle, or throw to end the work. */
+  /** Awaited after each page, with the number of rows so far. It may throttle, or throw to end the work. */
   step(rows: number): Promise<void>;
 };
 
@@ -48,7 +48,7 @@ export class LiveCopy {
     this.keys = keys;
   }
 
-  /** Returns whether the entries have the Merkle root of their head. */
+  /** Builds the copy, and returns whether its entries match the Merkle root of their head. */
   async build(): Promise<boolean> {
     const { env, source, store, step } = this.#deps;
     const { keys } = this;
@@ -69,7 +69,7 @@ export class LiveCopy {
       target: (page) => this.#store(page),
       async progress({ key, rows }) {
         await step(rows);
-        // After each page of entries, so that a long copy does not outlast the retention of the WAL.
+        // Replay after each page of entries, so that a long copy does not outlast the retention of the WAL.
         if (key.startsWith(keys.data)) await replay();
       },
     });
@@ -90,7 +90,7 @@ export class LiveCopy {
       throw new Divergence('the data was repaired during the copy');
   }
 
-  /** The entries of own/ are in no WAL entry, so this counts only while nobody writes. */
+  /** Copies the entries of own/. They are in no WAL entry, so the result is valid only while nobody writes. */
   async copyOwn(): Promise<void> {
     const { source, store } = this.#deps;
     const own = ({ ownData }: RowKeys) => ({ from: ownData, to: prefixEnd(ownData), ...PAGE });

@@ -20,10 +20,13 @@ export type PreparationDeps = Pick<LiveCopyDeps, 'store'> & {
   readonly source: StorageEngine;
 };
 
-/** The copy stops this far before the disk is too full for the cluster's writes. The Merkle index follows it, with so much a row. */
+/**
+ * The copy stops this many bytes before the disk is too full for the cluster's writes. The Merkle index, which is built
+ * afterwards, takes INDEX_BYTES for each row.
+ */
 const RESERVE_BYTES = 32 * 1024 * 1024;
 const INDEX_BYTES = 160;
-/** A copy that failed has read much, so the wait before the next doubles between these, ms. */
+/** Bounds of the exponential backoff after a failed copy, ms. Each attempt reads much data. */
 const RETRY_MS_MIN = 5000;
 const RETRY_MS_MAX = 300_000;
 const THROTTLE_MS_MAX = 500;
@@ -77,7 +80,7 @@ export class Preparation {
     });
   }
 
-  /** While nobody writes: rejects unless the copy equals the rows. */
+  /** Rejects unless the copy equals the rows. Call it only while nobody writes. */
   confirm(keys: RowKeys): Promise<void> {
     if (this.report.state !== 'ready') return Promise.reject(new Fault(this.report.detail));
     return this.#turn.run(async () => void (await this.#mustFollow(keys)));

@@ -38,7 +38,7 @@ export type UpgradeDeps = {
   readonly member: Member;
   readonly rows: OldRows;
   readonly pause: RequestPause;
-  /** Once the store is a member's. */
+  /** Starts the replica, once the store is a member's. */
   startReplica(): Promise<Replica>;
 };
 
@@ -47,9 +47,9 @@ const PATIENCE_MS = 30_000;
 const GATE_MS = 1000;
 const FOLLOW_MS = 250;
 const POLL_MS = 20;
-/** After this, requests are routed as on any standby, ms. */
+/** Maximum pause of requests, ms. After that they are routed as on any standby node. */
 const PAUSE_MS_MAX = 10_000;
-/** Each attempt pauses requests, ms. */
+/** Pause between attempts to freeze, ms. Each attempt pauses requests. */
 const FREEZE_RETRY_MS = 15_000;
 
 const CONVERTING = 'the Raft storage is being converted';
@@ -62,10 +62,10 @@ export class Upgrade implements ClusterStorage {
   readonly #log: Log;
   readonly #preparation: Preparation;
   readonly #overRows: ClusterStorage;
-  /** The one that gave the current ledger. */
+  /** The storage that opened the current ledger. */
   #storage: ClusterStorage;
   #gate: ConversionGate = { kind: 'closed', reason: 'the state of the other nodes is unknown' };
-  /** Since when the gate has been of its kind, and when this node may next try to freeze, on the monotonic clock. */
+  /** When the gate reached its current kind, and when this node may next try to freeze, on the monotonic clock. */
   #gateSince = 0;
   #freezeAt = 0;
   #wantsFreeze = false;
@@ -95,7 +95,7 @@ export class Upgrade implements ClusterStorage {
     };
   }
 
-  /** For operators. Undefined once this node is converted. */
+  /** The progress of the conversion, for operators. Undefined once this node is converted. */
   status(): string | undefined {
     if (this.#isConverted()) return undefined;
     if (this.#replica !== undefined || this.#gate.kind === 'open') return CONVERTING;
@@ -104,7 +104,7 @@ export class Upgrade implements ClusterStorage {
 
   async openLedger(signal: Signal, previous?: StandbyLedger): Promise<StandbyLedger> {
     if (this.#wantsFreeze) await orAborted(this.#freeze(), signal);
-    // Without a quorum the rows are tried. Frozen ones do not open, and take no commit.
+    // Without a quorum, try the rows. Frozen rows do not open, and accept no commit.
     await orAborted(
       this.#noticeFreeze().catch(() => undefined),
       signal,
@@ -148,7 +148,7 @@ export class Upgrade implements ClusterStorage {
     ]);
   }
 
-  /** After the signal was aborted, and the member closed. */
+  /** Call it after the signal was aborted and the member was closed. */
   async close(): Promise<void> {
     await this.#replica?.catch(() => undefined);
     await this.#preparation.close();
@@ -158,7 +158,7 @@ export class Upgrade implements ClusterStorage {
     return this.#storage !== this.#overRows;
   }
 
-  /** Until the rows are frozen. The node reports a missing quorum elsewhere. */
+  /** Repeats `work` until the rows are frozen. The node reports a missing quorum elsewhere. */
   async #repeat(name: string, ms: number, work: () => Promise<void>): Promise<void> {
     const { env } = this.#deps;
     const problem = new FailureLog(env.clock, env.log.named('raft'));
@@ -205,7 +205,7 @@ export class Upgrade implements ClusterStorage {
     });
   }
 
-  /** After a failure the stored row decides whether the rows are frozen. */
+  /** Freezes the rows. After a failure, the stored row shows whether they are frozen. */
   async #freeze(): Promise<void> {
     const {
       env,
@@ -229,7 +229,7 @@ export class Upgrade implements ClusterStorage {
     const { keys, isFrozen } = await currentRows(this.#deps.env, this.#deps.rows.engine);
     if (!isFrozen || this.#signal.aborted) return;
     this.#replica ??= this.#convert(keys);
-    // Whoever needs the replica hears of its failure.
+    // The failure is reported to whoever awaits the replica.
     this.#replica.catch(() => undefined);
   }
 
@@ -252,7 +252,7 @@ export class Upgrade implements ClusterStorage {
     return startReplica();
   }
 
-  /** A standby that needs a copy first goes on forwarding requests meanwhile. */
+  /** Switches the node from the rows to the replica. A standby node that needs a copy first keeps forwarding requests meanwhile. */
   #switchOver(node: ClusterNode): Promise<void> {
     return this.#paused(async () => {
       const replica = this.#replica && (await orAborted(this.#replica, this.#signal));
@@ -272,7 +272,7 @@ export class Upgrade implements ClusterStorage {
     await work().finally(() => limit.end());
   }
 
-  /** A vault over the frozen rows must not take their deletion for that of its data. */
+  /** Wraps the engine so that a vault over the frozen rows does not mistake their deletion for a deletion of its data. */
   #untilFrozen(engine: RowEngine): RowEngine {
     const checked = <T>(result: T): T => {
       if (this.#replica !== undefined) throw new Fault(CONVERTING);

@@ -1,4 +1,4 @@
-/** An engine that writes like another, and reads in its own way. */
+/** Wraps a storage engine, replacing its read methods and keeping its writes. */
 import type { StorageEngine, WrapperOf } from '../../../storage/engine/engine.ts';
 
 export function withReads<Engine extends StorageEngine>(
