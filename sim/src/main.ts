@@ -1,4 +1,4 @@
-/** `npm run sim`: pretended worlds, many or one. */
+/** `npm run sim`: runs one or many simulated worlds. */
 import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { endsOf, wholeNumber, wrongArgument } from './arguments.ts';
@@ -63,7 +63,7 @@ function parsedArguments() {
 
 const { values, positionals } = parsedArguments();
 
-/** A word that is not understood must not end in a run of something else, or of nothing, that looks well. */
+/** Reject an unknown argument, which could otherwise run something else, or nothing, and appear to pass. */
 const unknown = positionals.find(
   (name) => !values.mutants || !MUTANTS.some((mutant) => mutant.name === name),
 );

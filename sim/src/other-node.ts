@@ -1,6 +1,6 @@
 /**
- * The simulation under another line of Node than the pinned one. It is a package of its own (sim/other-node), for
- * two releases of one package cannot both be `node` in one tree; it is installed when it is first needed.
+ * Runs the simulation under a Node.js release line other than the pinned one. That release is a separate package
+ * (sim/other-node), because two versions of one package cannot both be `node` in one tree. It is installed on first use.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ const FOLDER = fileURLToPath(new URL('../other-node/', import.meta.url));
 const NODE = join(FOLDER, 'node_modules', 'node', 'bin', 'node');
 const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
 
-/** Its release. */
+/** The version of the other Node.js. */
 export const OTHER_NODE: string = (
   JSON.parse(readFileSync(join(FOLDER, 'package.json'), 'utf8')) as { dependencies: { node: string } }
 ).dependencies.node;

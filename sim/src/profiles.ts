@@ -1,4 +1,4 @@
-/** The stories of the safety phase: what operators and nature do, by the name of the profile. */
+/** The profiles by name. Each fixes parts of the scenario, and may script the operator and the faults of the safety phase. */
 
 import type { Workflow } from '@holdfast/api/failover';
 import { PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '@holdfast/core/base/limits';
@@ -58,9 +58,9 @@ export type Actors = { readonly clients: () => void; readonly faults: () => void
 
 type Profile = {
   readonly about: string;
-  /** What of the drawn scenario is fixed. */
+  /** Overrides for the randomly drawn scenario. */
   readonly scenario?: Partial<Scenario>;
-  /** How many of its worlds the proof runs, where the usual dozen is too few. */
+  /** How many of its worlds `npm run proof` runs, where the usual dozen is too few. */
   readonly worlds?: number;
   /** Replaces the random operator. Ends with the safety phase. */
   readonly story?: (world: World, random: Random) => Promise<void>;
@@ -600,7 +600,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
         cut(world, a, b, false);
         await world.scheduler.sleep(random.between(500, 6000));
         if (random.chance(0.5)) {
-          // It hears of what it lacks, and gets little of it.
+          // The secondary learns what it lacks, but stores little of it.
           b.disk.knobs.slowChance = 1;
           b.disk.knobs.slowMs = 500;
           cut(world, a, b, true);
@@ -870,7 +870,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       } else {
         rot(world, a, random, 1 + random.below(4));
         await world.scheduler.sleep(random.between(500, 3000));
-        // Its data is to be trusted no more: the other one takes over, and repairs it.
+        // Its data can no longer be trusted, so the other cluster takes over and repairs it.
         await demote(world, a);
         await promote(world, b);
         await rejoin(world, b, a);
@@ -1179,7 +1179,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       const paused = a.process;
       paused?.pause();
       await until(world, 10_000, () => a.process !== undefined && a.process !== paused);
-      // A request that enters at the paused node gets no answer.
+      // A request that enters at the paused node gets no response.
       for (let tries = 0; tries < 10 && modeOf(a) === 'primary'; tries++) await demote(world, a);
       await world.scheduler.sleep(100);
       paused?.resume();

@@ -1,4 +1,4 @@
-/** One world from its beginning to its end, and what is known then. */
+/** Runs one world from start to end, and returns its result. */
 
 import { runBorrower } from './actors/borrower.ts';
 import { runClient } from './actors/client.ts';
@@ -43,16 +43,16 @@ type Plot = {
 
 /** A phase that takes longer than this hangs, virtual ms. */
 const WORLD_MS_MAX = 1_200_000;
-/** After this every borrowed account has ended, and its engine was asked as often as it takes, ms. */
+/** By this time every leased account has expired, and its engine has retried the revocation often enough, in ms. */
 const LEASES_MS_MAX = 600_000;
-/** A world that needs more runs in circles. */
+/** A world that needs more events is in a livelock. */
 const EVENTS_MAX = 100_000;
 
-/** Frames of the stack of an error in a world that somebody looks at. */
+/** The stack depth of errors when a world's trace is shown. */
 const STACK_FRAMES_SHOWN = 25;
 
 export async function runScenario(scenario: Scenario, show?: (line: string) => void): Promise<Result> {
-  // Worlds make errors by the thousand, and a run of many looks into none: their stacks would be a tenth of its time.
+  // Worlds create thousands of errors, and a batch run reads none of their stacks. Capturing them would take a tenth of its time.
   Error.stackTraceLimit = show === undefined ? 0 : STACK_FRAMES_SHOWN;
   const environment = new Environment(scenario, show);
   const { scheduler, machines, violations, trace } = environment;

@@ -1,4 +1,4 @@
-/** Worlds that once failed: kept for ever, run by every test. */
+/** Regression seeds: worlds that once failed are kept permanently, and every test run replays them. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +23,7 @@ export function keptSeeds(): readonly (KeptSeed & { readonly name: string })[] {
     });
 }
 
-/** Writes a seed down; what it is called. */
+/** Saves a seed, and returns its name. */
 export function keepSeed(seed: KeptSeed): string {
   mkdirSync(FOLDER, { recursive: true });
   const name = `${seed.invariant.toLowerCase()}-${seed.scenario.profile}-${seed.scenario.seed}`;

@@ -1,4 +1,4 @@
-/** One process of many that run worlds: takes a scenario, answers with its result, until nobody asks any more. */
+/** A worker process: receives scenarios and responds with their results, until there are no more. */
 import { runScenario } from './run.ts';
 import type { WorkerAnswer } from './workers.ts';
 import type { Scenario } from './world/scenario.ts';

@@ -1,4 +1,4 @@
-/** Worlds are independent of each other: as many processes as there are processors run them side by side. */
+/** Runs worlds, which are independent, in parallel on one process per processor. */
 import { fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -7,10 +7,10 @@ import type { Scenario } from './world/scenario.ts';
 
 const WORKER = fileURLToPath(new URL('./worker.ts', import.meta.url));
 
-/** Processes that run at once when nothing else is said. */
+/** The default number of parallel processes. */
 export const PROCESSES: number = availableParallelism();
 
-/** What a worker answers: a result, or why it has none. */
+/** A worker's response: a result, or the reason why it has none. */
 export type WorkerAnswer =
   | { readonly kind: 'result'; readonly result: Result }
   | { readonly kind: 'failure'; readonly text: string };
@@ -45,7 +45,7 @@ export async function runMany(
   }
 }
 
-/** One worker from its first world until there is no more. */
+/** Runs one worker, from its first scenario until none is left. */
 function serve(
   first: Scenario,
   next: () => Scenario | undefined,

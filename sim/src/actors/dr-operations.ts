@@ -3,7 +3,7 @@ import type { Report, Workflow } from '@holdfast/api/failover';
 import { STEPS_OF } from '@holdfast/core/replication/operations/workflows/steps';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { frameIn } from '../checkers/frames.ts';
-import { dataOf, shown } from '../world/api.ts';
+import { dataOf, describeReply } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -167,7 +167,7 @@ export async function retryOperation(
     // A DR operation responds with a report.
     const report = dataOf(reply) as Report;
     if (report.state === 'done') return report;
-    said = shown(reply);
+    said = describeReply(reply);
     await world.scheduler.sleep(1500);
   }
   world.violate('R9', `${ATTEMPTS_MAX} attempts did not end the ${verb} of ${self.name}: ${said}`);

@@ -1,6 +1,6 @@
 /** A client that rotates and uses keys, and key holders whose rekey races with a failover. */
 import type { Json } from '@holdfast/core/model/logical/request';
-import { dataOf, type Reply, shown, succeeded, warningsOf } from '../world/api.ts';
+import { dataOf, describeReply, type Reply, succeeded, warningsOf } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -74,7 +74,7 @@ async function rekey(world: World, random: Random, machine: Machine, key: string
   const step = async (path: string, body: Json) => {
     const reply = await write(machine, `sys/rekey/${path}`, body);
     if (reply.kind === 'answered' && succeeded(reply)) return reply;
-    throw new Error(`sys/rekey/${path} on ${machine.name}: ${shown(reply)}`);
+    throw new Error(`sys/rekey/${path} on ${machine.name}: ${describeReply(reply)}`);
   };
   const start = await step('init', { secret_shares: 1, secret_threshold: 1, require_verification: verifies });
   const made = await step('update', { key, nonce: start.body['nonce'] });

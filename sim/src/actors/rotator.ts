@@ -1,7 +1,7 @@
 /** A client that has a plugin rotate its passwords, and an operator who stops nodes in the planned ways meanwhile. */
 import { MEMORY_SHA256 } from '@holdfast/core/base/testing/plugins';
 import type { Json } from '@holdfast/core/model/logical/request';
-import { shown, succeeded } from '../world/api.ts';
+import { describeReply, succeeded } from '../world/api.ts';
 import { ROTATED_MOUNTS, ROTATOR } from '../world/password-service.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -52,6 +52,6 @@ async function ensure(world: World, path: string, body: Json): Promise<void> {
     const reply = await write(world, path, body);
     if (reply && (succeeded(reply) || JSON.stringify(reply).includes('already in use'))) return;
     if (reply?.kind === 'answered' && reply.status === 400)
-      return world.violate('sim', `${path}: ${shown(reply)}`);
+      return world.violate('sim', `${path}: ${describeReply(reply)}`);
   }
 }

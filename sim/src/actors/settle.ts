@@ -2,7 +2,7 @@
  * The liveness phase: all faults have ended, a sensible operator reunites the replication set, and it must converge within a
  * bounded time (R16). The operator does only what the product's own messages advise.
  */
-import { shown } from '../world/api.ts';
+import { describeReply } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { heal } from './faults.ts';
@@ -119,7 +119,7 @@ async function establishPrimary(world: World, end: number): Promise<Machine | un
       const force = world.history.standing(successor.name)?.repairing === true || role === 'replaced';
       const { reply } = await promote(world, successor, force);
       // The same when only the witness knows of one.
-      if (reply && shown(reply).includes('the witness names')) await promote(world, successor, true);
+      if (reply && describeReply(reply).includes('the witness names')) await promote(world, successor, true);
     } else {
       const alone = newest(inMode('disabled'));
       if (alone !== undefined) await enablePrimary(world, alone);

@@ -3,10 +3,10 @@ import type { Json, Request } from '@holdfast/core/model/logical/request';
 import type { Frame } from '@holdfast/core/replication/performance/protocol/frames';
 import type { Reply } from '../world/api.ts';
 import type { Phase } from '../world/environment.ts';
-import type { Commit, Standing } from '../world/history.ts';
+import type { Commit, LedgerState } from '../world/history.ts';
 import type { HookCall } from '../world/hook-receiver.ts';
 import type { Machine } from '../world/machine.ts';
-import type { Order } from '../world/outside.ts';
+import type { AccountCommand } from '../world/outside.ts';
 import type { PerformanceSet } from '../world/performance-set.ts';
 import type { Command, World } from '../world/world.ts';
 
@@ -37,7 +37,7 @@ export interface Checker {
   /** A row of the active generation was deleted without a new head that accounts for it. */
   erased?(machine: Machine, key: string): void;
   /** A machine switched to another generation of data. */
-  switched?(machine: Machine, from: Standing | undefined, to: Standing): void;
+  switched?(machine: Machine, from: LedgerState | undefined, to: LedgerState): void;
   /** A machine was replaced by a new one of the same name. The old disk's contents no longer count. */
   renewed?(machine: Machine): void;
   /** A response leaves a process. */
@@ -60,7 +60,7 @@ export interface Checker {
   logged?(machine: Machine, level: string, message: string, fields: Json): void;
   audited?(machine: Machine, line: string): void;
   /** The external service has executed a command. */
-  ordered?(order: Order): void;
+  ordered?(order: AccountCommand): void;
   hooked?(call: HookCall): void;
   booted?(machine: Machine, problem: string | undefined): void;
   phaseEnded?(phase: Phase): void | Promise<void>;

@@ -1,5 +1,5 @@
 import type { Fact } from '../world/history.ts';
-import type { Order } from '../world/outside.ts';
+import type { AccountCommand } from '../world/outside.ts';
 import type { Invariant } from './checker.ts';
 
 /** Allows for rounding to whole seconds and for the round trip to the external service, in ms. */
@@ -13,13 +13,13 @@ export const R31: Invariant = {
     /** By account: the last WAL entry of the machine that requested it, at that time. The history up to it contains the lease. */
     const made = new Map<string, { readonly fact: Fact | undefined }>();
 
-    function created({ user, from }: Order): void {
+    function created({ user, from }: AccountCommand): void {
       if (made.has(user)) world.violate('R31', `${user} was made twice, now by ${from}`);
       const head = world.history.standing(from)?.head;
       made.set(user, { fact: head && world.history.records.get(head.hash) });
     }
 
-    function dropped({ user, from }: Order): void {
+    function dropped({ user, from }: AccountCommand): void {
       const loan = world.loans.find((one) => one.user === user);
       if (loan === undefined || loan.returned) return;
       const { clock } = world.machine(from);

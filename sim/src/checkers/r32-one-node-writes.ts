@@ -1,6 +1,6 @@
 import type { Json } from '@holdfast/core/model/logical/request';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
-import { shown } from '../world/api.ts';
+import { describeReply } from '../world/api.ts';
 import type { Node, SeveralNodes } from '../world/several-nodes.ts';
 import type { RegisterCall, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
@@ -86,7 +86,7 @@ async function askEveryNode(world: World, cluster: SeveralNodes): Promise<void> 
   for (const name of cluster.names) {
     const reply = await cluster.read(name, 'sys/mounts');
     if (reply.kind !== 'answered' || reply.status >= 500)
-      world.violate('R32', `${name} does not send a request to the active node: ${shown(reply)}`);
+      world.violate('R32', `${name} does not send a request to the active node: ${describeReply(reply)}`);
   }
 }
 

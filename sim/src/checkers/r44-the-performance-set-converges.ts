@@ -1,7 +1,7 @@
 import { primaryOf } from '../actors/performance/commands.ts';
 import { secondaries } from '../actors/performance/operator.ts';
 import { regionsApart } from '../actors/performance/settle.ts';
-import { shown, succeeded } from '../world/api.ts';
+import { describeReply, succeeded } from '../world/api.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import { differenceOf, type PerformanceSet } from '../world/performance-set.ts';
@@ -80,7 +80,8 @@ async function problemOf(set: PerformanceSet): Promise<string | undefined> {
     if (key !== undefined) return `${machine.name} differs from ${primary.name} in ${key}`;
     // A wipe would have deleted the token.
     const reply = await machine.call('read', 'all/always/old', { token: machine.rootTokens[0] });
-    if (!succeeded(reply)) return `${machine.name} does not serve its own root token: ${shown(reply)}`;
+    if (!succeeded(reply))
+      return `${machine.name} does not serve its own root token: ${describeReply(reply)}`;
   }
   return undefined;
 }

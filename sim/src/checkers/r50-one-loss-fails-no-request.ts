@@ -1,4 +1,4 @@
-import { shown } from '../world/api.ts';
+import { describeReply } from '../world/api.ts';
 import type { Invariant } from './checker.ts';
 
 export const R50: Invariant = {
@@ -16,7 +16,7 @@ export const R50: Invariant = {
         const { episode } = failovers;
         if (episode?.kind !== 'one-loss' || episode.primary !== machine) return;
         if (reply.kind === 'answered' && reply.status >= 500)
-          world.violate('R50', `${path} failed after ${episode.what}: ${shown(reply)}`);
+          world.violate('R50', `${path} failed after ${episode.what}: ${describeReply(reply)}`);
       },
       phaseEnded() {
         for (const { number, machine, invoked, outcome, answered } of world.operations.all) {

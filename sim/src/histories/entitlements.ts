@@ -1,7 +1,8 @@
 /**
- * What a principal may have after a repair. That is what it had in some state of the history, and what an administrator gave it
- * while the data was away: a grant on a path covers the data that returns to that path. No move carries data that was away.
- * A policy that is created while a login is away does not apply to that login, whatever its name.
+ * Computes what a principal may access after a repair: what it could access in some state of the history, and what an
+ * administrator granted it while the data was missing. A grant on a path covers the data that returns to that path. A move does
+ * not apply to data that was missing. A policy that is created while a login is missing does not apply to that login, whatever
+ * its name.
  */
 
 import { allows, type Binding, type ItemLocation, sameLocation, type View, viewOf } from './access.ts';
@@ -26,7 +27,7 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
   const merged = timeline.cut === undefined ? [] : mergedViews(timeline);
   const views = [...moments.map((moment) => viewOf(moment.state)), ...merged];
   // What a later change grants also covers the paths that the data had left before the cut.
-  const former = placesIn([...common, ...timeline.lost]);
+  const former = locationsIn([...common, ...timeline.lost]);
   for (const [at, view] of merged.entries()) {
     const previous = merged[at - 1];
     if (previous) views.push({ ...view, places: former, except: { ...previous, places: former } });
@@ -44,8 +45,8 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
       : [];
   views.push(...overridden.map((view) => ({ ...view, places: [...view.places, ...viewOf(state).places] })));
   let present: readonly View[] = [
-    { ...viewOf(state), places: placesIn([...common, ...since]) },
-    ...[...merged.slice(-1), ...overridden].map((view) => ({ ...view, places: placesIn(moments) })),
+    { ...viewOf(state), places: locationsIn([...common, ...since]) },
+    ...[...merged.slice(-1), ...overridden].map((view) => ({ ...view, places: locationsIn(moments) })),
   ];
   const namespaces = new Map(state.namespaces);
   // A login that is put back may have been written before its method moved.
@@ -59,7 +60,7 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
       ),
   );
   views.push(...merged.map((view) => ({ ...view, bindings: moved })));
-  const ofLostLogins: View = { policies: new Map(), bindings: lostBindings, places: placesIn(moments) };
+  const ofLostLogins: View = { policies: new Map(), bindings: lostBindings, places: locationsIn(moments) };
   for (const repair of timeline.repairs) {
     const then = repair.kind === 'recover' ? timeline.snapshots.get(repair.snapshot) : undefined;
     if (repair.kind !== 'recover' || then === undefined) continue;
@@ -67,7 +68,7 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     const asThen = {
       ...viewOf(then.state),
       bindings: [...viewOf(then.state).bindings, ...loginsOf(then.state, moments)],
-      places: placesIn(moments.slice(0, moments.indexOf(then) + 1)),
+      places: locationsIn(moments.slice(0, moments.indexOf(then) + 1)),
     };
     present = present.flatMap((view) => [view, ...recovered(view, namespaces, then.state, target, moments)]);
     views.push(...present, ...recovered(ofLostLogins, namespaces, then.state, target, moments), asThen);
@@ -79,7 +80,7 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     // Its later keys have returned with it. Neither half of its view allows anything by itself.
     const halves = [{ bindings: [] }, { policies: new Map() }].map((half) => ({
       ...asThen,
-      places: placesIn(moments),
+      places: locationsIn(moments),
       ...half,
     }));
     if (returned.length > 0) present = [...present, asThen, ...halves];
@@ -87,14 +88,14 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
   return views;
 }
 
-export function placesIn(moments: readonly Moment[]): readonly ItemLocation[] {
+export function locationsIn(moments: readonly Moment[]): readonly ItemLocation[] {
   const places: ItemLocation[] = [];
   for (const place of moments.flatMap(({ state }) => viewOf(state).places))
     if (!places.some((other) => sameLocation(place, other))) places.push(place);
   return places;
 }
 
-/** The end of the lost history, with each later change on top: what would hold if nothing had been lost. */
+/** Returns the end of the lost history with each later change applied on top: what would hold if nothing had been lost. */
 function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly View[] {
   const end = viewOf(lostEnd);
   // A grant on a mount also covers an entry whose deletion stays lost.
@@ -145,7 +146,7 @@ function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly
   return views;
 }
 
-/** The bindings that were away keep the rules which the policy `key` had in `then`, under a name of their own. */
+/** Returns a view in which the missing bindings keep the rules that the policy `key` had in `then`, under a separate name. */
 function keepingPolicy(
   view: View,
   key: string,
@@ -165,7 +166,7 @@ function overridesConflicts(repair: Repair): boolean {
   return repair.kind === 'put-back-conflicts' || (repair.kind === 'revoke-revived' && repair.isById);
 }
 
-/** Whoever resolves the conflict of a policy in favor of its lost version writes that version again. Any of them may be chosen. */
+/** Resolving a policy conflict in favor of the lost version writes that version again. Returns a view for each possible choice. */
 function withLostPolicies(merged: View, lostEnd: State): readonly View[] {
   let views = [merged];
   for (const key of new Set([...merged.policies.keys(), ...lostEnd.policies.keys()])) {
@@ -179,7 +180,7 @@ function withLostPolicies(merged: View, lostEnd: State): readonly View[] {
   return views.slice(1);
 }
 
-/** To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. */
+/** Recovering a policy or a login into an existing namespace writes it again, so it applies to the current data. */
 function recovered(
   view: View,
   existing: State['namespaces'],

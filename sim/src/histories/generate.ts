@@ -1,6 +1,6 @@
 /**
- * Draws the history of a seed. Names come from small pools, so that they are reused. The seeds of one group have the same shared
- * steps, which lets them run in one cluster.
+ * Generates the history of a seed. Names come from small pools, so that they are reused. The seeds of one group have the same
+ * shared steps, which lets them run in one cluster.
  */
 
 import { Random } from '../world/random.ts';
@@ -23,12 +23,12 @@ import { Timeline } from './timeline.ts';
 
 export const GROUP_SIZE = 5;
 
-/** What each history draws for itself between the shared steps. */
+/** The kinds of steps that each history generates by itself between the shared steps. */
 type Gap = 'changes' | 'deletion' | 'prefix' | 'recoveries';
 
 /**
  * In an idle group nothing changes after the cut, so that no history causes conflicts for another. A calm group also only adds
- * data before it, and its repairs owe that data.
+ * data before it, and its repairs must bring that data back.
  */
 type Mood = 'busy' | 'idle' | 'calm';
 
@@ -247,7 +247,7 @@ class Author {
     }
   }
 
-  /** Mostly of what was deleted, under the path that it had last or in the snapshot. */
+  /** Adds a recovery, usually of a deleted item, under its last path or its path in the snapshot. */
   #addRecovery(): void {
     const random = this.#random;
     const timeline = this.#timeline;
@@ -271,7 +271,7 @@ class Author {
     this.steps.push({ kind: 'recover', snapshot, target: this.#followed(target, state) });
   }
 
-  /** An item whose mount has left its path is asked for where that mount is now. */
+  /** If an item's mount has moved, the item is requested at the mount's current path. */
   #followed(target: Target, then: State): Target {
     const { mounts } = this.#timeline.state;
     if (target.kind !== 'item' || mounts.has(target.mount)) return target;
@@ -419,7 +419,7 @@ class Author {
     return this.#random.pick([...POLICIES, namespace === '' ? 'app' : 'admin']);
   }
 
-  /** On everything, on a child namespace, on mounts that may not exist, or on one entry. */
+  /** Generates rules on everything, on a child namespace, on mounts that may not exist, or on one entry. */
   #rules(namespace: string): readonly Rule[] {
     const random = this.#random;
     const { mounts, namespaces } = this.#timeline.state;

@@ -1,8 +1,8 @@
-/** Judges a cluster after a repair, by requests with the token of each principal. */
+/** Checks a cluster after a repair, by requests with the token of each principal. */
 
 import { allows, type ItemLocation, sameLocation, type View, viewOf } from './access.ts';
 import type { Administrator } from './administrator.ts';
-import { entitlementsOf, isEntitled, placesIn } from './entitlements.ts';
+import { entitlementsOf, isEntitled, locationsIn } from './entitlements.ts';
 import type { Found, Session, Survey } from './survey.ts';
 import type { Moment, Timeline } from './timeline.ts';
 
@@ -45,7 +45,7 @@ export async function judge(
       };
   }
   const present = [...found.items, ...found.sessions.flatMap(({ login }) => login ?? [])];
-  const places = placesIn(timeline.moments);
+  const places = locationsIn(timeline.moments);
   const stray = present.find(
     (one) =>
       !places.some(
@@ -72,7 +72,7 @@ export function judgeLocks(
 ): Violation | undefined {
   const surviving = [...common, ...since];
   const [lockedLast, lockedHere] = [lockedAfter(moments), lockedAfter(surviving)];
-  const survivors = new Set(placesIn(surviving).map(({ id }) => id));
+  const survivors = new Set(locationsIn(surviving).map(({ id }) => id));
   const open = [...items, ...sessions.flatMap(({ login }) => login ?? [])].find((one) =>
     one.namespace.chain.some((id) => lockedLast.has(id) && (lockedHere.has(id) || !survivors.has(one.id))),
   );

@@ -16,7 +16,7 @@ export const ADDITIONS: readonly Change['kind'][] = [
   'create-token',
 ];
 
-/** Undefined if the history has a conflict, or its repair is incomplete. */
+/** Returns the access that the repairs must restore. Undefined if the history has a conflict, or its repair is incomplete. */
 export function owedBy(timeline: Timeline): View | undefined {
   const { cut, lost, since, repairs, lostEnd, state } = timeline;
   const [first, second] = repairs;
@@ -48,7 +48,10 @@ export function targetOf(change: Change | undefined, { moments }: Timeline): Tar
   return type && { kind: 'item', type, mount: change.mount, name: change.name };
 }
 
-/** One deletion ends the history, and only secrets and keys were written between the snapshot and it. */
+/**
+ * Returns the access that a recovery must restore, if one deletion ends the history and only secrets and keys were written
+ * between the snapshot and it.
+ */
 function owedByRecovery(
   timeline: Timeline,
   { snapshot, target }: Extract<Repair, { kind: 'recover' }>,

@@ -1,4 +1,4 @@
-/** Runs histories in one cluster, and judges each after every repair that did something. */
+/** Runs histories in one cluster, and checks each after every repair that did something. */
 
 import { messageOf } from '@holdfast/api/values';
 import type { View } from './access.ts';
@@ -76,7 +76,7 @@ class Run {
     this.administrator = new Administrator(cluster, history.home);
   }
 
-  /** Takes the history's own steps, and returns the shared one that follows them. */
+  /** Runs the history's own steps, and returns the shared one that follows them. */
   async untilShared(): Promise<Step | undefined> {
     for (;;) {
       const step = this.#history.steps[this.#next++];
@@ -102,7 +102,7 @@ class Run {
     if (isRepair(step)) await this.#repaired(step, outcomes);
   }
 
-  /** A lock may hide a gain until somebody lifts it. */
+  /** A lock may hide unauthorized access until it is lifted. */
   async finish(): Promise<Result> {
     while (this.#violation === undefined && this.#locked.length > 0) {
       for (const namespace of this.#locked) {
@@ -135,7 +135,7 @@ class Run {
     const isOwed = this.#owed !== undefined;
     this.#isRepaired ||= isEffective;
     this.#isOwed ||= isOwed;
-    // The last repair is always judged, in case its response is wrong.
+    // The last repair is always checked, in case its response is wrong.
     if (isEffective || isOwed || !this.#history.steps.slice(this.#next).some(isRepair))
       await this.#judge(true);
   }

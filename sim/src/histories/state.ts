@@ -13,7 +13,10 @@ export type Namespace = {
 /** A secret, key or CA with its versions, or a user or role with its valid credentials. */
 export type Entry = {
   readonly ids: readonly number[];
-  /** Of a login: who holds its credentials, and what they get. A login that is deleted and written again has another holder. */
+  /**
+   * For a login: the principal who holds its credentials, and the policies that they grant. A login that is deleted and written
+   * again has another holder.
+   */
   readonly holder?: {
     readonly principal: number;
     readonly policies: readonly string[];

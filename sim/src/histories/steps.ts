@@ -1,4 +1,7 @@
-/** The steps of a history, and their text. Paths count from the history's home namespace, and those of mounts and namespaces end in a slash. */
+/**
+ * The steps of a history, and their text. Paths are relative to the history's home namespace, and those of mounts and namespaces
+ * end in a slash.
+ */
 
 export type EngineType = 'kv' | 'kv-v2' | 'transit' | 'totp' | 'pki';
 export type AuthType = 'userpass' | 'approle';

@@ -7,10 +7,10 @@ import { HOME, type Namespace } from './state.ts';
 import { isAuth, split } from './steps.ts';
 import type { Timeline } from './timeline.ts';
 
-/** `use` has a path from the root namespace. */
+/** An item that was found. `use` has a path from the root namespace. */
 export type Found = ItemLocation & { readonly use: Call };
 
-/** A token of a principal. One from a login has the place of its credential, and its policies. */
+/** A token of a principal. One from a login has the location of its credential, and its policies. */
 export type Session = {
   readonly principal: number;
   readonly token: string;
@@ -20,11 +20,11 @@ export type Session = {
 export type Survey = {
   readonly items: readonly Found[];
   readonly sessions: readonly Session[];
-  /** Nothing below these is found. */
+  /** Locked namespaces, below which nothing can be found. */
   readonly locked: readonly string[];
 };
 
-/** It tries every name at every path at which the history had a mount of that type. */
+/** Surveys a history by trying every name at every path at which the history had a mount of that type. */
 export async function survey(
   { cluster, home, tokens, evidence }: Administrator,
   timeline: Timeline,

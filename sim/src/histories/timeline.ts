@@ -7,7 +7,7 @@ import type { Change, Event, Repair } from './steps.ts';
 export type Moment = { readonly change?: Change; readonly state: State };
 
 export class Timeline {
-  /** Up to the point of divergence; all of a history that has none. */
+  /** The moments up to the point of divergence, or all of them if the history has none. */
   readonly common: Moment[] = [{ state: EMPTY }];
   /** What the failover or restore lost. */
   readonly lost: Moment[] = [];
@@ -35,12 +35,12 @@ export class Timeline {
     return (this.lost.at(-1) ?? this.fork).state;
   }
 
-  /** In the order of time. */
+  /** All moments, in chronological order. */
   get moments(): readonly Moment[] {
     return [...this.common, ...this.lost, ...this.since];
   }
 
-  /** False if the change is impossible in the current state. */
+  /** Applies a change. Returns false if it is impossible in the current state. */
   change(change: Change): boolean {
     const state = applied(this.state, change);
     if (state !== undefined) this.#current.push({ change, state });

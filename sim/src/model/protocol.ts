@@ -59,7 +59,7 @@ type Entry = 'w' | 'x' | 'r' | 'u' | 's';
 /** How long a primary has renewed without a gap: not at all, in this tick, since the last tick, and again in this one. */
 type Run = 'none' | 'begun' | 'ripe' | 'kept';
 type Version = 'none' | 'current' | 'stale' | 'won';
-/** `isTimely` until a tick has passed since the request. B takes a renewal that is not marked for a sign of life. */
+/** `isTimely` holds until a tick has passed since the request. B treats an unmarked renewal as a sign of life. */
 type Swap = {
   readonly version: Version;
   readonly position: number;
@@ -69,7 +69,7 @@ type Swap = {
 type Heartbeat = { readonly position: number; readonly lease: boolean };
 
 export const START = {
-  // The record.
+  // The witness record.
   isClaimed: false,
   atWitness: 0,
   // The storage of B.
@@ -81,7 +81,7 @@ export const START = {
   claim: 'none' as Version,
   leaseOfB: false,
   runOfB: 'none' as Run,
-  // A.
+  // The state of A.
   lease: false,
   run: 'none' as Run,
   isUnfit: false,
@@ -203,7 +203,7 @@ function tick(s: State): Partial<State> {
   };
 }
 
-/** Rules 3 and 4. */
+/** The steps of client requests: rules 3 and 4. */
 function* requests(s: State, { aspect, without }: Variant): Generator<Step> {
   const append = (entry: Entry) => ({ log: s.log + entry });
   const isFree = s.isFreeByWitness || s.isFreeByB;
@@ -242,7 +242,7 @@ function* replication(s: State): Generator<Step> {
   ];
 }
 
-/** Rules 1, 2, 5, 9 and 10. */
+/** The steps of the primary: rules 1, 2, 5, 9 and 10. */
 function* ofPrimary(s: State, variant: Variant): Generator<Step> {
   const { aspect, without } = variant;
   const mayOpen = aspect === 'races' || s.isAwaited;
@@ -295,7 +295,7 @@ function givenUp({ renewal, late }: State): Partial<State> {
   return { renewal: undefined, late: renewal?.version === 'current' ? renewal.position : late };
 }
 
-/** Rules 6 and 7. */
+/** The steps of the secondary: rules 6 and 7. */
 function* ofSecondary(s: State, { aspect, without }: Variant): Generator<Step> {
   if (s.ping && (s.claim === 'none' || without === 'no grant during a claim')) {
     const pong = { lease: s.ping.lease, position: s.ping.position === OPEN ? OPEN : KEEP };
@@ -318,7 +318,7 @@ function* ofSecondary(s: State, { aspect, without }: Variant): Generator<Step> {
   yield ['an election at B', 'x', { claim: 'none', mustWait: true, ping: undefined, atB }];
 }
 
-/** Its higher epoch lets it renew over A, which a restored witness may have taken back. */
+/** The steps of B after its promotion. Its higher epoch lets it renew over A, which a restored witness may have taken back. */
 function* ofNewPrimary(s: State, { aspect, without }: Variant): Generator<Step> {
   if (aspect !== 'probation') return;
   const run = s.isClaimed ? s.runOfB : 'none';
@@ -326,7 +326,7 @@ function* ofNewPrimary(s: State, { aspect, without }: Variant): Generator<Step> 
   yield ['B renews', 'BW', { ...written(s), isClaimed: true, runOfB: continued(run), leaseOfB }];
 }
 
-/** Every version that somebody remembers becomes stale. */
+/** The effect of a write to the witness record: every remembered version becomes stale. */
 function written(s: State): Partial<State> {
   const stale = (version: Version) => (version === 'current' ? 'stale' : version);
   return {

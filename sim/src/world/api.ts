@@ -1,4 +1,4 @@
-/** Requests and answers as clients and operators see them. */
+/** Requests and responses as clients and operators see them. */
 
 import type { OperationName } from '@holdfast/api';
 import { text } from '@holdfast/core/base/bytes';
@@ -53,7 +53,7 @@ export function replyOf(answer: HttpResult): Reply {
   return { kind: 'answered', status: answer.status, body, durability: answer.headers[DURABILITY_HEADER] };
 }
 
-/** `data` of an answer, empty when there is none. */
+/** Returns the `data` of a response, or an empty object. */
 export function dataOf(reply: Reply): Json {
   const data = reply.kind === 'answered' ? reply.body['data'] : undefined;
   return typeof data === 'object' && data !== null ? (data as Json) : {};
@@ -68,8 +68,8 @@ export function succeeded(reply: Reply): boolean {
   return reply.kind === 'answered' && reply.status >= 200 && reply.status < 300;
 }
 
-/** What an answer says, short, for the trace. */
-export function shown(reply: Reply): string {
+/** Summarizes a response for the trace. */
+export function describeReply(reply: Reply): string {
   if (reply.kind !== 'answered') return reply.kind;
   const { errors } = reply.body;
   return Array.isArray(errors) && errors.length > 0

@@ -1,6 +1,6 @@
 /**
- * A stand-in for SHA-256 that costs a fifth of it: 32 bytes in which every input bit counts. Good against
- * accidents, worthless against anybody who wants a collision, which nobody in a simulation does.
+ * A substitute for SHA-256 at a fifth of its cost: 32 bytes that depend on every input bit. It detects accidental changes but is
+ * not collision-resistant, which the simulation does not need.
  */
 
 const LANES = 8;

@@ -1,7 +1,7 @@
 /**
- * Cryptography of the pretended world: synchronous and deterministic. What must be unique or secret in the real
- * one is so here too, as far as the checkers look: sealed bytes hide their plaintext, a changed bit fails to
- * open, a certificate names the authority that signed it. With `real`, hashing and AES-256-GCM are the server's.
+ * The simulation's cryptography, synchronous and deterministic. It keeps the properties that the checkers rely on: ciphertext
+ * hides its plaintext, decryption fails on a changed bit, and a certificate names the CA that signed it. With `real`, hashing and
+ * AES-256-GCM are the server's.
  */
 
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -16,7 +16,7 @@ import { cheapHash } from './cheap-hash.ts';
 
 const TAG_BYTES = 16;
 
-/** Told of every sealing: the key by name, the nonce, what is bound to it, and how much. */
+/** Called for every encryption, with the key's name, the nonce, the associated data and the plaintext. */
 export type SealWatch = (key: string, nonce: string, aad: Bytes, plaintext: Bytes) => void;
 
 type CertificateBody = { readonly name: string; readonly key: string; readonly signer: string };
@@ -122,7 +122,7 @@ export function hashOf(real: boolean): (message: Bytes) => Bytes {
   return real ? nodeCrypto().sha256 : cheapHash;
 }
 
-/** Whether `authority` signed `leaf`, as the TLS handshake finds out. */
+/** Whether the CA `authority` signed `leaf`, as a TLS handshake would verify. */
 export function signedBy(leaf: Bytes, authority: Bytes): boolean {
   return bodyOf(leaf).signer === bodyOf(authority).key;
 }
@@ -136,7 +136,7 @@ function bodyOf(certificate: Bytes): CertificateBody {
   return JSON.parse(text(certificate)) as CertificateBody;
 }
 
-/** A stream of bytes that follows from key and nonce over the plaintext, and a tag over all of it. */
+/** A cheap AEAD: a keystream derived from key and nonce is applied to the plaintext, and a tag covers all of it. */
 function cheapAead(key: Bytes): AeadKey {
   const transform = (nonce: Bytes, input: Bytes): Bytes => {
     const start = cheapHash(concat(key, nonce));

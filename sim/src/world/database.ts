@@ -1,6 +1,6 @@
 /**
- * A database that the nodes of a cluster share. The real engine for PostgreSQL runs against it: here is what its statements
- * do, each whole or not at all, and what happens to a database and to the connections with it.
+ * A simulated database that the nodes of a cluster share. The real PostgreSQL storage engine runs against it. It executes that
+ * engine's statements atomically, and models the faults of a database and its connections.
  */
 import { type Bytes, text } from '@holdfast/core/base/bytes';
 import type { Clock, Timers } from '@holdfast/core/base/env';
@@ -37,7 +37,7 @@ export class SimDatabase extends SharedStore {
   readonly kind = 'postgresql';
   readonly #statements: ReadonlyMap<string, (values: readonly Parameter[]) => Promise<readonly Row[]>>;
   #writer: Buffer | undefined;
-  /** The writer's row is held by one transaction after the other. */
+  /** The row lock on the writer's row, held by one transaction at a time. */
   readonly #row = new Mutex();
   #undo: Undone[] = [];
   #held: Held | undefined;
@@ -52,7 +52,7 @@ export class SimDatabase extends SharedStore {
     return this.scheduler.now + this.clockMs;
   }
 
-  /** A replica that lacks the last `commits` takes its place after `ms`. How many it lacks. */
+  /** Fails over after `ms` to a replica that lacks the last `commits`. Returns how many it lacks. */
   async failOver(commits: number, ms: number): Promise<number> {
     this.up = false;
     this.start += 1;
@@ -87,7 +87,7 @@ export class SimDatabase extends SharedStore {
     return answers(values);
   }
 
-  /** The lease as the row of a table. */
+  /** Tries to acquire the lease, which is a table row. */
   take(identity: string, info: NodeInfo, process: string): boolean {
     this.#mustWrite();
     const held = this.#held;
@@ -186,7 +186,7 @@ export class SimDatabase extends SharedStore {
     return answers;
   }
 
-  /** What changes the writer's row waits for whoever holds it. */
+  /** Runs `work` under the lock on the writer's row. */
   #locked<T>(work: () => Promise<T>): Promise<T> {
     const { start } = this;
     return this.#row.run(() => {
@@ -196,7 +196,7 @@ export class SimDatabase extends SharedStore {
     });
   }
 
-  /** Writes when the row is still `before`. Whether it was. */
+  /** Writes if the row is still `before`, and returns whether it was. */
   async #write(
     before: Parameter | undefined,
     after: Parameter | undefined,
@@ -215,7 +215,7 @@ export class SimDatabase extends SharedStore {
   }
 }
 
-/** A connection of one node with the database, made anew when it was lost. */
+/** One node's connection to the database. It reconnects after a loss. */
 class SimConnection implements EngineConnection {
   readonly database: SimDatabase;
   readonly #node: string;
@@ -243,7 +243,7 @@ class SimConnection implements EngineConnection {
     this.#session = undefined;
   }
 
-  /** Has `work` done at the database. Rejects with DatabaseProblem; after `msMax` the connection is given up. */
+  /** Runs `work` at the database. Rejects with DatabaseProblem, and drops the connection after `msMax`. */
   async do<T>(work: () => T | Promise<T>, msMax: number): Promise<T> {
     if (this.#session === undefined) {
       const opening = this.#open();
@@ -271,7 +271,7 @@ class SimConnection implements EngineConnection {
     return id;
   }
 
-  /** There and back. Without a session nothing was asked of the database when it fails. */
+  /** One round trip. If it fails without a session, nothing was sent to the database. */
   #trip<T>(session: string | undefined, work: () => T | Promise<T>, msMax: number): Promise<T> {
     const { database } = this;
     const kind = session === undefined ? 'unreached' : 'lost';
@@ -292,7 +292,7 @@ class SimConnection implements EngineConnection {
       const isThere = () =>
         database.up && (session === undefined || session === database.session(this.#node));
       database.travel(this.#node, () => {
-        if (givenUp && !database.comesAllTheSame()) return;
+        if (givenUp && !database.arrivesAfterTimeout()) return;
         if (!isThere()) return back(() => fail('the connection was reset'));
         Promise.resolve()
           .then(work)
@@ -305,7 +305,7 @@ class SimConnection implements EngineConnection {
   }
 }
 
-/** The lease in the database as `process` on `node` has it. */
+/** Returns one process's client of the lease in the database. */
 function leaserOf(
   connection: SimConnection,
   id: string,

@@ -1,8 +1,8 @@
 /**
- * A disk as a storage engine promises it: a commit is whole and durable when it was acknowledged. What was under
- * way when the process died is there whole or not at all. A commit may be slow, may fail (then the engine takes
- * no more, and nobody knows whether this one is there), may find the disk full. Bits may rot, the whole may be
- * set back to an earlier state.
+ * A simulated disk with the guarantees of a storage engine: an acknowledged commit is atomic and durable, and one that was in
+ * progress at a crash is applied completely or not at all. A commit may be slow, may find the disk full, or may fail. After a
+ * failure the engine rejects further writes, and the outcome of that commit is unknown. Bits may rot, and the whole disk may be
+ * rolled back.
  */
 import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -33,7 +33,7 @@ export type DiskKnobs = {
   /** Chance that a commit takes `slowMs`. */
   slowChance: number;
   slowMs: number;
-  /** Chance that a read takes a moment instead of none. */
+  /** Chance that a read is delayed. */
   readDelayChance: number;
   /** Chance that a read fails. */
   readFailChance: number;
@@ -52,7 +52,7 @@ export const HEALTHY: DiskKnobs = {
   full: false,
 };
 
-/** Longest time of a read that takes a while, ms. */
+/** The longest delay of a read, in ms. */
 export const READ_MS_MAX = 2;
 
 const LIMITS: EngineLimits = {
@@ -64,11 +64,11 @@ const LIMITS: EngineLimits = {
 export type DiskWatch = {
   /** A commit has just become durable. */
   committed(disk: SimDisk, writes: readonly Write[]): void;
-  /** The content was exchanged behind everybody's back. */
+  /** The content was replaced without the process noticing. */
   replaced(disk: SimDisk): void;
-  /** The engine of a living process has failed for good: the process ends itself. */
+  /** The engine of a running process has failed permanently, so the process exits. */
   failed(disk: SimDisk, process: Process, why: string): void;
-  /** The embedded store has broken a promise of every engine. */
+  /** The embedded store has violated the storage engine contract. */
   broke(disk: SimDisk, text: string): void;
 };
 
@@ -117,7 +117,7 @@ export class SimDisk {
     this.#pending.push(pending);
   }
 
-  /** Makes `pending` durable unless a crash has decided about it before. Whether it is now. */
+  /** Makes `pending` durable unless a crash has already decided its outcome. Returns whether it is durable now. */
   settle(pending: Pending): boolean {
     const at = this.#pending.indexOf(pending);
     if (at < 0) return false;
@@ -131,7 +131,7 @@ export class SimDisk {
     if (at >= 0) this.#pending.splice(at, 1);
   }
 
-  /** The process is dead: each commit under way is there or not, the later ones never without the earlier. */
+  /** Handles the death of a process: a random prefix of its in-flight commits becomes durable. */
   crash(process: Process, _powerLoss: boolean): void {
     let kept = true;
     for (const pending of this.#pending.splice(0)) {
@@ -148,7 +148,7 @@ export class SimDisk {
     return { rows: this.rows.clone(), fence: this.fence };
   }
 
-  /** As if the machine had been set back to `snapshot`. */
+  /** Rolls the disk back to `snapshot`. */
   restore(snapshot: DiskImage): void {
     this.rows = snapshot.rows.clone();
     this.fence = Math.max(this.fence, snapshot.fence);
@@ -158,7 +158,7 @@ export class SimDisk {
   /** Checks that `rows` is what the engine has. Here they are the same thing. */
   async compare(): Promise<void> {}
 
-  /** Changes a row behind the engine's back. */
+  /** Changes a row without going through the engine. */
   overwrite(key: Key, value: Bytes): void {
     this.rows.set(key, value);
   }
@@ -215,7 +215,7 @@ class SimEngine implements StorageEngine {
   }
 
   commit(writes: readonly Write[], fence: FencingToken): Promise<void> {
-    // Taken at once, as a real engine does: whoever changes the bytes later does not change the disk.
+    // Copy the values now, as a real engine does, so that later changes to the buffers do not reach the disk.
     const taken = writes.map(({ key, value }) => ({ key, value: value?.slice() }));
     return this.#commits.run(() => this.#commitNow(taken, fence));
   }
@@ -238,7 +238,7 @@ class SimEngine implements StorageEngine {
       this.#process.after(time, () => {
         if (failing) {
           const why = disk.knobs.full ? 'no space left on the disk' : 'input/output error';
-          // A full disk took nothing; after any other error nobody knows.
+          // A full disk stores nothing. After any other error the outcome is unknown.
           if (disk.knobs.full || this.#random.chance(0.5)) disk.drop(pending);
           else disk.settle(pending);
           this.#failure = new Fault(why);
@@ -247,13 +247,13 @@ class SimEngine implements StorageEngine {
           return;
         }
         disk.settle(pending);
-        // The answer takes a moment of its own, in which the process may die.
+        // The acknowledgement has its own delay, during which the process may die.
         this.#process.after(this.#random.between(0, 0.2), resolve);
       });
     });
   }
 
-  /** What `read` gives at some moment of a read, which takes a while now and then. */
+  /** Evaluates `read` at some moment of a read, which is occasionally delayed. */
   async #reading<T>(read: () => T): Promise<T> {
     const { readDelayChance, readFailChance } = this.#disk.knobs;
     if (!this.#random.chance(readDelayChance)) return this.#readNow(read, readFailChance);

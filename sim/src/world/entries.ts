@@ -45,7 +45,10 @@ export class Entries implements Checker {
     }
   }
 
-  /** Undefined for what the barrier does not encrypt, and for what an image held before the run. */
+  /**
+   * Returns the entry for a stored ciphertext. Undefined for values that the barrier does not encrypt, and for those that an
+   * image held before the run.
+   */
   of(stored: Bytes | undefined): Entry | undefined {
     return stored && this.#byNonce.get(nonceOf(stored));
   }

@@ -22,10 +22,10 @@ export class Environment {
   readonly violations: Violation[] = [];
   /** Faults that were injected and other events that were counted, by class. */
   readonly injected: Map<string, number> = new Map();
-  /** Machines that were set back to an earlier state: their disks have broken their promise. */
+  /** Machines that were rolled back to an earlier state, so their disks have lost durable writes. */
   readonly rolledBack: Set<string> = new Set();
   phase: Phase = 'safety';
-  /** Actors go on only while this holds. */
+  /** Actors keep running only while this is true. */
   busy = true;
   readonly #watches = new Map<string, NetworkWatch>();
 
@@ -46,7 +46,7 @@ export class Environment {
     return this.scheduler.now;
   }
 
-  /** Connects `machine` to the clients and the other machines. `watch` is told of its traffic. */
+  /** Connects `machine` to the clients and the other machines. `watch` is notified of its traffic. */
   add(machine: Machine, watch: NetworkWatch): void {
     this.machines.push(machine);
     this.#watches.set(machine.name, watch);
@@ -71,7 +71,7 @@ export class Environment {
     this.injected.set(what, (this.injected.get(what) ?? 0) + 1);
   }
 
-  /** An invariant does not hold: the run ends here. */
+  /** Records a violated invariant, which ends the run. */
   violate(invariant: string, text: string): void {
     this.note('checker', `${invariant} VIOLATED: ${text}`);
     this.violations.push({ invariant, text, time: this.now });

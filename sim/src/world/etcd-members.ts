@@ -1,6 +1,6 @@
 /**
- * An etcd cluster below the nodes, each of which has a local member. The real client runs against it: here is
- * what elections, a lost quorum and members that lag do to their requests.
+ * A simulated etcd cluster with one member on each node. The real client runs against it. It models how elections, a lost quorum
+ * and lagging members affect requests.
  */
 import type { Method, Request, Response } from '@holdfast/server/storage/etcd/api';
 import { EtcdClient } from '@holdfast/server/storage/etcd/client';
@@ -19,7 +19,7 @@ const UNAVAILABLE = 14;
 export abstract class EtcdMembers extends SharedStore {
   readonly kind = 'etcd';
   protected readonly model: EtcdModel = new EtcdModel();
-  /** The members that have stopped applying their log: where, and the answers that they owe. */
+  /** The members that have stopped applying their log, with their revision and their pending responses. */
   readonly #lagging = new Map<string, { readonly revision: number; readonly owed: (() => void)[] }>();
   #leaderlessSince: number | undefined;
 
@@ -99,7 +99,7 @@ export abstract class EtcdMembers extends SharedStore {
           }),
         );
       this.travel(node, () => {
-        if (!pending.has(fail) && !this.comesAllTheSame()) return;
+        if (!pending.has(fail) && !this.arrivesAfterTimeout()) return;
         if (!isThere()) return back(fail);
         this.#serve(member, method, request, metadata).then(
           (answer) => back(() => resolve(answer)),

@@ -1,4 +1,4 @@
-/** What the operator has asked of automatic failover, what the story does to the pair, and which promotions the disks show. */
+/** Tracks automatic failover: the settings that the operator wrote, the story's episodes, and the promotions found on the disks. */
 import type { AutoFailoverMode } from '@holdfast/api/auto-failover';
 import { type Commit, EPOCHS_KEY, type Fact } from './history.ts';
 import type { Machine } from './machine.ts';
@@ -94,7 +94,7 @@ export class FailoverBook {
     return changes.slice(Math.max(0, last)).flatMap(({ settings }) => settings[name] ?? []);
   }
 
-  /** After a disk was set back. A promotion that no disk holds any more has not happened. */
+  /** Forgets the promotions that no disk holds any more, after a disk was rolled back. */
   forgetLost(): void {
     const { machines, history } = this.#world;
     const heads = machines.flatMap(({ name }) => history.standing(name)?.head ?? []);
@@ -103,7 +103,7 @@ export class FailoverBook {
     while (isLost(this.promotions.at(-1))) this.promotions.pop();
   }
 
-  /** Before the checkers see the commit. */
+  /** Records the promotions in a commit, before the checkers see it. */
   committed({ disk, fresh }: Commit): void {
     const world = this.#world;
     const fact = fresh.find(({ record }) => record.ops.some(({ key }) => key === EPOCHS_KEY));
@@ -118,7 +118,7 @@ export class FailoverBook {
       return;
     }
     world.count('automatic failover');
-    // The checkers derive each cluster's possible roles from the orders.
+    // The checkers derive each cluster's possible roles from the commands.
     Object.assign(world.order('auto-failover', to), { ended: world.now, acknowledged: true });
     Object.assign(world.order('follow', from), { ended: world.now, reply: { kind: 'lost' } });
     for (const { name } of world.machines) world.links.delete(name);

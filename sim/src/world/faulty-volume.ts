@@ -92,7 +92,7 @@ export class FaultyVolume {
       ...table,
       get: (key) => this.#read(() => table.get(key)),
       range: (range) => this.#read(() => table.range(range)),
-      // The room may also go between this check and the write.
+      // The disk may also fill up between this check and the write.
       takes: async () => !disk.knobs.full || random.chance(0.5),
       write: (writes) => this.synced(() => table.write(writes)),
       flush: () => this.synced(() => table.flush()),

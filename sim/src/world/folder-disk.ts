@@ -25,7 +25,7 @@ import { WatchedEngine } from './watched-engine.ts';
 
 export type FolderImage = {
   readonly content: VolumeDisk;
-  /** Rows that the store may have otherwise than the model, or not at all. */
+  /** Rows that may differ between the store and the model, or be missing from the store. */
   readonly rotten: Set<Key>;
 };
 
@@ -161,7 +161,7 @@ export class FolderDisk extends SimDisk {
     this.#frame = undefined;
   }
 
-  /** The store has done what no engine may. */
+  /** Reports that the store has violated the storage engine contract. */
   broke(text: string): void {
     this.#watch.broke(this, text);
   }
@@ -194,7 +194,7 @@ function copyOf({ content, rotten }: FolderImage): FolderImage {
   return { content: content.crashed(), rotten: new Set(rotten) };
 }
 
-/** Not the zeros that are written ahead, the end of a segment, or a second copy of records. */
+/** Whether a write is a commit's frame, and not preallocated zeros, the end of a segment, or a second copy of WAL entries. */
 function isCommit({ path, bytes }: FileWrite): boolean {
   const hasPayload = bytes.subarray(0, 4).some((byte) => byte !== 0);
   return (

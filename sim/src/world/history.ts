@@ -1,6 +1,6 @@
 /**
- * What really happened, read off the disks and nowhere else: every record that was ever written, who wrote it
- * first, and where every disk stands. The product does not know that this exists.
+ * The ground truth, read only from the disks: every WAL entry that was ever written, which cluster wrote it first, and the
+ * position of every disk. The product has no access to it.
  */
 import { type Bytes, text, toHex } from '@holdfast/core/base/bytes';
 import type { Write } from '@holdfast/core/storage/engine/engine';
@@ -11,12 +11,12 @@ import type { SimDisk } from './disk.ts';
 export const EPOCHS_KEY = 'shared/core/epochs';
 const HASH_BYTES = 32;
 
-/** A record as it was first seen on a disk. */
+/** A WAL entry as it was first seen on a disk. */
 export type Fact = {
   readonly hash: string;
   readonly record: LogRecord;
   readonly bytes: Bytes;
-  /** Disk on which it was first seen: the cluster that made it. */
+  /** The disk on which it was first seen, which is the cluster that created it. */
   readonly origin: string;
   /** Virtual ms. */
   readonly time: number;
@@ -24,35 +24,35 @@ export type Fact = {
   readonly branch: Branch;
 };
 
-/** Records of which each follows the one before; a second record behind the same one begins another branch. */
+/** A linear run of WAL entries. A second successor of the same entry begins another branch. */
 export type Branch = {
   readonly parent: Branch | undefined;
-  /** Index of the record of the parent behind which it begins. */
+  /** The index of the parent's WAL entry after which this branch begins. */
   readonly fork: number;
   tip: number;
 };
 
-/** Where one generation of a ledger stands on a disk. */
-export type Standing = {
+/** The position and state of one generation of a ledger on a disk. */
+export type LedgerState = {
   readonly generation: number;
   head: Head;
   oldest: number;
   repairing: boolean;
-  /** It says itself that what is stored does not fit. */
+  /** The ledger itself has marked its data as damaged. */
   damaged: boolean;
-  /** A mixture was declared to be the data, with force. */
+  /** A mixture of two states was accepted as the data, by force. */
   mixture: boolean;
 };
 
 export type Commit = {
   readonly disk: SimDisk;
   readonly generation: number;
-  /** Records in this commit, in order. */
+  /** WAL entries in this commit, in order. */
   readonly records: readonly Fact[];
   /** Those of them that no disk had before. */
   readonly fresh: readonly Fact[];
-  readonly before: Standing | undefined;
-  readonly after: Standing;
+  readonly before: LedgerState | undefined;
+  readonly after: LedgerState;
   readonly writes: readonly Write[];
   /** Whether this generation is the one in use. */
   readonly current: boolean;
@@ -63,20 +63,20 @@ export type HistoryWatch = {
   /** A row of the data in use was deleted, and no head in the same commit accounts for it. */
   erased(disk: SimDisk, key: string): void;
   /** Another generation became the one in use. */
-  switched(disk: SimDisk, from: Standing | undefined, to: Standing): void;
+  switched(disk: SimDisk, from: LedgerState | undefined, to: LedgerState): void;
 };
 
 export class History {
   readonly records: Map<string, Fact> = new Map();
-  /** The same in the order in which they were first seen. */
+  /** The same entries, in the order in which they were first seen. */
   readonly facts: Fact[] = [];
-  /** Records that touched a key, in the order in which they were first seen. */
+  /** WAL entries that touched a key, in the order in which they were first seen. */
   readonly byKey: Map<string, Fact[]> = new Map();
-  /** Root of the state behind a record, as the first disk that stood there had it. */
+  /** The Merkle root after each WAL entry, as stored by the first disk that reached it. */
   readonly roots: Map<string, string> = new Map();
-  readonly #generations = new Map<string, Map<number, Standing>>();
+  readonly #generations = new Map<string, Map<number, LedgerState>>();
   readonly #current = new Map<string, number>();
-  /** The last record of the snapshot that each disk is restoring in place. */
+  /** The last WAL entry of the snapshot that each disk is restoring in place. */
   readonly #restoring = new Map<string, Fact | undefined>();
   readonly #watch: HistoryWatch;
   readonly #now: () => number;
@@ -86,25 +86,28 @@ export class History {
     this.#now = now;
   }
 
-  /** Where the data in use on a disk stands; undefined when the disk is empty. */
-  standing(disk: string): Standing | undefined {
+  /** Returns the position of a disk's active generation, or undefined if the disk is empty. */
+  standing(disk: string): LedgerState | undefined {
     const generation = this.#current.get(disk);
     return generation === undefined ? undefined : this.#generations.get(disk)?.get(generation);
   }
 
-  /** Where every generation on a disk stands that was written since it was opened, the oldest first. */
-  standings(disk: string): readonly Standing[] {
-    return [...(this.#generations.get(disk) ?? new Map<number, Standing>()).values()].sort(
+  /** Returns the positions of all generations written on a disk since it was opened, oldest first. */
+  standings(disk: string): readonly LedgerState[] {
+    return [...(this.#generations.get(disk) ?? new Map<number, LedgerState>()).values()].sort(
       (a, b) => a.generation - b.generation,
     );
   }
 
-  /** A restore in place goes on behind a random hash. For `holds`, its first record follows the record `hash` of the snapshot. */
+  /**
+   * Notes a restore in place, whose WAL continues from a random hash. For `holds`, its first entry follows the snapshot's entry
+   * `hash`.
+   */
   restores(disk: string, hash: string): void {
     this.#restoring.set(disk, this.records.get(hash));
   }
 
-  /** Reads a disk whose content was there before the world began, or was exchanged. */
+  /** Reads a disk whose content was there before the world began, or was replaced. */
   scan(disk: SimDisk): void {
     this.#generations.delete(disk.name);
     this.#current.delete(disk.name);
@@ -128,7 +131,7 @@ export class History {
   committed(disk: SimDisk, writes: readonly Write[]): void {
     const records = new Map<number, Fact[]>();
     const fresh = new Set<Fact>();
-    const befores = new Map<number, Standing | undefined>();
+    const befores = new Map<number, LedgerState | undefined>();
     let pointer: number | undefined;
     for (const { key, value } of writes) {
       if (value === undefined) {
@@ -182,7 +185,7 @@ export class History {
     if (pointer !== undefined && to !== undefined && to !== from) this.#watch.switched(disk, from, to);
   }
 
-  /** Hashes of the records from the first up to `hash`, by index - 1; those that no disk ever had are missing. */
+  /** Hashes of the WAL entries from the first up to `hash`, by index - 1; those that no disk ever had are missing. */
   chain(hash: string): readonly string[] {
     const out: string[] = [];
     for (let fact = this.records.get(hash); fact !== undefined; ) {
@@ -197,7 +200,7 @@ export class History {
     return shortKey(key);
   }
 
-  /** Whether the history that ends at `head` holds the record `fact`. */
+  /** Whether the history that ends at `head` contains the WAL entry `fact`. */
   holds(head: Pick<Head, 'hash'>, fact: Fact): boolean {
     const last = this.records.get(head.hash);
     if (last === undefined || fact.index > last.index) return false;
@@ -209,7 +212,7 @@ export class History {
     return false;
   }
 
-  /** Index of the last record that two histories share. */
+  /** Index of the last WAL entry that two histories share. */
   fork(a: Head, b: Head): number {
     const one = this.chain(a.hash);
     const other = this.chain(b.hash);
@@ -254,10 +257,10 @@ export class History {
     return { fact, isNew: true };
   }
 
-  /** Takes over a head row; what it said before. */
-  #stand(disk: SimDisk, generation: number, row: Bytes): Standing | undefined {
+  /** Stores the position in a head row, and returns the previous one. */
+  #stand(disk: SimDisk, generation: number, row: Bytes): LedgerState | undefined {
     const document = JSON.parse(text(row.subarray(HASH_BYTES))) as Pick<
-      Standing,
+      LedgerState,
       'head' | 'oldest' | 'repairing' | 'damaged'
     >;
     let generations = this.#generations.get(disk.name);

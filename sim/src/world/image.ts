@@ -1,11 +1,11 @@
 /**
- * Freshly initialised clusters, made once per process and copied into every world: the beginning of a world is
- * the same for all seeds, and costs nothing.
+ * Images of freshly initialised clusters, created once per process and copied into every world. Every seed starts from the same
+ * state, at no cost.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Json } from '@holdfast/core/model/logical/request';
 import type { SortedMap } from '@holdfast/core/storage/engine/sorted-map';
-import { shown } from './api.ts';
+import { describeReply } from './api.ts';
 import { SimDisk } from './disk.ts';
 import { Machine } from './machine.ts';
 import { SimNetwork } from './network.ts';
@@ -42,7 +42,7 @@ export function imageOf(name: string, options: ImageOptions): Promise<Image> {
   return image;
 }
 
-/** What the tokens of tenants may do: make tokens below their own. */
+/** The policy of tenant tokens, which lets them create child tokens. */
 export const TENANT_POLICY = 'tenant';
 /** Versions that a secret keeps in the worlds with tenants. */
 export const VERSIONS_MAX = 4;
@@ -50,7 +50,7 @@ export const VERSIONS_MAX = 4;
 async function prepareTenants(machine: Machine, token: string, namespace: string): Promise<void> {
   const write = async (path: string, body: Json) => {
     const reply = await machine.call('update', path, { token, body });
-    if (reply.kind !== 'answered' || reply.status >= 300) throw new Error(`${path}: ${shown(reply)}`);
+    if (reply.kind !== 'answered' || reply.status >= 300) throw new Error(`${path}: ${describeReply(reply)}`);
   };
   if (namespace !== '') {
     await write(`sys/namespaces/${namespace.slice(0, -1)}`, {});
@@ -69,7 +69,7 @@ async function outgrowList(machine: Machine, token: string): Promise<void> {
     const local = path >= 'y';
     const body = { type: 'kv', local, description: 'd'.repeat(local ? 530_000 : 2200) };
     const reply = await machine.call('update', `sys/mounts/${path}`, { token, body });
-    if (reply.kind !== 'answered' || reply.status >= 300) throw new Error(`${path}: ${shown(reply)}`);
+    if (reply.kind !== 'answered' || reply.status >= 300) throw new Error(`${path}: ${describeReply(reply)}`);
   }
 }
 
@@ -136,7 +136,7 @@ async function make(
       const body = { type: 'file', options: { file_path: '/audit' } };
       const enabled = await machine.call('update', 'sys/audit/file', { token, body });
       if (enabled.kind !== 'answered' || enabled.status !== 204)
-        throw new Error(`no audit: ${shown(enabled)}`);
+        throw new Error(`no audit: ${describeReply(enabled)}`);
     }
     if (pagedMounts) await outgrowList(machine, token);
     if (tenants) await prepareTenants(machine, token, namespace);

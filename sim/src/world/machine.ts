@@ -1,4 +1,4 @@
-/** A cluster, here of one node on one machine: its disk and clock, which stay, and its process, which comes and goes. */
+/** A single-node cluster on one machine. Its disk and clock persist, while its process can crash and restart. */
 
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { accountsBackend } from '@holdfast/core/backends/engines/testing/accounts';
@@ -30,11 +30,11 @@ import type { SimWitness } from './witness.ts';
 export type MachineWatch = {
   log(machine: Machine, level: string, subsystem: string, message: string, fields: Json): void;
   sealed(machine: Machine, key: string, nonce: string, aad: Uint8Array, plaintext: Uint8Array): void;
-  /** An answer that is about to leave the process. */
+  /** A response is about to leave the process. */
   answered(machine: Machine, request: Request, reply: Reply, node?: 'standby'): void;
   booted(machine: Machine, problem: string | undefined): void;
   audited(machine: Machine, line: string): void;
-  /** What kept a process from starting, with its stack. */
+  /** A process failed to start with this error. */
   failed(error: unknown): void;
 };
 
@@ -57,7 +57,7 @@ export type MachineOptions = {
   readonly outside: (process: Process) => Outside;
 };
 
-/** How long an API call waits for its answer, ms. */
+/** The timeout of an API call, in ms. */
 const CALL_MS_MAX = 10_000;
 
 /** Long enough that requests arrive meanwhile. */
@@ -73,7 +73,7 @@ export class Machine {
   readonly options: MachineOptions;
   /** Shares that may unseal it, the likeliest first. */
   unsealKeys: string[] = [];
-  /** Tokens with which its operator may come in, the likeliest first. */
+  /** Root tokens that may be valid, the likeliest first. */
   rootTokens: string[] = [];
   starts = 0;
   booting = false;
@@ -98,7 +98,7 @@ export class Machine {
     this.clock = new MachineClock(options.scheduler, options.skewMs);
   }
 
-  /** That of the node which answers for the cluster. */
+  /** The process of the node that responds for the cluster. */
   get process(): Process | undefined {
     return this.#process;
   }
@@ -149,11 +149,11 @@ export class Machine {
         this.crash(false);
       }
     };
-    // A process that dies on the way never says so itself.
+    // A process that dies during startup never settles its promise.
     await Promise.race([start(), dead]);
   }
 
-  /** kill -9, or a power loss that takes the machine's network along. */
+  /** Simulates kill -9, or a power loss that also takes down the machine's network. */
   crash(powerLoss: boolean): void {
     const { process } = this;
     if (process === undefined) return;
@@ -166,7 +166,7 @@ export class Machine {
     this.#died();
   }
 
-  /** A call of its API from `from`, over the network. */
+  /** Calls the machine's API from `from`, over the network. */
   call(
     operation: Request['operation'],
     path: string,
@@ -205,7 +205,7 @@ export class Machine {
     });
   }
 
-  /** Every fault of its own parts is over. */
+  /** Ends all faults of the machine's own components. */
   calm(): void {
     const { knobs } = this.disk;
     knobs.slowChance = 0;
@@ -220,7 +220,7 @@ export class Machine {
     if (this.process?.paused === true) this.process.resume();
   }
 
-  /** A request has come in; its answer goes to `back`. */
+  /** Handles an incoming request, and passes the response to `back`. */
   protected take(request: Request, back: (reply: Reply) => void): void {
     const process = this.#process;
     if (process === undefined) {
@@ -254,7 +254,7 @@ export class Machine {
     });
   }
 
-  /** What a vault on the host `host` of this cluster is made of, besides its ledger. */
+  /** Returns the dependencies of a server on `host`, except for its ledger. */
   protected partsOf(process: Process, host: string): Omit<VaultDeps, 'env' | 'ledger'> {
     const { scheduler, network, watch, peer } = this.options;
     const address = `${host}.sim:8201`;

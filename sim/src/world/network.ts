@@ -1,7 +1,7 @@
 /**
- * The network between machines: connections as TCP and TLS give them, whole frames in order, and everything that
- * happens to them. A link that is down keeps what was sent until it is up again, so a connection that one side
- * gave up long ago may still deliver its last frames after its successor is up.
+ * The simulated network between machines. Connections deliver whole frames in order, as over TCP and TLS, subject to faults. A
+ * link that is down buffers what was sent until it is up again, so a connection that one side closed long ago may still deliver
+ * its last frames after its successor has opened.
  */
 import { Fault } from '@holdfast/core/base/refusal';
 import {
@@ -24,7 +24,7 @@ export type Link = {
   jitterMs: number;
   /** Chance that a frame arrives with a changed bit: a fault above TLS. */
   corruptChance: number;
-  /** Of each connection. Infinite unless a story limits it. */
+  /** The bandwidth of each connection. Infinite unless a story limits it. */
   bytesPerSecond: number;
 };
 
@@ -34,7 +34,7 @@ export type Route = {
   readonly alpn: string;
   readonly from: string;
   readonly to: string;
-  /** That of `to`. */
+  /** The certificate of `to`. */
   readonly peerCertificate: Uint8Array;
 };
 
@@ -55,11 +55,11 @@ type Host = {
   readonly ends: Set<End>;
 };
 
-/** What a host shows to one who connects, and to whom it gives him. */
-type Face = Pick<Host, 'material' | 'accept'>;
+/** A host's TLS material, and its handler for incoming connections. */
+type Listener = Pick<Host, 'material' | 'accept'>;
 
 type Frame = Uint8Array | 'end';
-/** What one side sent, numbered: it comes in this order or not at all. */
+/** A frame with its sequence number. Frames arrive in this order or not at all. */
 type Numbered = { readonly number: number; readonly frame: Frame };
 
 /** Frames under way or unread in one direction before `send` waits. */
@@ -79,17 +79,17 @@ class End implements Connection, Route {
   readonly network: SimNetwork;
   peer: End | undefined;
   open = true;
-  /** Of the frames that have crossed the link, and of the one that is crossing it. */
+  /** The bytes of the frames that have crossed the link, and of the one that is crossing it. */
   wholeBytes = 0;
   partBytes = 0;
   lastArrival = 0;
   /** Sent and not yet read by the other side. */
   underway = 0;
   stuck: Numbered[] = [];
-  /** Frames sent, and those that have come. */
+  /** Counts of frames sent and received. */
   sent = 0;
   came = 0;
-  /** Came before one that was sent earlier. */
+  /** Frames that arrived out of order. */
   readonly early: Map<number, Numbered> = new Map();
   readonly #inbox: Uint8Array[] = [];
   #peerEnded = false;
@@ -127,7 +127,7 @@ class End implements Connection, Route {
   async send(frame: Uint8Array): Promise<void> {
     this.#mustBeOpen();
     this.underway += 1;
-    this.network.carry(this, frame.slice());
+    this.network.transmit(this, frame.slice());
     while (this.underway > WINDOW_FRAMES) {
       await new Promise<void>((resolve) => this.#writers.push(resolve));
       this.#mustBeOpen();
@@ -155,7 +155,7 @@ class End implements Connection, Route {
     this.open = false;
     this.#inbox.length = 0;
     this.#wake();
-    this.network.carry(this, 'end');
+    this.network.transmit(this, 'end');
     this.network.forget(this);
   }
 
@@ -169,7 +169,7 @@ class End implements Connection, Route {
     this.#wake();
   }
 
-  /** The connection is gone without a word, as after a reset. */
+  /** Breaks the connection without a clean close, as after a reset. */
   break(): void {
     this.open = false;
     this.#inbox.length = 0;
@@ -207,7 +207,7 @@ export class SimNetwork {
   readonly #links = new Map<string, Link>();
   readonly #hosts = new Map<string, Host>();
   readonly #ends = new Set<End>();
-  /** Machines without power: they answer nothing, not even with a reset. */
+  /** Machines without power. They do not respond, not even with a reset. */
   readonly dark: Set<string> = new Set();
   #connections = 0;
 
@@ -217,7 +217,7 @@ export class SimNetwork {
     this.#watch = watch;
   }
 
-  /** The direction from one machine to another; made with `latencyMs` when it is first asked for. */
+  /** Returns the link from one machine to another, creating it with `latencyMs` on first use. */
   link(from: string, to: string): Link {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);
@@ -234,7 +234,7 @@ export class SimNetwork {
     return link;
   }
 
-  /** Takes a direction down, or up: then what waited goes on its way. */
+  /** Sets one direction down or up. Bringing it up delivers the buffered frames. */
   setUp(from: string, to: string, up: boolean): void {
     const link = this.link(from, to);
     if (link.up === up) return;
@@ -259,14 +259,14 @@ export class SimNetwork {
     }
   }
 
-  /** The connections of `a` with `b` are gone on the side of `a`, and `b` hears nothing of it. */
+  /** Drops the connections between `a` and `b` on the side of `a` only. `b` is not notified. */
   halfOpen(a: string, b: string): void {
     for (const end of [...this.#ends]) {
       if (end.from === a && end.to === b && end.process.alive) end.process.deliver(() => end.break());
     }
   }
 
-  /** Changes frames on their way, as somebody who speaks the protocol of another release. */
+  /** Rewrites frames in transit, to simulate a peer with another release's protocol. */
   tamper: ((from: string, to: string, frame: Uint8Array) => Uint8Array) | undefined;
 
   /** The process has died: its machine resets the connections, unless it died too. */
@@ -275,7 +275,7 @@ export class SimNetwork {
     if (powerLoss) this.dark.add(machine);
     for (const end of [...this.#ends]) {
       if (end.process !== process) continue;
-      // Nothing is told to the dead.
+      // A dead process gets no notifications.
       end.open = false;
       this.forget(end);
       const { peer } = end;
@@ -283,13 +283,13 @@ export class SimNetwork {
     }
   }
 
-  /** The network as a process at `address` (host:port) on `machine` has it. */
-  /** Whether clusters may call for the successor of a primary. It costs a world many calls that find nobody. */
+  /** Returns the network as seen by a process at `address` (host:port) on `machine`. */
+  /** Whether clusters may search for the successor of a primary. It costs a world many connection attempts that fail. */
   seeks = false;
 
   at(machine: string, address: string, process: Process): ReplicationNetwork {
     const dial =
-      (faceOf: (host: Host) => Face | undefined): ReplicationNetwork['connect'] =>
+      (faceOf: (host: Host) => Listener | undefined): ReplicationNetwork['connect'] =>
       (to, { material, alpn, timeoutMs }, signal) =>
         new Promise((resolve, reject) => {
           const target = machineOf(to);
@@ -362,8 +362,8 @@ export class SimNetwork {
     };
   }
 
-  /** Takes what `end` sends on its way. */
-  carry(end: End, frame: Frame): void {
+  /** Transmits a frame that `end` sends. */
+  transmit(end: End, frame: Frame): void {
     if (frame !== 'end') this.#watch.sent(end, frame);
     else if (end.stuck.length > 0 || !this.link(end.from, end.to).up) this.#closing.add(end);
     this.#send(end, { number: end.sent++, frame });
@@ -373,12 +373,12 @@ export class SimNetwork {
     if (this.#ends.delete(end)) this.#watch.closed(end);
   }
 
-  /** Time of one way now, ms. */
+  /** Returns the current one-way latency, in ms. */
   latency(from: string, to: string): number {
     return this.#latency(from, to);
   }
 
-  /** Closed on this side, but what it sent is still stuck. */
+  /** Connections that are closed on this side, but still have undelivered frames. */
   readonly #closing: Set<End> = new Set();
 
   #pair(
@@ -497,12 +497,12 @@ export class SimNetwork {
   }
 }
 
-/** `a` of `a.sim:8201`, and of `a2.sim:8201`, its second node. */
+/** Returns the machine of an address: `a` for `a.sim:8201`, and for `a2.sim:8201`, its second node. */
 export function machineOf(address: string): string {
   return address.slice(0, address.indexOf('.')).replace(/\d+$/, '');
 }
 
-/** For the trace: who a certificate says it is. */
+/** Returns the name in a certificate, for the trace. */
 export function certificateName(certificate: Uint8Array): string {
   return nameOf(certificate);
 }

@@ -1,6 +1,6 @@
-/** Every call of a client and what came of it: the book against which the clusters are checked. */
+/** The log of all client calls and their outcomes, against which the clusters are checked. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
-import { type Reply, shown, succeeded } from './api.ts';
+import { describeReply, type Reply, succeeded } from './api.ts';
 import type { Fact } from './history.ts';
 import type { Machine } from './machine.ts';
 import type { World } from './world.ts';
@@ -8,7 +8,7 @@ import type { World } from './world.ts';
 export type OperationKind =
   | 'put'
   | 'put-versioned'
-  /** To a path that all clients share: only the version that it got is looked at. */
+  /** A write to a path that all clients share. Only the resulting version is checked. */
   | 'put-shared'
   | 'delete'
   | 'read'
@@ -28,13 +28,13 @@ export type Operation = {
   readonly invoked: number;
   /** Which start of the machine's process got it. */
   readonly start: number;
-  /** Standing of the machine then: index and hash of its head. */
+  /** The machine's head at that time: index and hash. */
   readonly headBefore: string;
-  /** When the answer left the process. */
+  /** When the response left the process. */
   answered: number | undefined;
   /** Acknowledged, refused, or not known. */
   outcome: 'open' | 'acknowledged' | 'refused' | 'unknown';
-  /** The record that did it, once it is known. */
+  /** The WAL entry of the call, once it is known. */
   fact: Fact | undefined;
   body: Json;
   status: number;
@@ -55,7 +55,7 @@ export class Operations {
     this.#world = world;
   }
 
-  /** Calls `machine` and keeps book of it. */
+  /** Calls `machine` and records the operation. */
   async call(
     kind: OperationKind,
     machine: Machine,
@@ -97,7 +97,7 @@ export class Operations {
     if (made === undefined) throw new Error('the call was not made');
     if (reply.kind === 'refused') made.outcome = 'refused';
     else if (reply.kind === 'lost') made.outcome = made.outcome === 'open' ? 'unknown' : made.outcome;
-    world.note(`client`, `#${made.number} ${kind} ${machine.name} ${how.subject}: ${shown(reply)}`);
+    world.note(`client`, `#${made.number} ${kind} ${machine.name} ${how.subject}: ${describeReply(reply)}`);
     return made;
   }
 
@@ -105,7 +105,7 @@ export class Operations {
     return this.#byRequest.get(request.id);
   }
 
-  /** An answer leaves the process of `machine`. */
+  /** Records that a response leaves the process of `machine`. */
   answered(_machine: Machine, request: Request, reply: Reply): void {
     const operation = this.#byRequest.get(request.id);
     if (operation === undefined || reply.kind !== 'answered') return;
@@ -120,7 +120,7 @@ export class Operations {
     }
   }
 
-  /** The records since the call that touched what `operation` wrote. A token may expire before its answer leaves. */
+  /** Returns the WAL entries since the call that touched what `operation` wrote. A token may expire before its response leaves. */
   factsOf(operation: Operation): readonly Fact[] {
     const key = this.keyOf(operation);
     const removes = ({ record }: Fact) => record.ops.some((op) => op.key === key && op.value === undefined);
@@ -132,7 +132,7 @@ export class Operations {
     );
   }
 
-  /** The key by which the records of an operation are found. */
+  /** The key by which the WAL entries of an operation are found. */
   keyOf(operation: Operation): string {
     switch (operation.kind) {
       case 'token': {

@@ -17,7 +17,7 @@ export class PasswordService {
   readonly #passwords = new Map<string, string>();
   /** How often it has changed a password for a request, and for periodic work. */
   readonly changes: { update: number; rollback: number } = { update: 0, rollback: 0 };
-  /** Longest time from a change to its answer. */
+  /** Longest time from a change to its response. */
   answerMsMax = 12_000;
   isDown = false;
 

@@ -37,7 +37,7 @@ export const SHARED_MOUNTS = ['all', 'eu', 'flex'] as const;
 export type SharedMount = (typeof SHARED_MOUNTS)[number];
 
 export type Region = {
-  /** That of its first cluster. It is also the ID of its activation tokens and of its filter. */
+  /** The name of its first cluster. It is also the ID of its activation tokens and of its filter. */
   readonly name: string;
   readonly world: World;
   isJoined: boolean;

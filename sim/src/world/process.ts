@@ -1,4 +1,4 @@
-/** A process of the pretended world: what happens to it waits while it is paused and never happens once it is dead. */
+/** A simulated process. Its events are deferred while it is paused, and dropped once it is dead. */
 import type { Clock, Signal, Timers } from '@holdfast/core/base/env';
 import type { Event, Scheduler } from './scheduler.ts';
 
@@ -19,30 +19,30 @@ export class Process {
     return this.scheduler.after(ms, () => this.deliver(run));
   }
 
-  /** Runs `run` now, or when the process goes on. */
+  /** Runs `run` now, or when the process resumes. */
   deliver(run: () => void): void {
     if (!this.alive) return;
     if (this.paused) this.#waiting.push(run);
     else run();
   }
 
-  /** SIGSTOP, or a machine whose hypervisor is busy elsewhere. */
+  /** Pauses the process, as with SIGSTOP or a busy hypervisor. */
   pause(): void {
     this.paused = true;
   }
 
-  /** Everything that came meanwhile comes now, in order, each with what follows from it. */
+  /** Resumes the process and delivers the deferred events in order, each with its consequences. */
   resume(): void {
     this.paused = false;
     const waiting = this.#waiting;
     this.#waiting = [];
-    // A little apart: equal times would be shuffled, and what comes over one connection comes in order.
+    // Space them slightly: events with equal times are shuffled, but those of one connection must stay in order.
     waiting.forEach((run, i) => {
       this.scheduler.after(i * 1e-6, () => this.deliver(run));
     });
   }
 
-  /** kill -9: nothing of it runs again. */
+  /** Kills the process, as with kill -9. None of its code runs again. */
   kill(): void {
     this.alive = false;
     this.#waiting = [];
@@ -57,7 +57,7 @@ const ROUNDING_MS = 1e-6;
 /** The clocks of one machine: they outlive its processes. */
 export class MachineClock {
   readonly #scheduler: Scheduler;
-  /** What the machine shows beyond the true time, ms. */
+  /** The offset of the machine's clock from the true time, in ms. */
   offset: number;
   #frozenAt: number | undefined;
   #rate = 1;
@@ -73,7 +73,7 @@ export class MachineClock {
     return Math.floor(this.#frozenAt ?? BEGIN_MS + this.elapsedMs() + this.offset);
   }
 
-  /** Since the world began, by this machine's oscillator. */
+  /** The time since the world began, by this machine's oscillator. */
   elapsedMs(): number {
     return this.#since.ownMs + (this.#scheduler.now - this.#since.trueMs) * this.#rate;
   }
@@ -102,7 +102,7 @@ export class MachineClock {
   }
 }
 
-/** Clock and timers as a process on a machine with `clock` has them. */
+/** Returns the clock and timers of a process on a machine with `clock`. */
 export function timeOf(process: Process, clock: MachineClock): { clock: Clock; timers: Timers } {
   const { scheduler } = process;
   const sleep = (ms: number, signal?: Signal): Promise<void> =>

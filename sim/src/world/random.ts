@@ -1,4 +1,4 @@
-/** The one source of chance: everything in a pretended world follows from its seed. */
+/** The only source of randomness: everything in a simulated world follows from its seed. */
 
 /** sfc32, a small fast generator of 32-bit numbers that passes PractRand. */
 export class Random {
@@ -33,7 +33,7 @@ export class Random {
     return this.uint32() / 0x1_0000_0000;
   }
 
-  /** 0 <= x < `end`, whole. */
+  /** An integer with 0 <= x < `end`. */
   below(end: number): number {
     return Math.floor(this.float() * end);
   }

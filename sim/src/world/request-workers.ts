@@ -12,7 +12,7 @@ export type WorkerSettings = {
   readonly latencyMs: number;
   /** A small ring laps a worker that has served nothing for a few commits. */
   readonly ringUnits: number;
-  /** Mean time between two deaths, ms. Absent where a story counts on every answer. */
+  /** Mean time between two deaths, ms. Absent where a story needs every response. */
   readonly deathMs?: number;
 };
 
@@ -20,7 +20,7 @@ export type WorkerParts = {
   readonly env: Env;
   readonly random: Random;
   readonly backends: readonly Backend[];
-  /** Asked before each death. */
+  /** Consulted before a worker is killed. */
   readonly mayDie: () => boolean;
 };
 
@@ -33,7 +33,7 @@ export function startWorkers(settings: WorkerSettings, parts: WorkerParts): Simu
   return workers;
 }
 
-/** 'lost' when the client's connection breaks with its worker. */
+/** Handles a request. Returns 'lost' if the client's connection breaks because its worker died. */
 export function handled(
   vault: Pick<RequestHandler, 'handle'>,
   workers: SimulatedWorkers | undefined,

@@ -1,4 +1,4 @@
-/** What a world is made of, as data: drawn from a seed, kept with a failure, made smaller when it is shrunk. */
+/** The parameters of a world, as data. A scenario is drawn from a seed, saved with a failure, and can be shrunk. */
 import type { SafetySettings } from '@holdfast/core/replication/dr/safety/settings';
 import { Random } from './random.ts';
 import type { WorkerSettings } from './request-workers.ts';
@@ -26,7 +26,7 @@ export const FAULTS = [
 ] as const;
 export type FaultKind = (typeof FAULTS)[number];
 
-/** What the operator may do beside healing; each can be switched off by itself. */
+/** The operator's commands, apart from those that repair the set. Each can be switched off by itself. */
 export const COMMANDS = [
   'switchover',
   'failover',
@@ -51,7 +51,7 @@ export type Scenario = {
   readonly seed: number;
   readonly profile: string;
   readonly clusters: number;
-  /** Whether clusters call for the successor of a primary: where the story depends on it. */
+  /** Whether clusters search for the successor of a primary. Set where the story depends on it. */
   readonly seeks?: boolean;
   readonly clients: number;
   /** Mean pause of a client between two calls, ms. */
@@ -86,13 +86,13 @@ export type Scenario = {
   readonly standbyReads?: true;
   /** What several nodes share; PostgreSQL when absent. */
   readonly store?: 'etcd' | 'raft';
-  /** Whether the nodes of a Raft cluster run no vaults. */
+  /** Whether the nodes of a Raft cluster run only the storage layer. */
   readonly ledgersOnly?: true;
   /** What a Raft log keeps for a node that is behind; drawn when absent. */
   readonly raftLogBytesMax?: number;
-  /** Whether somebody borrows accounts that an engine makes outside. */
+  /** Whether a client leases accounts that an engine creates in an external service. */
   readonly borrows?: true;
-  /** A plugin rotates passwords outside. Whether the cluster must know them in the end, or may name their mounts. */
+  /** A plugin rotates passwords in an external service. Whether the cluster must know them in the end, or may name their mounts. */
   readonly rotates?: 'known' | 'named';
   /** Whether keys are watched: those that a client `uses` and rotates, or those that the story `rekeys`. */
   readonly keys?: 'uses' | 'rekeys';
@@ -158,7 +158,7 @@ const COMMAND_WEIGHTS: Readonly<Record<CommandKind, number>> = {
 export const SETUPS = ['rows', 'folders', 'workers'] as const;
 export type Setup = (typeof SETUPS)[number];
 
-/** In turn, so that the first few worlds of a profile have them all. */
+/** Returns the setup of a seed. Seeds cycle through the setups, so that the first few worlds of a profile cover them all. */
 export function setupOf(seed: number): Setup {
   if (seed % 3 === 1) return 'workers';
   return seed % 6 === 3 ? 'rows' : 'folders';

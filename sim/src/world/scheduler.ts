@@ -1,6 +1,6 @@
 /**
- * Virtual time. One event runs, then every promise that it settled runs to its end, then the next event: the
- * order is decided by time, and among equals by the seed, never by the machine.
+ * Virtual time. One event runs, then every promise that it settled runs to its end, then the next event: the order is decided by
+ * time, and among equals by the seed, never by the host.
  */
 import type { Random } from './random.ts';
 
@@ -33,7 +33,7 @@ export class Scheduler {
     return new Promise((resolve) => this.after(ms, resolve));
   }
 
-  /** Runs events until `done` says so or time reaches `end`. Returns whether `done` did. */
+  /** Runs events until `done` returns true or the time reaches `end`. Returns whether `done` did. */
   async run(end: number, done: () => boolean = () => false): Promise<boolean> {
     await drained();
     while (!done()) {

@@ -21,7 +21,7 @@ type Change =
 
 /** The timeout of a call that hangs, and several retries. */
 const SELF_UNSEAL_MS_MAX = 40_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const CALL_MS_MAX = 40;
 
 export class SimSeal {
@@ -62,7 +62,7 @@ export class SimSeal {
     return sealsOf(...wrappers.flatMap((wrapper) => (wrapper ? this.#remote(wrapper, process) : [])));
   }
 
-  /** Resolves when the vault is unsealed. Keys are given only where the manual asks for them. */
+  /** Resolves when the server is unsealed. Keys are submitted only where the manual requires them. */
   async open(vault: Vault, process: Process, submit: Submit): Promise<void> {
     const { seal } = vault.core;
     const { scheduler } = process;
@@ -77,7 +77,7 @@ export class SimSeal {
       else if (isAway && recoversInOutage) await submit({ recover: true });
       if (isAway) worksSince = scheduler.now;
       if (scheduler.now - worksSince > SELF_UNSEAL_MS_MAX) throw new Error(STAYS_SEALED);
-      if (vault.core.barrier.sealed()) await new Promise<void>((wake) => process.after(LOOK_MS, wake));
+      if (vault.core.barrier.sealed()) await new Promise<void>((wake) => process.after(POLL_MS, wake));
     }
     this.isSettled(vault);
   }

@@ -1,6 +1,6 @@
 /**
- * A cluster whose nodes share a database or a Raft log. Requests come in at any of them, and go on to the active one as the
- * edge of the server sends them there: never twice.
+ * A cluster whose nodes share a database or a Raft log. A request arrives at any node and is forwarded to the active one at most
+ * once, as by the server's edge.
  */
 
 import { assert } from '@holdfast/core/base/assert';
@@ -26,16 +26,16 @@ import type { Opened, Opening } from './shared-store.ts';
 
 const METHODS = { read: 'GET', list: 'LIST', update: 'PUT', delete: 'DELETE', patch: 'PATCH' } as const;
 /** How long a request looks for the active node, ms. */
-const LOOK_MS_MAX = 5000;
+const FIND_ACTIVE_MS_MAX = 5000;
 const PAUSE_MS = 50;
-/** Between two looks at whether the node that owes an answer is still the active one, ms. */
-const STILL_MS = 1000;
-/** Time of one way between two nodes, ms. */
+/** The interval between checks that the node handling a request is still the active one, in ms. */
+const ACTIVE_CHECK_MS = 1000;
+/** The one-way latency between two nodes, in ms. */
 const NEAR_MS = 0.3;
 /** Longest time until a cluster that starts has an active node, ms. */
 const START_MS_MAX = 30_000;
-/** Between two looks of the one who unseals nodes, ms. */
-const KEEPER_MS = 300;
+/** The poll interval of the operator who unseals nodes, in ms. */
+const UNSEAL_POLL_MS = 300;
 
 export class Node {
   readonly name: string;
@@ -43,7 +43,7 @@ export class Node {
   readonly start: number;
   vault: ClusterNode | undefined;
   workers: SimulatedWorkers | undefined;
-  /** Of requests that wait for an answer of this node. */
+  /** Callbacks of the requests that wait for a response from this node. */
   readonly owed: Set<() => void> = new Set();
 
   constructor(name: string, process: Process, start: number) {
@@ -52,7 +52,7 @@ export class Node {
     this.start = start;
   }
 
-  /** Of this start of the node. */
+  /** The ID of this start of the node. */
   get id(): string {
     return `${this.name}/${this.start}`;
   }
@@ -72,7 +72,7 @@ export class SeveralNodes extends Machine {
   readonly database: SimDatabase | SimEtcd | SimRaft;
   readonly names: readonly string[];
   readonly nodes: Map<string, Node> = new Map();
-  /** Nobody unseals a node until `calm`. */
+  /** When set, no node is unsealed until `calm`. */
   staysSealed = false;
   /** The load balancer sends no request to a paused node until `calm`. */
   skipsPaused = false;
@@ -129,7 +129,7 @@ export class SeveralNodes extends Machine {
     void this.#unsealAll(run);
     const end = scheduler.now + START_MS_MAX;
     while (run === this.#runs && this.active === undefined && scheduler.now < end)
-      await scheduler.sleep(KEEPER_MS / 3);
+      await scheduler.sleep(UNSEAL_POLL_MS / 3);
     if (run !== this.#runs) return;
     this.booting = false;
     this.broken = this.active === undefined ? 'no node became the active one' : undefined;
@@ -196,7 +196,7 @@ export class SeveralNodes extends Machine {
     }
   }
 
-  /** What a client hears who reads at the node `name`. */
+  /** Reads `path` at the node `name`, as a client would. */
   async read(name: string, path: string): Promise<Reply> {
     const node = this.nodes.get(name);
     if (node === undefined) return { kind: 'refused' };
@@ -255,27 +255,27 @@ export class SeveralNodes extends Machine {
     this.options.watch.log(this, 'info', name, 'the node is up', {});
   }
 
-  /** Somebody unseals what is sealed, as long as the cluster is to run. */
+  /** Keeps unsealing sealed nodes for as long as the cluster should run. */
   async #unsealAll(run: number): Promise<void> {
     while (run === this.#runs) {
       for (const { vault, process } of this.staysSealed ? [] : [...this.nodes.values()]) {
         if (vault === undefined || process.paused || vault.core.nodeState() !== 'sealed') continue;
         await Promise.race([
           this.unseal(vault).catch(() => undefined),
-          this.options.scheduler.sleep(10 * KEEPER_MS),
+          this.options.scheduler.sleep(10 * UNSEAL_POLL_MS),
         ]);
       }
-      await this.options.scheduler.sleep(KEEPER_MS);
+      await this.options.scheduler.sleep(UNSEAL_POLL_MS);
     }
   }
 
-  /** As the edge of the server runs a request that came in at `entry`. */
+  /** Runs a request that arrived at `entry`, as the server's edge does. */
   async #run(entry: Node, request: Request): Promise<Reply> {
     const { vault } = entry;
     if (vault === undefined) return { kind: 'refused' };
     const { clock, timers } = timeOf(entry.process, this.clock);
     const head = { method: METHODS[request.operation], path: request.path, noForwarding: false };
-    const until = clock.monotonic() + LOOK_MS_MAX;
+    const until = clock.monotonic() + FIND_ACTIVE_MS_MAX;
     for (let declined = false; ; ) {
       let reply: Reply | undefined;
       try {
@@ -297,7 +297,7 @@ export class SeveralNodes extends Machine {
     }
   }
 
-  /** What `node` says; undefined when the request did nothing there. */
+  /** Returns the response of `node`, or undefined if the request had no effect there. */
   async #answer(node: Node, request: Request): Promise<Reply | undefined> {
     const answer = node.vault && (await handled(node.vault, node.workers, request));
     if (answer === 'lost') return { kind: 'lost' };
@@ -325,7 +325,7 @@ export class SeveralNodes extends Machine {
     });
   }
 
-  /** Undefined when it is certain that the request did not run. */
+  /** Forwards a request. Returns undefined if it certainly did not run. */
   #forward(entry: Node, apiAddress: string, request: Request): Promise<Reply | undefined> {
     const { scheduler } = this.options;
     const target = [...this.nodes.values()].find(({ name }) => apiAddress === `https://${name}.sim:8200`);
@@ -343,12 +343,12 @@ export class SeveralNodes extends Machine {
         };
         const look = () => {
           if (settled) return;
-          // Who owes an answer and is not the active node any more will not give one.
+          // A node that is no longer active will not respond to its pending requests.
           if (this.active !== undefined && this.active !== target) lost();
-          else scheduler.after(STILL_MS, look);
+          else scheduler.after(ACTIVE_CHECK_MS, look);
         };
         target.owed.add(lost);
-        scheduler.after(STILL_MS, look);
+        scheduler.after(ACTIVE_CHECK_MS, look);
         target.process.deliver(() => {
           if (target.vault?.forwardedBy?.() === undefined) return settle(undefined);
           void this.#answer(target, request).then((reply) => (apart() ? lost() : settle(reply)));

@@ -1,4 +1,4 @@
-/** What the nodes of a cluster share, PostgreSQL, etcd or a Raft log, and what happens to their connections with it. */
+/** The storage that the nodes of a cluster share (PostgreSQL, etcd or a Raft log), and the faults of their connections to it. */
 import type { Env } from '@holdfast/core/base/env';
 import type { ClusterNodeDeps } from '@holdfast/core/cluster/election/cluster-node';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
@@ -9,7 +9,7 @@ import type { Scheduler } from './scheduler.ts';
 
 export type Opening = {
   readonly node: string;
-  /** Of this start of the node. */
+  /** The ID of this start of the node. */
   readonly id: string;
   readonly process: Process;
   readonly env: Env;
@@ -27,11 +27,11 @@ export abstract class SharedStore {
   /** Pairs of nodes that do not reach each other, as `a1 a2`. */
   readonly apart: Set<string> = new Set();
   readonly #stuck: { readonly node: string; readonly go: () => void }[] = [];
-  /** What its clock shows beyond the true time, ms. */
+  /** The offset of its clock from the true time, in ms. */
   clockMs = 0;
   up = true;
   readOnly = false;
-  /** Mean time of one way between a node and the database, ms. */
+  /** The mean one-way latency between a node and the database, in ms. */
   latencyMs = 0.3;
   /** Sessions of an earlier start are dead, and those of a node whose connections broke. */
   start = 1;
@@ -53,7 +53,7 @@ export abstract class SharedStore {
     return this.up && !this.readOnly;
   }
 
-  /** It ends every session, and is back after `ms`. A commit under way is there or not. */
+  /** Restarts the store: ends every session, and is back after `ms`. A commit in progress may or may not take effect. */
   async restart(ms: number): Promise<void> {
     this.up = false;
     this.start += 1;
@@ -78,7 +78,7 @@ export abstract class SharedStore {
     return `${this.start}/${this.#breaks.get(node) ?? 0}`;
   }
 
-  /** `node` reaches it again, and what was on its way comes late. */
+  /** Reconnects `node`. Messages that were in transit arrive late. */
   join(node: string): void {
     this.cut.delete(node);
     for (const stuck of this.#stuck.splice(0)) {
@@ -87,8 +87,8 @@ export abstract class SharedStore {
     }
   }
 
-  /** Whether a statement whose sender has given up comes all the same. */
-  comesAllTheSame(): boolean {
+  /** Whether a statement still arrives after its sender has timed out. */
+  arrivesAfterTimeout(): boolean {
     return this.random.chance(0.5);
   }
 
@@ -99,7 +99,7 @@ export abstract class SharedStore {
     this.latencyMs = 0.3;
   }
 
-  /** Runs `go` one way later, or when `node` and the database reach each other again. */
+  /** Runs `go` after the one-way latency, or when `node` and the database reach each other again. */
   travel(node: string, go: () => void): void {
     this.scheduler.after(this.latencyMs * this.random.between(0.5, 1.5), () => {
       if (this.cut.has(node)) this.#stuck.push({ node, go });

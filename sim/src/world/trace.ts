@@ -1,4 +1,7 @@
-/** What happened, a line per event: hashed always, shown when asked for, the last lines kept for a failure. */
+/**
+ * The event trace, one line per event. It is always hashed and is printed on request. The last lines are kept for a failure
+ * report.
+ */
 
 const KEPT_LINES = 60;
 
@@ -12,7 +15,7 @@ export class Trace {
     this.#show = show;
   }
 
-  /** `time` in ms since the world began. */
+  /** Adds a line. `time` is in ms since the world began. */
   note(time: number, who: string, what: string): void {
     const line = `${time.toFixed(3).padStart(12)} ${who.padEnd(9)} ${what}`;
     for (let i = 0; i < line.length; i++) {
@@ -25,7 +28,7 @@ export class Trace {
     this.#show?.(line);
   }
 
-  /** Shown when somebody looks, and no part of the trace: the frames of a stack differ from one way of running to another. */
+  /** Prints text if the trace is shown, without adding it to the trace: stack frames differ between ways of running. */
   aside(text: string): void {
     this.#show?.(text);
   }

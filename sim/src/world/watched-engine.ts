@@ -42,7 +42,7 @@ export class WatchedEngine implements StorageEngine {
   readonly type = 'sim';
   readonly limits: EngineLimits;
   readonly folders: GenerationFolders;
-  /** The commit that is under way. After a failure it stays, until the crash decides about it. */
+  /** The commit that is under way. After a failure it stays, until the crash decides its outcome. */
   pending: readonly Write[] | undefined;
   readonly #parts: Parts;
   readonly #commits = new Mutex();
@@ -109,7 +109,7 @@ export class WatchedEngine implements StorageEngine {
       await store.commit(writes, fence, need).catch((error: unknown) => this.#failed(error));
       this.pending = undefined;
       this.#store(taken);
-      // The answer takes a moment of its own, in which the process may die.
+      // The acknowledgement has its own delay, during which the process may die.
       await new Promise<void>((resolve) => process.after(random.between(0, 0.2), resolve));
     });
   }

@@ -1,4 +1,4 @@
-/** The witness at a third site. Its compare-and-swap is linearizable; every fault is on the way there or back. */
+/** The witness at a third site. Its compare-and-swap is linearizable; faults affect only the request or the response in transit. */
 import { toHex, utf8 } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import type { Versioned, WitnessStore } from '@holdfast/core/replication/dr/witness/store';
@@ -16,7 +16,7 @@ export type Leg = {
   readonly way: 'request' | 'reply';
 };
 
-/** The message goes on when the result resolves. If it rejects, the call fails. */
+/** A fault in a message's path. The message continues when the promise resolves. If it rejects, the call fails. */
 export type Obstacle = () => Promise<unknown>;
 
 export const LOST: Obstacle = () => new Promise(() => undefined);
@@ -46,7 +46,7 @@ export class SimWitness {
     this.#random = random;
   }
 
-  /** Puts `obstacle` in the way of every message that matches `legs`. The result removes it. */
+  /** Puts `obstacle` in the way of every message that matches `legs`. The returned function removes it. */
   obstruct(legs: Partial<Leg>, obstacle: Obstacle = LOST): () => void {
     const rule = { legs, obstacle };
     this.#rules.add(rule);
@@ -57,7 +57,7 @@ export class SimWitness {
     this.#records.clear();
   }
 
-  /** The result restores the backup. */
+  /** Takes a backup of the witness. The returned function restores it. */
   backUp(): () => void {
     const backup = [...this.#records];
     return () => {

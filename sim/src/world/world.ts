@@ -4,12 +4,12 @@ import { PERFORMANCE_ALPN } from '@holdfast/core/replication/link/network';
 import type { Loan } from '../actors/borrower.ts';
 import type { Checker, Invariant } from '../checkers/checker.ts';
 import { transmissionReader } from '../checkers/frames.ts';
-import { type Reply, shown, succeeded } from './api.ts';
+import { describeReply, type Reply, succeeded } from './api.ts';
 import { SimDisk } from './disk.ts';
 import type { Environment, Violation } from './environment.ts';
 import { FailoverBook } from './failover-book.ts';
 import { FolderDisk } from './folder-disk.ts';
-import { type Commit, type Fact, History, type Standing } from './history.ts';
+import { type Commit, type Fact, History, type LedgerState } from './history.ts';
 import { HookReceiver } from './hook-receiver.ts';
 import { imageOf } from './image.ts';
 import { Machine, type MachineOptions } from './machine.ts';
@@ -38,8 +38,8 @@ export type Command = {
   ended: number | undefined;
   reply: Reply | undefined;
   /** Where the machine stood when it was ordered and when it answered. */
-  readonly before: Standing | undefined;
-  answered: Standing | undefined;
+  readonly before: LedgerState | undefined;
+  answered: LedgerState | undefined;
   /** The success has left the process, whoever heard of it. */
   acknowledged: boolean;
 };
@@ -328,7 +328,7 @@ export class World {
     command.ended = this.now;
     command.reply = reply;
     command.answered ??= this.history.standing(machine.name);
-    this.note('operator', `${kind} ${machine.name}: ${shown(reply)}`);
+    this.note('operator', `${kind} ${machine.name}: ${describeReply(reply)}`);
     this.#each((checker) => checker.commanded?.(command));
     return command;
   }

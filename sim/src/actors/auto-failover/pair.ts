@@ -1,7 +1,7 @@
 /** Steps shared by all automatic failover stories: configure the pair, fail its primary, and let it recover. */
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import { TAKEOVER_MS_MAX } from '../../checkers/r53-the-pair-recovers-by-itself.ts';
-import { dataOf, type Reply, shown, succeeded } from '../../world/api.ts';
+import { dataOf, describeReply, type Reply, succeeded } from '../../world/api.ts';
 import type { Change, FailoverSettings } from '../../world/failover-book.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Random } from '../../world/random.ts';
@@ -36,7 +36,8 @@ export async function enable(
     const settings = { mode: 'on', paused: false, ttlMs, maxLossMs, delayMs } as const;
     const reply = await configure(world, settings, world.links.get('b')?.id);
     if (succeeded(reply)) return recover(world);
-    if (!shown(reply).includes('"delay" must be at least')) throw new Error(`${PATH}: ${shown(reply)}`);
+    if (!describeReply(reply).includes('"delay" must be at least'))
+      throw new Error(`${PATH}: ${describeReply(reply)}`);
   }
 }
 
@@ -58,7 +59,7 @@ export async function configure(
   const change: Change = { settings, begun: world.now, acknowledged: undefined };
   changes.push(change);
   const reply = await primary.call('update', PATH, { token: primary.rootTokens[0], body, timeoutMs: 30_000 });
-  world.note('operator', `${JSON.stringify(body)} on ${primary.name}: ${shown(reply)}`);
+  world.note('operator', `${JSON.stringify(body)} on ${primary.name}: ${describeReply(reply)}`);
   if (succeeded(reply)) change.acknowledged = world.now;
   return reply;
 }

@@ -1,6 +1,6 @@
 /** A client of one region in a closed loop. It logs in, reads and writes shared secrets, and attempts forbidden requests. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
-import { type Reply, shown, succeeded } from '../../world/api.ts';
+import { describeReply, type Reply, succeeded } from '../../world/api.ts';
 import type { Machine } from '../../world/machine.ts';
 import {
   type Intent,
@@ -162,7 +162,7 @@ export class SharedClient {
       asked: ({ id }) => calls.set(id, call),
     });
     const value = call.kind === 'write' ? ` = ${call.value}` : '';
-    environment.note('client', `${intent.kind} ${machine.name} ${path}${value}: ${shown(reply)}`);
+    environment.note('client', `${intent.kind} ${machine.name} ${path}${value}: ${describeReply(reply)}`);
     return reply;
   }
 }

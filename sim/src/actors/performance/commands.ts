@@ -1,6 +1,6 @@
 /** What an operator does to a performance replication set, through the API. */
 import type { Json } from '@holdfast/core/model/logical/request';
-import { dataOf, shown, succeeded } from '../../world/api.ts';
+import { dataOf, describeReply, succeeded } from '../../world/api.ts';
 import { KV_MOUNTS } from '../../world/image.ts';
 import type { Machine } from '../../world/machine.ts';
 import { type PerformanceSet, type Region, SHARED_MOUNTS } from '../../world/performance-set.ts';
@@ -33,7 +33,7 @@ export async function enablePrimary(set: PerformanceSet, machine: Machine): Prom
   const token = machine.rootTokens[0];
   const must = async (operation: 'update' | 'delete' | 'read', path: string, body: Json = {}) => {
     const reply = await machine.call(operation, path, { token, body });
-    if (!succeeded(reply)) throw new Error(`${path}: ${shown(reply)}`);
+    if (!succeeded(reply)) throw new Error(`${path}: ${describeReply(reply)}`);
     return dataOf(reply);
   };
   for (const mount of Object.values(KV_MOUNTS)) await must('delete', `sys/mounts/${mount}`);
@@ -60,7 +60,7 @@ export async function grant(set: PerformanceSet, machine: Machine, isGranted: bo
   const policy = `path "+/granted/*" { capabilities = ${isGranted ? '["create", "update"]' : '["read"]'} }`;
   const token = machine.rootTokens[0];
   const reply = await machine.call('update', `sys/policies/acl/${GRANT_POLICY}`, { token, body: { policy } });
-  set.environment.note('operator', `grant ${isGranted} on ${machine.name}: ${shown(reply)}`);
+  set.environment.note('operator', `grant ${isGranted} on ${machine.name}: ${describeReply(reply)}`);
 }
 
 /** Writes the filter of the filtered region. It never passes `eu`. */

@@ -1,6 +1,6 @@
 /**
- * A Raft cluster whose nodes run a ledger and no vault. Its worlds are cheap, and reach every operation of the storage directly.
- * There is no lease: a node takes over when it sees no writer, so only the log's fence keeps two writers apart.
+ * A Raft cluster whose nodes run only a ledger, without a server on top. Its worlds are cheap, and reach every operation of the
+ * storage directly. There is no lease: a node takes over when it sees no writer, so only the log's fence keeps two writers apart.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Timers } from '@holdfast/core/base/env';
@@ -15,7 +15,7 @@ export type Term = { readonly ledger: StandbyLedger; writes: boolean; isOver: bo
 const POLL_MS = 250;
 
 export class BareNodes extends SeveralNodes {
-  /** They neither use their ledger nor campaign. */
+  /** Sealed nodes, which neither use their ledger nor campaign. */
   readonly sealed: Set<string> = new Set();
   readonly #terms = new WeakMap<Node, Term>();
 
@@ -63,7 +63,7 @@ export class BareNodes extends SeveralNodes {
     while (!term.isOver && isFit()) await timers.sleep(POLL_MS);
   }
 
-  /** An idle writer does not meet the fence. */
+  /** Deposes the former writer after a delay, because an idle writer never runs into the fence. */
   #deposeLater(node: Node, successor: Term): void {
     const term = this.#terms.get(node);
     if (term === successor || !term?.writes) return;

@@ -46,7 +46,7 @@ export class LogDisk extends SimDisk {
     return state;
   }
 
-  /** The cluster begins with `data`, at sequence 0. */
+  /** Initializes the cluster with `data`, at sequence 0. */
   found(data: Data): void {
     this.states.push({ ...data, hash: '', kind: 'write', swapId: '' });
     this.rows = new SortedMap();

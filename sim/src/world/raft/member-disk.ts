@@ -1,4 +1,4 @@
-/** The disk of one Raft member, with the real embedded store. What a killed process has not synced, a later power loss may take. */
+/** The disk of one Raft member, with the real embedded store. A later power loss may discard what a killed process has not synced. */
 import type { Env } from '@holdfast/core/base/env';
 import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-volume';
 import { FolderEngine } from '@holdfast/core/storage/ledger/folder/engine';
@@ -14,7 +14,7 @@ export class MemberDisk {
   content: VolumeDisk;
   /** Set from the loss of the disk, or a flipped bit in `generation`, until a checker finds other and intact data. */
   damage: { readonly generation: number | undefined } | undefined;
-  /** Told before each sync. */
+  /** Called before each sync. */
   onSync: (() => void) | undefined;
   readonly #random: Random;
   readonly #segmentBytes: number;

@@ -44,7 +44,7 @@ export type RaftWatch = {
   /** The node was promoted or removed. */
   reconfigured?(name: string): void;
   starting?(name: string): void;
-  /** The log has done what no commit log may. */
+  /** The log has violated the commit log contract. */
   broke?(text: string): void;
 };
 
@@ -64,7 +64,7 @@ export class SimRaft extends EtcdMembers {
   oldest = 1;
   /** A bit has flipped in a retained WAL entry. Copies spread the hole. */
   hasWalHole = false;
-  /** Told of each sync on any disk, and of each transaction of etcd. */
+  /** Called for each sync on any disk, and of each transaction of etcd. */
   onStep: (() => void) | undefined;
   #empty: VolumeDisk | undefined;
 
@@ -80,7 +80,7 @@ export class SimRaft extends EtcdMembers {
     this.limits = { bytesMax, copyBytesMax: 8 * bytesMax };
   }
 
-  /** Every node begins as a voter, with the rows that the cluster's disk was given. */
+  /** Initializes the cluster. Every node begins as a voter, with the rows that the cluster's disk was given. */
   async found(names: readonly string[]): Promise<void> {
     const { inspector, log, model } = this;
     const content = await inspector.format(log.rows);
@@ -164,7 +164,7 @@ export class SimRaft extends EtcdMembers {
     for (const { knobs } of this.disks.values()) Object.assign(knobs, this.log.knobs);
   }
 
-  /** Of a node that is down. */
+  /** Wipes the disk of a node that is down. */
   wipe(name: string): void {
     assert(this.#empty !== undefined, 'the cluster is founded');
     this.diskOf(name).content = this.#empty.crashed();
@@ -214,7 +214,7 @@ export class SimRaft extends EtcdMembers {
     };
   }
 
-  /** After each transaction of etcd. */
+  /** Updates the model after each etcd transaction. */
   #mirror(): void {
     const { log } = this;
     this.onStep?.();

@@ -49,7 +49,7 @@ export class Inspector {
     return content;
   }
 
-  /** The current generation unless another is named; undefined without data. It changes `content`. */
+  /** Reads the current generation, or the named one. Returns undefined if there is no data. It modifies `content`. */
   async read(content: VolumeDisk, named?: number): Promise<Stored | undefined> {
     const { sha256 } = this;
     const engine = await openFolderEngine(content, this.#env);
