@@ -1,4 +1,4 @@
-/** A state of this cluster, with what its file says about it. */
+/** Builds a snapshot archive of this cluster: the state that `write` produces, with the metadata of its file. */
 
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
@@ -10,7 +10,7 @@ import type { BackupDeps } from './deps.ts';
 
 export function archiveOf(
   cluster: Pick<BackupDeps, 'env' | 'barrier' | 'config' | 'replication' | 'identity'>,
-  write: (facts: StateWriteOptions) => AsyncIterable<Bytes>,
+  write: (info: StateWriteOptions) => AsyncIterable<Bytes>,
   hooks: Partial<Pick<StateWriteOptions, 'paged' | 'ended'>>,
 ): Archive {
   const { barrier, config } = cluster;

@@ -1,8 +1,8 @@
 /**
- * Writes the files of one backup. The destination is the only record of its progress: after a start or a failover the
- * archiver continues from the newest point there that its own log holds.
+ * Writes the files of one backup. The destination is the only record of its progress: after a start or a failover the archiver
+ * continues from the newest point there that its own WAL contains.
  *
- * An increment ends at the head of every full backup, so the increments run through them without a gap.
+ * An incremental backup ends at the head of every full backup, so the incremental backups form a chain without gaps.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -23,7 +23,7 @@ import { Catalog } from './catalog.ts';
 import { type BackupDeps, DeleteDenied, type Destination, edgeOf, type StoredFile } from './deps.ts';
 import {
   type BackupFile,
-  type FileFacts,
+  type FileNameInfo,
   fileName,
   indexOf,
   lineageOf,
@@ -35,34 +35,34 @@ import {
 import { gapText, missingText } from './gap.ts';
 import type { Settings } from './settings.ts';
 
-/** Hears which share of a task is done, from 0 to 1. */
-export type Progress = (share: number) => void;
+/** Receives the fraction of a task that is done, from 0 to 1. */
+export type Progress = (fraction: number) => void;
 
 export class Archiver {
   catalog: Catalog = new Catalog();
-  /** The destination has this cluster's history up to here. Undefined while only a full backup can continue it. */
+  /** The newest point of this cluster's history at the destination. Undefined while only a full backup can continue it. */
   tip: Tip | undefined;
   lastFull: BackupFile | undefined;
-  /** When the three above were last read from the destination. */
-  looked: number | undefined;
-  /** Why the last attempt to read it failed; '' when it did not. */
-  unreadable = '';
-  /** Why the newest state that was stored cannot be restored; '' when it can. */
+  /** When `catalog`, `tip` and `lastFull` were last read from the destination, ms since 1970. */
+  refreshedAt: number | undefined;
+  /** Why the last refresh failed; '' if it succeeded. */
+  refreshError = '';
+  /** Why the newest stored state cannot be restored; '' if it can. */
   shortfall = '';
-  /** Why expired files stay; '' when none does. */
+  /** Why expired files were not deleted; '' if all were. */
   retentionWarning = '';
   readonly #deps: BackupDeps;
   readonly #settings: Settings;
   readonly #signal: Signal;
-  /** Whether the recovery window has lost a time. */
+  /** Whether a time is in a lost part of the recovery window. */
   readonly #isLost: (time: number) => boolean;
-  /** Increments and looks take turns, in the order of their heads. */
-  readonly #turn = new Mutex();
-  /** The look that waits for its turn. All who ask meanwhile share it. */
-  #nextLook: Promise<void> | undefined;
-  /** A state that was stored and has gone from the destination since. */
+  /** Serializes incremental backups and listings of the destination, in the order of their heads. */
+  readonly #lock = new Mutex();
+  /** The refresh that is waiting for the lock. Callers that arrive meanwhile share it. */
+  #pendingRefresh: Promise<void> | undefined;
+  /** A state that was stored, and has since disappeared from the destination. */
   #missing: Tip | undefined;
-  /** The last file of a gap that a later backup has made up for. Its time may be that of a clock which was ahead. */
+  /** The last file of a gap that a later backup has closed. Its time may come from a clock that was ahead. */
   #closedGap: string | undefined;
   /** The largest size seen of each file. A file never changes, but one that is being copied back grows. */
   #sizes = new Map<string, number>();
@@ -78,13 +78,13 @@ export class Archiver {
     return this.#settings.increment_interval > 0;
   }
 
-  /** The newest state that this cluster knows to have been stored, whether or not it is still there. */
+  /** The newest state that this cluster knows it has stored, whether or not it is still at the destination. */
   get stored(): Tip | undefined {
     return this.#missing ?? (this.isIncremental ? this.tip : this.lastFull);
   }
 
   /** Marks a listed file as damaged when it has shrunk. */
-  judged(file: BackupFile): BackupFile {
+  withDamageFlag(file: BackupFile): BackupFile {
     return file.bytes < (this.#sizes.get(file.name) ?? 0) ? { ...file, isDamaged: true } : file;
   }
 
@@ -95,7 +95,7 @@ export class Archiver {
       .map(({ name }) => ({ name, bytes: this.#sizes.get(name) ?? 0 }));
   }
 
-  /** Takes what `truncated` gave before a restart or an election. */
+  /** Restores the sizes that `truncated` returned before a restart or an election. */
   expectSizes(files: readonly StoredFile[]): void {
     for (const { name, bytes } of files) this.#sizes.set(name, bytes);
   }
@@ -105,19 +105,19 @@ export class Archiver {
     return edgeOf(this.#deps).destination(this.#settings, this.#signal);
   }
 
-  /** Reads what the destination holds now. */
-  look(): Promise<void> {
-    this.#nextLook ??= this.#turn.run(async () => {
-      this.#nextLook = undefined;
+  /** Lists the destination, and rebuilds the catalog from it. */
+  refreshCatalog(): Promise<void> {
+    this.#pendingRefresh ??= this.#lock.run(async () => {
+      this.#pendingRefresh = undefined;
       try {
         await this.#read();
-        this.unreadable = '';
+        this.refreshError = '';
       } catch (error) {
-        this.unreadable = messageOf(error);
+        this.refreshError = messageOf(error);
         throw error;
       }
     });
-    return this.#nextLook;
+    return this.#pendingRefresh;
   }
 
   async #read(): Promise<void> {
@@ -136,7 +136,7 @@ export class Archiver {
       pace,
       (file) => {
         sizes.set(file.name, Math.max(file.bytes, this.#sizes.get(file.name) ?? 0));
-        return this.judged(file);
+        return this.withDamageFlag(file);
       },
     );
     const catalog = await Catalog.of(files, pace);
@@ -148,34 +148,38 @@ export class Archiver {
     this.catalog = catalog;
     this.#sizes = sizes;
     this.lastFull = catalog
-      .fulls(this.isIncremental ? tip?.to : undefined)
+      .fullBackups(this.isIncremental ? tip?.to : undefined)
       .find(({ time }) => !isFarFuture(time, env.clock.now()));
     const gap = catalog.openGap();
     const isOpen = gap !== undefined && gap.last.name !== this.#closedGap;
     this.shortfall = isOpen ? gapText(gap) : this.#missing ? missingText(this.#missing) : '';
-    this.looked = env.clock.now();
+    this.refreshedAt = env.clock.now();
   }
 
-  /** Stores the records up to now. With `evenEmpty` a file also says that there were none. */
+  /** Takes an incremental backup of the WAL up to now. With `evenEmpty` it writes a file even if there are no new entries. */
   increment(evenEmpty: boolean, progress?: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
-    return this.#incrementTo(barrier.ledger.head(), env.clock.now(), evenEmpty, progress);
+    return this.#incrementalBackupTo(barrier.ledger.head(), env.clock.now(), evenEmpty, progress);
   }
 
-  /** Takes a full backup. The caller has looked at the destination. */
-  async full(progress: Progress): Promise<void> {
+  /** Takes a full backup. The caller has refreshed the catalog. */
+  async fullBackup(progress: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
     const throttle = backupThrottle(env, barrier.ledger, this.#signal);
-    let end: Promise<Omit<FileFacts, 'lineage'>> | undefined;
+    let end: Promise<Omit<FileNameInfo, 'lineage'>> | undefined;
     const archive = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
-      paged(share, workMs) {
-        progress(share);
+      paged(fraction, workMs) {
+        progress(fraction);
         return throttle.pause(workMs * env.budget.cpuFactor);
       },
       ended: (head) => {
         const time = env.clock.now();
-        end = this.#incrementTo(head, time, false).then(() => ({ time, from: undefined, to: pointOf(head) }));
-        // The full backup fails with it, once it is packed.
+        end = this.#incrementalBackupTo(head, time, false).then(() => ({
+          time,
+          from: undefined,
+          to: pointOf(head),
+        }));
+        // The full backup reports this failure, once it is packed.
         end.catch(() => undefined);
       },
     });
@@ -183,20 +187,20 @@ export class Archiver {
       assert(end !== undefined, 'the snapshot has no end');
       return end;
     });
-    await this.look();
-    if (!this.catalog.fulls().some(({ name }) => name === file.name))
+    await this.refreshCatalog();
+    if (!this.catalog.fullBackups().some(({ name }) => name === file.name))
       throw new Fault(`the destination accepted ${file.name}, but does not list it with its full size`);
     this.#caughtUp();
   }
 
-  #incrementTo(head: Head, time: number, evenEmpty: boolean, progress?: Progress): Promise<void> {
+  #incrementalBackupTo(head: Head, time: number, evenEmpty: boolean, progress?: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
     const to = pointOf(head);
-    return this.#turn.run(async () => {
+    return this.#lock.run(async () => {
       if (!this.isIncremental || this.tip === undefined) return;
       const from = this.tip.to;
       if (indexOf(from) > head.index) return;
-      if (!(await this.#isInLog(from))) {
+      if (!(await this.#isInWal(from))) {
         this.tip = undefined;
         return;
       }
@@ -206,8 +210,8 @@ export class Archiver {
           this.#deps,
           (facts) => writeIncrement(barrier.ledger, indexOf(from), head, facts),
           {
-            paged(share) {
-              progress?.(share);
+            paged(fraction) {
+              progress?.(fraction);
               return pace();
             },
           },
@@ -215,7 +219,7 @@ export class Archiver {
         try {
           this.catalog.add(await this.#store(archive, async () => ({ time, from, to })));
         } catch (error) {
-          if (await this.#isInLog(from)) throw error;
+          if (await this.#isInWal(from)) throw error;
           // An entry turned out to be damaged, or was truncated meanwhile.
           this.tip = undefined;
           return;
@@ -232,7 +236,7 @@ export class Archiver {
     this.shortfall = '';
   }
 
-  async #store(archive: Archive, ended: () => Promise<Omit<FileFacts, 'lineage'>>): Promise<BackupFile> {
+  async #store(archive: Archive, ended: () => Promise<Omit<FileNameInfo, 'lineage'>>): Promise<BackupFile> {
     const { storage_type, local_max_space, file_prefix } = this.#settings;
     const packed = await edgeOf(this.#deps).pack(archive);
     try {
@@ -252,7 +256,7 @@ export class Archiver {
     }
   }
 
-  /** Deletes what retention lets go. */
+  /** Deletes the files that have expired under the retention settings. */
   async prune(): Promise<void> {
     const newest = this.lastFull;
     if (newest === undefined) return;
@@ -269,26 +273,27 @@ export class Archiver {
       for (const { name } of expired) await destination.delete(name);
     } catch (error) {
       if (!(error instanceof DeleteDenied)) throw error;
-      this.retentionWarning = keptFilesText(error);
+      this.retentionWarning = deleteDeniedText(error);
     }
-    await this.look();
+    await this.refreshCatalog();
   }
 
   async #tipIn(catalog: Catalog): Promise<BackupFile | undefined> {
-    // Files that were copied back end before the next full backup. While the WAL reaches them, it fills the time between.
+    // Files that were copied back end before the next full backup. If the WAL still reaches them, continue from there to fill the
+    // gap.
     const ends = this.isIncremental ? catalog.spans().slice(0, -1) : [];
     for (const { to } of ends.filter((span) => this.#isLost(span.to + 1))) {
       const file = catalog.files.findLast((one) => one.time === to && catalog.isRestorable(one));
-      if (file !== undefined && (await this.#isInLog(file.to))) return file;
+      if (file !== undefined && (await this.#isInWal(file.to))) return file;
     }
     for (const file of catalog.files.toReversed()) {
-      if (catalog.isRestorable(file) && (await this.#isInLog(file.to))) return file;
+      if (catalog.isRestorable(file) && (await this.#isInWal(file.to))) return file;
     }
     return undefined;
   }
 
-  /** Whether the log passes through `point` and still has every record behind it. */
-  async #isInLog(point: Point): Promise<boolean> {
+  /** Whether the WAL passes through `point`, and still has every entry after it. */
+  async #isInWal(point: Point): Promise<boolean> {
     const { ledger } = this.#deps.barrier;
     const index = indexOf(point);
     if (index <= (await this.#deps.barrier.read(adoptedAt))) return false;
@@ -297,6 +302,7 @@ export class Archiver {
   }
 }
 
-export function keptFilesText(denied: DeleteDenied): string {
+/** The warning for a destination that denies the deletion of expired files. */
+export function deleteDeniedText(denied: DeleteDenied): string {
   return `the destination denies deletes (${denied.message}), so expired files stay: remove them with a lifecycle rule`;
 }

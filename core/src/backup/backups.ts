@@ -23,23 +23,23 @@ import { incompleteText } from '../replication/skeleton/stranded/set.ts';
 import type { WalFollower } from '../replication/sync/retention.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
-import { type Archiver, keptFilesText } from './archiver.ts';
+import { type Archiver, deleteDeniedText } from './archiver.ts';
 import { rankBackups, withAnyBackup, withCause } from './choice.ts';
 import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
 import { accessCheck, NO_BACKUP, scheduleCheck } from './doctor-checks.ts';
 import { indexOf, lineageOf } from './file-name.ts';
-import { fill } from './fill.ts';
+import { fillLedger } from './fill.ts';
 import { givenKeysOf } from './given-keys.ts';
-import { healFromBackup } from './heal.ts';
-import { deletionsMeant, type LoadPlan, NOT_BACKED_UP, planBefore } from './loaded/before-deletion.ts';
+import { type LoadPlan, NOT_BACKED_UP, planBefore, requestedDeletions } from './loaded/before-deletion.ts';
 import { LoadedSnapshots } from './loaded/snapshots.ts';
 import { backupSource, OF_OTHER_CLUSTER } from './loaded/sources.ts';
 import { parseMoment } from './moment.ts';
 import { AccessProbes, accessOfNodes, destinationId } from './node-access.ts';
 import { TOKEN_REPLACED, tokenForecast, tokenOutcome } from './own-token.ts';
+import { repairFromBackup } from './repair.ts';
 import {
-  ORDERS_PREFIX,
-  PROOFS_PREFIX,
+  FULL_REQUESTED_PREFIX,
+  RESTORE_TESTS_PREFIX,
   readBackups,
   SETTINGS_PREFIX,
   type StoredBackup,
@@ -60,20 +60,23 @@ import {
 import {
   atDestination,
   describeFiles,
-  type LoadOrder,
+  type LoadRequest,
   openSource,
   planRestore,
-  type RestoreOrder,
+  type RestoreRequest,
   type Source,
-  type SourceOrder,
+  type SourceRequest,
 } from './source.ts';
 import { sourceSettings } from './source-settings.ts';
 import { readWalSince, type WalReader } from './wal-since.ts';
-import { shownWindow, windowCheck, windowGauges } from './window-report.ts';
+import { windowCheck, windowGauges, windowReport } from './window-report.ts';
 
 const BACKUPS_MAX = 32;
-/** A standby keeps the records of one increment and of this time, in which its primary may have been storing it. */
-const STANDBY_MARGIN_MS = 60_000;
+/**
+ * A DR secondary retains the WAL for one incremental interval plus this margin, in which its primary may still have been storing
+ * that backup.
+ */
+const SECONDARY_MARGIN_MS = 60_000;
 const WINDOW_GAUGES = /^holdfast\.backup\.window_/;
 
 const FILES_UNCHECKED = 'A dry run reads no files, so it has not checked them for damage.';
@@ -92,11 +95,11 @@ export class Backups {
   readonly #schedules = new Map<string, Schedule>();
   readonly #changing = new Mutex();
   #isActive = false;
-  /** Only on a node that takes no backups itself. */
+  /** The probes of the destinations. Present only on a node that takes no backups itself. */
   #probes: AccessProbes | undefined;
   #stopping: Promise<unknown> = Promise.resolve();
   #restoring: BackupStatus['restoring'] = null;
-  /** Earlier heads of a standby, oldest first. */
+  /** Earlier WAL heads of a DR secondary, oldest first. */
   #heads: readonly { readonly index: number; readonly time: number }[] = [];
 
   constructor(deps: BackupDeps) {
@@ -104,7 +107,10 @@ export class Backups {
     this.loaded = new LoadedSnapshots(deps, () => this.#isActive);
   }
 
-  /** A damaged row of a backup must not keep the cluster from serving. The status fails with the same reason. */
+  /**
+   * Starts the schedules. A damaged row of a backup must not keep the cluster from serving, so it is only logged; the status
+   * fails with the same reason.
+   */
   async start(): Promise<void> {
     this.#isActive = true;
     this.#stopProbes();
@@ -119,7 +125,7 @@ export class Backups {
     }
   }
 
-  /** Returns at once: a change of role waits for no destination. */
+  /** Stops the schedules and returns immediately: a role change waits for no destination. */
   stop(): void {
     this.#isActive = false;
     this.#stopProbes();
@@ -136,13 +142,16 @@ export class Backups {
   schedule(name: string): Schedule {
     const schedule = this.#schedules.get(name);
     if (schedule !== undefined) return schedule;
-    // An isolated copy runs no backups, and says so.
+    // In an isolated copy this throws the refusal that says it runs no backups.
     if (this.#deps.config.isIsolatedCopy) edgeOf(this.#deps);
     const names = [...this.#schedules.keys()].join(', ') || 'none';
     throw new Refusal(404, `no backup has this name; this cluster has: ${names}`);
   }
 
-  /** Refusal 400 for wrong settings, and for a destination that takes no file. Gives warnings. */
+  /**
+   * Creates or updates a backup, and returns warnings. Throws Refusal 400 for invalid settings, and for a destination that
+   * rejects a test file.
+   */
   configure(name: string, given: GivenSettings, defaults: Settings): Promise<readonly string[]> {
     return this.#changing.run(async () => {
       if (!PLAIN_NAME.test(name))
@@ -152,10 +161,10 @@ export class Backups {
       if (!before && stored.length >= BACKUPS_MAX)
         throw badRequest(`a cluster has at most ${BACKUPS_MAX} backups`);
       const settings = mergeSettings(before?.settings ?? defaults, given);
-      const rival = stored.find((other) => other !== before && shareFiles(other.settings, settings));
-      if (rival !== undefined) {
+      const conflicting = stored.find((other) => other !== before && shareFiles(other.settings, settings));
+      if (conflicting !== undefined) {
         throw badRequest(
-          `the backup "${rival.name}" uses these files: choose another path_prefix or file_prefix`,
+          `the backup "${conflicting.name}" uses these files: choose another path_prefix or file_prefix`,
         );
       }
       const probe = `${settings.file_prefix}.probe-${uuid(this.#deps.env.entropy)}`;
@@ -168,25 +177,33 @@ export class Backups {
           atDestination(
             this.#deps,
             settings,
-            (destination) => tryOut(destination, probe),
+            (destination) => testDestination(destination, probe),
             statusForFailedCheck,
           ),
       );
-      const proofs = before !== undefined && shareFiles(before.settings, settings) ? before.proofs : {};
+      const restoreTests =
+        before !== undefined && shareFiles(before.settings, settings) ? before.restoreTests : {};
       const restoredAt = await this.#deps.barrier.transact(async (tx) => {
         putJson(tx, SETTINGS_PREFIX + name, settings);
-        putJson(tx, PROOFS_PREFIX + name, proofs);
+        putJson(tx, RESTORE_TESTS_PREFIX + name, restoreTests);
         // Releases before 0.4.0 leave this row behind when they delete a backup.
         if (before === undefined) tx.delete(WINDOWS_PREFIX + name);
         return lastRestoreTime(tx);
       });
-      const isFullOrdered = before?.isFullOrdered === true;
-      this.#begin({ name, settings, proofs, isFullOrdered, window: before?.window, restoredAt });
+      const isFullOrdered = before?.isFullRequested === true;
+      this.#begin({
+        name,
+        settings,
+        restoreTests,
+        isFullRequested: isFullOrdered,
+        window: before?.window,
+        restoredAt,
+      });
       return [...warningsOf(settings), ...ofEndpoint, ...warnings];
     });
   }
 
-  /** Follows the stored settings of one backup, after a put-back has changed them. */
+  /** Reloads the stored settings of one backup, after a put-back has changed them. */
   reload(name: string): Promise<void> {
     return this.#changing.run(async () => {
       const backup = (await this.#stored()).find((one) => one.name === name);
@@ -199,9 +216,9 @@ export class Backups {
     return this.#changing.run(async () => {
       await this.#deps.barrier.transact(async (tx) => {
         tx.delete(SETTINGS_PREFIX + name);
-        tx.delete(PROOFS_PREFIX + name);
+        tx.delete(RESTORE_TESTS_PREFIX + name);
         tx.delete(WINDOWS_PREFIX + name);
-        tx.delete(ORDERS_PREFIX + name);
+        tx.delete(FULL_REQUESTED_PREFIX + name);
       });
       this.#end(name);
     });
@@ -227,14 +244,14 @@ export class Backups {
     };
   }
 
-  /** For the readiness of this cluster, from the last look at each destination. */
+  /** The readiness checks of the backups, from the last listing of each destination. */
   checks(): readonly Check[] {
     if (this.#isActive)
-      return [...this.#schedules].map(([name, one]) => windowCheck(name, one.window.shown(), one.problem()));
+      return [...this.#schedules].map(([name, one]) => windowCheck(name, one.window.report(), one.problem()));
     const { env } = this.#deps;
     const own = this.access() ?? {};
     const probed = this.#probes?.backups.filter(({ settings }) => destinationId(env, settings) in own) ?? [];
-    // No schedule runs on a DR secondary, so its gauges follow its readiness.
+    // No schedule runs on a DR secondary, so its readiness check updates the gauges.
     env.metrics.withdraw(WINDOW_GAUGES);
     return probed.map((backup) => {
       const window = this.#windowOfSecondary(backup);
@@ -244,7 +261,7 @@ export class Backups {
     });
   }
 
-  /** Looks at each destination now. */
+  /** The doctor's checks. It lists each destination now. */
   async doctorChecks(): Promise<readonly NodeCheck[]> {
     const { backups } = await this.status();
     if (backups.length === 0) return [NO_BACKUP];
@@ -254,12 +271,12 @@ export class Backups {
     });
   }
 
-  /** For the heartbeat of this node. */
+  /** This node's access to each destination, for its heartbeat. */
   access(): BackupAccess | undefined {
     return this.#deps.edge && (this.#probing()?.report() ?? {});
   }
 
-  /** Backs up a rekey or a root key rotation, and gives the names of the backups that are not known to have it. */
+  /** Backs up a rekey or a root key rotation, and returns the names of the backups that are not known to have it. */
   async lackingNewKeys(isRekey: boolean): Promise<readonly string[]> {
     const lacking = [...this.#schedules].map(async ([name, schedule]) =>
       (await schedule.storeNewKeys(isRekey).catch(() => false)) ? [] : [name],
@@ -268,21 +285,21 @@ export class Backups {
   }
 
   /** Repairs damaged entries from the configured backups. Returns how many. */
-  async heal(signal: Signal): Promise<number> {
+  async repair(signal: Signal): Promise<number> {
     const deps = this.#deps;
-    let healed = 0;
+    let repaired = 0;
     for (const { name, settings } of await this.#stored()) {
-      healed += await healFromBackup(deps, settings, signal).catch((error: unknown) => {
+      repaired += await repairFromBackup(deps, settings, signal).catch((error: unknown) => {
         deps.env.log
           .named('backup')
           .write('warn', 'could not read a backup for a repair', { name, reason: String(error) });
         return 0;
       });
     }
-    return healed;
+    return repaired;
   }
 
-  /** As `readWalSince`, with the configured backups. */
+  /** Runs `readWalSince` with the configured backups. */
   async walSince(reader: WalReader): Promise<boolean> {
     const incremental = (await this.#stored()).filter(({ settings }) => settings.increment_interval > 0);
     return readWalSince(
@@ -296,38 +313,38 @@ export class Backups {
     );
   }
 
-  async files(order: SourceOrder, caller: Caller | undefined): Promise<BackupFiles> {
-    return describeFiles(this.#deps, await this.#open(this.#settingsOf(order, caller)), order);
+  async files(request: SourceRequest, caller: Caller | undefined): Promise<BackupFiles> {
+    return describeFiles(this.#deps, await this.#open(this.#settingsOf(request, caller)), request);
   }
 
   async restore(
-    order: RestoreOrder,
+    request: RestoreRequest,
     caller: Caller | undefined,
     seal: RestoreOptions['seal'],
   ): Promise<BackupRestored> {
-    const { force, dry_run, keep_keys: keepsKeys } = order;
+    const { force, dry_run, keep_keys: keepsKeys } = request;
     mustChooseKeys(force, keepsKeys);
     const deps = this.#deps;
-    const givenKeys = givenKeysOf(deps, order);
-    const settings = this.#settingsOf(order, caller);
+    const givenKeys = givenKeysOf(deps, request);
+    const settings = this.#settingsOf(request, caller);
     const archiver = this.#archiverOf(settings);
-    const failure = order.time && (await this.#catchUp(archiver, archiver?.looked === undefined));
+    const failure = request.time && (await this.#catchUp(archiver, archiver?.refreshedAt === undefined));
     const stored = archiver?.stored;
     const source = await this.#open(settings);
     // A restore is also the remedy for damaged data, in which the deletions may be unreadable.
-    const deletions = order.lineage ? [] : await deletionsMeant(deps, order).catch(() => []);
+    const deletions = request.lineage ? [] : await requestedDeletions(deps, request).catch(() => []);
     const plan =
       (await planBefore(deps, source, deletions)) ??
       (await withCause(
         this.#scheduleOf(settings),
-        parseMoment(order.time),
-        planRestore(deps, source, order, stored),
+        parseMoment(request.time),
+        planRestore(deps, source, request, stored),
         failure,
       ));
     const restored_to = rfc3339(plan.restoredTo);
-    let answer: BackupRestored = {
+    let response: BackupRestored = {
       restored_to,
-      files: 1 + plan.increments.length,
+      files: 1 + plan.incrementals.length,
       bytes: plan.bytes,
       dry_run,
     };
@@ -335,19 +352,19 @@ export class Backups {
       const ofKeys = plan.full.lineage === lineageOf(deps.barrier) ? KEYS_UNCHECKED : NEEDS_FORCE;
       const ofToken = ofKeys === NEEDS_FORCE ? [TOKEN_REPLACED] : tokenForecast(caller, plan.restoredTo);
       if (force && ofKeys === KEYS_UNCHECKED)
-        return { ...answer, warnings: [FILES_UNCHECKED, KEYS_FORCED, ...ofToken] };
+        return { ...response, warnings: [FILES_UNCHECKED, KEYS_FORCED, ...ofToken] };
       const isChosen = force || (keepsKeys && ofKeys === KEYS_UNCHECKED);
-      return { ...answer, warnings: [FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken] };
+      return { ...response, warnings: [FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken] };
     }
     const before = deps.barrier.ledger.head().index;
     const file = async (staged: Ledger) => {
-      const read = await fill(deps, { ...source, plan, force }, staged, (done_bytes) => {
+      const read = await fillLedger(deps, { ...source, plan, force }, staged, (done_bytes) => {
         this.#restoring = { done_bytes, total_bytes: plan.bytes };
       }).finally(() => {
         this.#restoring = null;
       });
-      answer = { ...answer, index: read.taken.head.index, root: read.taken.head.root };
-      // A second restore can undo this one, also when the files have a gap now.
+      response = { ...response, index: read.taken.head.index, root: read.taken.head.root };
+      // Back up the latest writes, so that a second restore can undo this one, even if the files have a gap now.
       await this.#catchUp(archiver, true);
       return read;
     };
@@ -355,20 +372,28 @@ export class Backups {
     const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
     if (sealed || replaced)
-      return { ...answer, sealed, ...(replaced && { replaced }), warnings: replaced ? [TOKEN_REPLACED] : [] };
+      return {
+        ...response,
+        sealed,
+        ...(replaced && { replaced }),
+        warnings: replaced ? [TOKEN_REPLACED] : [],
+      };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)
       .map(incompleteText);
     const ofToken = await tokenOutcome(deps, caller);
     return {
-      ...answer,
+      ...response,
       sealed,
       warnings: [...warnings, ...restored.warnings, ...restored.risks, ...ofToken],
     };
   }
 
-  /** Lets a point-in-time recovery undo the restore of a snapshot. A silent destination does not hold that restore up for long. */
+  /**
+   * Backs up the latest writes, so that a point-in-time recovery can undo the restore of a snapshot. An unresponsive destination
+   * delays that restore only briefly.
+   */
   async beforeRestore(): Promise<void> {
     const stored = Promise.all(
       [...this.#schedules.values()].map(({ archiver }) => this.#catchUp(archiver, true)),
@@ -379,28 +404,28 @@ export class Backups {
   }
 
   /** Starts to load a point in time. */
-  async load(order: LoadOrder, caller: Caller | undefined): Promise<LoadedSnapshotStatus> {
-    const deletions = await deletionsMeant(this.#deps, order);
-    const time = deletions[0] ? rfc3339(existedAt(deletions[0])) : order.time;
+  async load(request: LoadRequest, caller: Caller | undefined): Promise<LoadedSnapshotStatus> {
+    const deletions = await requestedDeletions(this.#deps, request);
+    const time = deletions[0] ? rfc3339(existedAt(deletions[0])) : request.time;
     const moment = parseMoment(time);
     const loadFrom = async (name: string | undefined) => {
-      const settings = this.#settingsOf({ ...order, name, lineage: undefined }, caller);
+      const settings = this.#settingsOf({ ...request, name, lineage: undefined }, caller);
       const schedule = this.#scheduleOf(settings);
       const failure = time && (await this.#catchUp(schedule?.archiver, true));
       return withCause(
         schedule,
         moment,
-        this.#load(settings, { ...order, name, time }, false, deletions),
+        this.#load(settings, { ...request, name, time }, false, deletions),
         failure,
       );
     };
-    if (order.name || order.path_prefix || order.aws_s3_bucket) return loadFrom(order.name);
+    if (request.name || request.path_prefix || request.aws_s3_bucket) return loadFrom(request.name);
     const names = rankBackups(this.#schedules, moment);
-    // Without a time or a file the newest state is wanted, and an older one must not stand in for it.
-    return withAnyBackup(time || order.file ? names : names.slice(0, 1), loadFrom);
+    // Without a time or a file the newest state is wanted, so do not fall back to an older backup.
+    return withAnyBackup(time || request.file ? names : names.slice(0, 1), loadFrom);
   }
 
-  /** Starts to load one file. The URL only names it: no other address is ever called. */
+  /** Starts to load one file. Only the file name in the URL is used: no other address is ever called. */
   loadFile(name: string, url: string): Promise<LoadedSnapshotStatus> {
     const { settings } = this.schedule(name);
     const file = url.slice(url.lastIndexOf('/') + 1);
@@ -410,7 +435,7 @@ export class Backups {
 
   async #load(
     settings: Settings,
-    { name, file, time }: Partial<LoadOrder>,
+    { name, file, time }: Partial<LoadRequest>,
     isExclusive: boolean,
     deletions: readonly Deleted[] = [],
   ): Promise<LoadedSnapshotStatus> {
@@ -436,33 +461,42 @@ export class Backups {
     return this.loaded.start({ ...backupSource(deps, source, plan), shown, isExclusive });
   }
 
-  /** The log is kept for increments as for secondaries, and within the same bounds. */
+  /**
+   * The WAL positions that incremental backups still need. The WAL is retained for them as for secondaries, within the same
+   * limits.
+   */
   async logReaders(): Promise<readonly WalFollower[]> {
-    if (!this.#isActive) return this.#readersOfStandby();
+    if (!this.#isActive) return this.#readersOfSecondary();
     return [...this.#schedules.values()]
       .filter(({ archiver }) => archiver.isIncremental)
       .map(({ archiver: { tip } }) => ({ needs: tip && indexOf(tip.to) + 1, silentMs: 0 }));
   }
 
-  /** Once promoted, a standby continues from the last increment of its primary. The times are those of the records. */
-  async #readersOfStandby(): Promise<readonly WalFollower[]> {
+  /**
+   * The WAL position that a DR secondary retains, so that after a promotion it can continue from its primary's last incremental
+   * backup. Times are those of the WAL entries.
+   */
+  async #readersOfSecondary(): Promise<readonly WalFollower[]> {
     const { barrier } = this.#deps;
     if (barrier.sealed() || barrier.ledger.repairing()) return [];
-    // The standby repairs a row that it cannot read, and its log is trimmed meanwhile.
+    // A row that cannot be read gets repaired, and the WAL is truncated as usual meanwhile.
     const stored = await this.#stored().catch(() => []);
     const longest = Math.max(0, ...stored.map(({ settings }) => settings.increment_interval));
     if (longest === 0) return [];
     const head = barrier.ledger.head();
     const last = this.#heads.at(-1);
     if (last === undefined) this.#heads = [head];
-    else if (head.time - last.time > longest + STANDBY_MARGIN_MS) this.#heads = [last, head];
+    else if (head.time - last.time > longest + SECONDARY_MARGIN_MS) this.#heads = [last, head];
     return [{ needs: this.#heads.length > 1 ? this.#heads[0]?.index : undefined, silentMs: 0 }];
   }
 
-  /** Stores the newest records first, and returns why that failed, or ''. A destination that is full or read-only still serves a restore. */
-  async #catchUp(archiver: Archiver | undefined, looksFirst: boolean): Promise<string> {
+  /**
+   * Backs up the newest WAL entries, and returns why that failed, or ''. It does not throw, because a full or read-only
+   * destination can still serve a restore.
+   */
+  async #catchUp(archiver: Archiver | undefined, refreshFirst: boolean): Promise<string> {
     try {
-      if (looksFirst) await archiver?.look();
+      if (refreshFirst) await archiver?.refreshCatalog();
       await archiver?.increment(true);
       return '';
     } catch (error) {
@@ -494,12 +528,15 @@ export class Backups {
     this.#deps.env.metrics.withdraw(WINDOW_GAUGES);
   }
 
-  /** A DR secondary knows only whether its nodes find the files. Its primary reports the rest. */
+  /**
+   * The recovery window as a DR secondary reports it. It knows only whether its nodes find the files; its primary reports the
+   * rest.
+   */
   #windowOfSecondary({ settings }: StoredBackup): RecoveryWindow {
     const deps = this.#deps;
     const id = destinationId(deps.env, settings);
     const own = { node: deps.config.apiAddress, access: this.access()?.[id] ?? 'unknown' };
-    return shownWindow({
+    return windowReport({
       spans: undefined,
       losses: [],
       nodes: [own, ...accessOfNodes(deps, id)],
@@ -510,15 +547,15 @@ export class Backups {
   async #open(settings: Settings): Promise<Source> {
     const source = await openSource(this.#deps, settings);
     const schedule = this.#scheduleOf(settings);
-    const files = source.files.map((file) => schedule?.archiver.judged(file) ?? file);
+    const files = source.files.map((file) => schedule?.archiver.withDamageFlag(file) ?? file);
     return { ...source, files, onRead: schedule?.onRead };
   }
 
-  #settingsOf(order: SourceOrder, caller: Caller | undefined): Settings {
-    if (order.name || order.path_prefix || order.aws_s3_bucket) {
-      const stored = order.name ? this.schedule(order.name).settings : DEFAULTS;
+  #settingsOf(request: SourceRequest, caller: Caller | undefined): Settings {
+    if (request.name || request.path_prefix || request.aws_s3_bucket) {
+      const stored = request.name ? this.schedule(request.name).settings : DEFAULTS;
       const configured = [...this.#schedules.values()].map(({ settings }) => settings);
-      return sourceSettings(stored, order, configured, caller);
+      return sourceSettings(stored, request, configured, caller);
     }
     const names = [...this.#schedules.keys()].join(', ') || 'none';
     throw badRequest(
@@ -545,8 +582,8 @@ export class Backups {
   }
 }
 
-/** Uses every permission that a backup needs, and gives a warning when it may not delete. */
-async function tryOut(destination: Destination, name: string): Promise<readonly string[]> {
+/** Exercises every permission that a backup needs with a test file. Returns a warning if deletion is denied. */
+async function testDestination(destination: Destination, name: string): Promise<readonly string[]> {
   const content = utf8(name);
   await destination.put(name, { length: content.length, bytes: [content] });
   try {
@@ -556,7 +593,7 @@ async function tryOut(destination: Destination, name: string): Promise<readonly 
     }
     if (bytes !== content.length) throw new Error('a test file was written but could not be read back');
   } catch (error) {
-    // The first failure is the one to tell.
+    // Report the first failure, not that of the cleanup.
     await destination.delete(name).catch(() => undefined);
     throw error;
   }
@@ -565,7 +602,7 @@ async function tryOut(destination: Destination, name: string): Promise<readonly 
     return [];
   } catch (error) {
     if (!(error instanceof DeleteDenied)) throw error;
-    return [keptFilesText(error)];
+    return [deleteDeniedText(error)];
   }
 }
 

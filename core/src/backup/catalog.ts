@@ -1,6 +1,6 @@
 /**
- * The files of one lineage as a graph. Pure. A full backup stands at a point, and an increment leads from one point to
- * another. A failover may fork the graph, and a restore begins a new part of it. Hashes name the points, so no way through
+ * The files of one lineage as a graph. Pure. A full backup is at a point, and an incremental backup is an edge from one point to
+ * another. A failover may fork the graph, and a restore begins a new component. Points include the WAL hash, so no path through
  * the graph mixes two histories.
  */
 import type { BackupWindow } from '@holdfast/api/backup';
@@ -13,14 +13,14 @@ import type { Settings } from './settings.ts';
 
 export type RestorePlan = {
   readonly full: BackupFile;
-  readonly increments: readonly BackupFile[];
-  /** Records behind this time are left out; infinite for the end of the last file. */
+  readonly incrementals: readonly BackupFile[];
+  /** WAL entries after this time are skipped. Infinity restores to the end of the last file. */
   readonly moment: number;
   readonly restoredTo: number;
   readonly bytes: number;
   /**
-   * Set when a file behind a gap covers the moment too. The names do not show whether the plan has the same history or that
-   * of another cluster, so its records must pass through this point.
+   * Set if a file after a gap covers the target time too. The file names do not show whether the plan has the same history or
+   * that of another cluster, so its WAL entries must pass through this point.
    */
   readonly bypasses?: { readonly point: Point; readonly gap: Gap };
 };
@@ -28,9 +28,9 @@ export type RestorePlan = {
 /** Times in ms, with both ends included. */
 export type Span = { readonly from: number; readonly to: number };
 
-const WINDOWS_TOLD_MAX = 5;
+const WINDOWS_REPORTED_MAX = 5;
 
-export function shownSpan({ from, to }: Span): BackupWindow {
+export function formatSpan({ from, to }: Span): BackupWindow {
   return { from: rfc3339(from), to: rfc3339(to) };
 }
 
@@ -38,16 +38,16 @@ export class Catalog {
   readonly files: BackupFile[] = [];
   bytes = 0;
   readonly #endingAt = new Map<Point, BackupFile[]>();
-  /** For each point that can be restored, the time of the oldest full backup that leads to it. */
+  /** For each restorable point, the time of the oldest full backup that leads to it. */
   readonly #since = new Map<Point, number>();
-  /** For each of those times, the time of the newest file behind it. */
+  /** For each of those times, the time of the newest file that builds on that full backup. */
   readonly #until = new Map<number, number>();
 
   static async of(files: readonly BackupFile[], pace: Pace): Promise<Catalog> {
     const catalog = new Catalog();
     const ranked = await mapPaced(files, pace, (file) => ({
       file,
-      // An empty increment comes behind the files that bring its point.
+      // An empty incremental backup sorts after the files that end at its point.
       rank: 2 * indexOf(file.to) + Number(file.from === file.to),
     }));
     ranked.sort((a, b) => a.rank - b.rank);
@@ -55,7 +55,7 @@ export class Catalog {
     return catalog;
   }
 
-  /** A file comes after those that it builds on. */
+  /** Adds a file. Those that it builds on must be added first. */
   add(file: BackupFile): void {
     this.files.push(file);
     this.bytes += file.bytes;
@@ -77,10 +77,10 @@ export class Catalog {
   }
 
   windows(): readonly BackupWindow[] {
-    return this.spans().map(shownSpan);
+    return this.spans().map(formatSpan);
   }
 
-  /** The times that only files which cannot be restored cover, oldest first. */
+  /** The periods that only unrestorable files cover, oldest first. */
   gaps(): readonly Gap[] {
     const spans = this.spans();
     const gaps = new Map<number | undefined, Gap>();
@@ -92,14 +92,14 @@ export class Catalog {
     return [...gaps.values()];
   }
 
-  /** The gap that cuts off the newest file. */
+  /** The gap that makes the newest file unrestorable, if there is one. */
   openGap(): Gap | undefined {
     const gap = this.gaps().at(-1);
     return gap !== undefined && gap.last.time > (this.spans().at(-1)?.to ?? 0) ? gap : undefined;
   }
 
-  /** The full backups, newest first; with `tip` only those from which increments lead to it. */
-  fulls(tip?: Point): readonly BackupFile[] {
+  /** The full backups, newest first. With `tip`, only those from which incremental backups lead to it. */
+  fullBackups(tip?: Point): readonly BackupFile[] {
     const points = new Set(tip === undefined ? [] : [tip]);
     for (const point of points) {
       for (const { from } of this.#endingAt.get(point) ?? []) if (from !== undefined) points.add(from);
@@ -112,7 +112,7 @@ export class Catalog {
       .sort((a, b) => b.time - a.time);
   }
 
-  /** The way to the state at `moment`, or to the newest state. Refusal 400 says what can be restored instead. */
+  /** Plans a restore to `moment`, or to the newest state. Throws Refusal 400 that says what can be restored instead. */
   planFor(moment: number | undefined): RestorePlan {
     const restorable = this.#byTime((file) => this.isRestorable(file));
     const newest = restorable.at(-1);
@@ -120,8 +120,8 @@ export class Catalog {
     if (open !== undefined && (newest === undefined || (moment ?? Number.POSITIVE_INFINITY) > newest.time))
       throw gapRefusal(open);
     if (newest === undefined) throw badRequest('the destination holds no full backup');
-    if (moment === undefined) return this.planTo(this.#endBehind(newest));
-    // Across a failover the earlier file is that of the cluster which served at the moment.
+    if (moment === undefined) return this.planTo(this.#chainEnd(newest));
+    // Across a failover, the earlier file is that of the cluster that was serving at that time.
     const last = restorable.find(({ time, to }) => time >= moment && this.#reaches(to, moment));
     const [cutOff] = this.#byTime((file) => file.time >= moment && !this.isRestorable(file));
     if (last !== undefined) {
@@ -133,8 +133,8 @@ export class Catalog {
     if (gap !== undefined) throw gapRefusal(gap);
     const spans = this.spans();
     const earlier = spans.filter(({ to }) => to < moment).length;
-    const nearest = Math.max(0, Math.min(earlier - 2, spans.length - WINDOWS_TOLD_MAX));
-    const windows = spans.slice(nearest, nearest + WINDOWS_TOLD_MAX).map(shownSpan);
+    const nearest = Math.max(0, Math.min(earlier - 2, spans.length - WINDOWS_REPORTED_MAX));
+    const windows = spans.slice(nearest, nearest + WINDOWS_REPORTED_MAX).map(formatSpan);
     const others = spans.length > windows.length ? ', among other times' : '';
     const inside =
       earlier === 0
@@ -147,25 +147,25 @@ export class Catalog {
     );
   }
 
-  /** The way to the end of `file`. Refusal 400 names the gap before it. */
+  /** Plans a restore to the end of `file`. Throws Refusal 400 that names the gap before it. */
   planOfFile(file: BackupFile): RestorePlan {
     if (!this.isRestorable(file) && (file.isDamaged || !this.has(file.to)))
       throw gapRefusal(this.#gapUpTo(file));
     return this.planTo(file);
   }
 
-  /** The shortest way to the end of `last` that begins no later than `moment`. */
+  /** Plans the shortest restore to the end of `last` whose full backup is no later than `moment`. */
   planTo(last: Tip, moment: number = Number.POSITIVE_INFINITY): RestorePlan {
-    const increments: BackupFile[] = [];
+    const incrementals: BackupFile[] = [];
     for (let point = last.to; ; ) {
       const here = this.#endingAt.get(point) ?? [];
       const fulls = here.filter(({ from, time }) => from === undefined && time <= moment);
       const full = fulls.findLast(({ time }) => time <= last.time) ?? fulls[0];
       if (full !== undefined) {
-        const bytes = increments.reduce((sum, file) => sum + file.bytes, full.bytes);
+        const bytes = incrementals.reduce((sum, file) => sum + file.bytes, full.bytes);
         return {
           full,
-          increments: increments.reverse(),
+          incrementals: incrementals.reverse(),
           moment,
           restoredTo: Math.min(moment, last.time),
           bytes,
@@ -175,18 +175,19 @@ export class Catalog {
         ({ from, to }) => from !== undefined && indexOf(from) < indexOf(to) && this.#reaches(from, moment),
       );
       if (step?.from === undefined) throw badRequest('the backup lacks a file that this one depends on');
-      increments.push(step);
+      incrementals.push(step);
       point = step.from;
     }
   }
 
   /**
-   * The files that retention lets go. It keeps the newest full backups of all, and of the history that leads to `tip`.
-   * Those of another history, such as the one before a restore, stay as long as they would have stayed without it.
+   * Returns the files that have expired. Retention keeps the newest full backups overall, and the newest of the history that
+   * leads to `tip`. Those of another history, such as the one before a restore, are kept as long as they would have been without
+   * it.
    */
   async expired(settings: Settings, tip: Point, now: number, pace: Pace): Promise<readonly BackupFile[]> {
     const { retain, interval, increment_interval } = settings;
-    const [all, own] = [this.fulls(), this.fulls(tip)];
+    const [all, own] = [this.fullBackups(), this.fullBackups(tip)];
     const ofOwnHistory = new Set(own);
     const young = all.filter((full) => !ofOwnHistory.has(full) && now - full.time < retain * interval);
     const kept = new Set([
@@ -199,7 +200,8 @@ export class Catalog {
       pace,
     );
     const oldest = all.findLast((full) => kept.has(full))?.time ?? now;
-    // A damaged file, and an increment behind a missing one, stay for their time: the operator may still find a copy.
+    // A damaged file, and an incremental backup after a missing one, are kept for their retention time: the operator may still
+    // find a copy.
     return this.files.filter((file) =>
       file.from === undefined && !file.isDamaged
         ? !kept.has(file)
@@ -207,14 +209,17 @@ export class Catalog {
     );
   }
 
-  /** The incremental backups that continue `file` are newer, whatever the clock showed. */
-  #endBehind(file: BackupFile): Tip {
+  /** The end of the chain that continues `file`. Those incremental backups are newer, whatever the clock showed. */
+  #chainEnd(file: BackupFile): Tip {
     let { to } = file;
     for (const next of this.files) if (next.from === to && !next.isDamaged) to = next.to;
     return { to, time: file.time };
   }
 
-  /** Oldest first. `tip` was still the head of the cluster at its time, though no file says so yet. */
+  /**
+   * The restorable periods, oldest first. `tip` extends one: it was still the cluster's head at its time, though no file says so
+   * yet.
+   */
   spans(tip?: Tip): readonly Span[] {
     const joined: { from: number; to: number }[] = [];
     for (const [from, until] of [...this.#until].sort(([a], [b]) => a - b)) {

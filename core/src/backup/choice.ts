@@ -1,10 +1,10 @@
-/** Chooses the backup for a load that names none, and explains a time that a backup has lost. */
+/** Chooses the backup for a load that names none, and explains why a time is no longer restorable. */
 import { badRequest, Refusal } from '../base/refusal.ts';
 import type { Schedule } from './schedule.ts';
-import { includes } from './window.ts';
+import { spanIncludes } from './window.ts';
 import { lossRemedy, lossText } from './window-report.ts';
 
-/** Tries the backups in turn. The Refusal has the reason of each. */
+/** Runs `attempt` with each backup until one succeeds. Otherwise it throws a Refusal with the reason of each. */
 export async function withAnyBackup<T>(
   names: readonly string[],
   attempt: (name: string) => Promise<T>,
@@ -31,7 +31,10 @@ export async function withAnyBackup<T>(
   );
 }
 
-/** Adds the cause and its remedy to the refusal of a time that was in the recovery window, or that the backup has not reached for `failure`. */
+/**
+ * Awaits `work`, and adds the cause and remedy to its refusal: either `moment` is in a lost part of the recovery window, or the
+ * backup has not reached it because of `failure`.
+ */
 export async function withCause<T>(
   schedule: Schedule | undefined,
   moment: number | undefined,
@@ -52,7 +55,7 @@ export async function withCause<T>(
   }
 }
 
-/** The names, the most promising first: by what the last listing covered, then a directory before a bucket. */
+/** Sorts the backup names, most promising first: by what the last listing covered, then a directory before a bucket. */
 export function rankBackups(
   schedules: ReadonlyMap<string, Schedule>,
   moment: number | undefined,
@@ -62,9 +65,13 @@ export function rankBackups(
       const spans = window.spans();
       const isRemote = Number(settings.storage_type !== 'local');
       if (moment === undefined) return { name, isRemote, merit: spans.at(-1)?.to ?? 0 };
-      // A later time than the last file is backed up first.
+      // A time after the last file can be covered by taking a backup first.
       const canCatchUp = window.holds(0) && window.lossAt(moment) === undefined;
-      return { name, isRemote, merit: spans.some((span) => includes(span, moment)) ? 2 : Number(canCatchUp) };
+      return {
+        name,
+        isRemote,
+        merit: spans.some((span) => spanIncludes(span, moment)) ? 2 : Number(canCatchUp),
+      };
     })
     .sort((a, b) => b.merit - a.merit || a.isRemote - b.isRemote)
     .map(({ name }) => name);

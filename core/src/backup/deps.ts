@@ -1,4 +1,4 @@
-/** What backups and drills take from the whole, and from the edge (`server/src/backup`). */
+/** The dependencies of backups and drills: on the rest of core, and on the edge (`server/src/backup`). */
 
 import type { Bytes } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
@@ -19,21 +19,21 @@ export type StoredFile = { readonly name: string; readonly bytes: number };
 
 export type Content = { readonly length: number; readonly bytes: AsyncIterable<Bytes> | Iterable<Bytes> };
 
-/** The credentials of a destination may not delete, or the file is locked. That is a choice of its owner, and no outage. */
+/** The destination's credentials may not delete, or the file is locked. That is its owner's choice, and not an outage. */
 export class DeleteDenied extends Fault {}
 
-/** A folder or a bucket. Its errors may be shown. */
+/** A directory or bucket that holds backup files. Its errors are safe to show. */
 export interface Destination {
   list(prefix: string): Promise<readonly StoredFile[]>;
-  /** The file is whole and durable, or absent. */
+  /** Writes a file atomically: it is complete and durable, or absent. */
   put(name: string, content: Content): Promise<void>;
   get(file: StoredFile): AsyncIterable<Bytes>;
-  /** Throws DeleteDenied among others. */
+  /** Deletes a file. Throws DeleteDenied if that is not permitted. */
   delete(name: string): Promise<void>;
 }
 
-/** An HTTP request to a copy. */
-export type CopyQuestion = {
+/** An HTTP request to the isolated copy of a drill or restore test. */
+export type CopyRequest = {
   readonly method: string;
   /** Path and query, from `/v1/` on. */
   readonly target: string;
@@ -41,12 +41,12 @@ export type CopyQuestion = {
   readonly body: Bytes;
 };
 
-export type CopyAnswer = Pick<CopyQuestion, 'headers' | 'body'> & { readonly status: number };
+export type CopyResponse = Pick<CopyRequest, 'headers' | 'body'> & { readonly status: number };
 
-/** It has no name, so a crash leaves nothing behind. */
+/** A temporary file. It has no name, so a crash leaves nothing behind. */
 export interface ScratchFile {
   append(parts: readonly Bytes[]): Promise<void>;
-  /** Exactly `length` bytes, on this thread. */
+  /** Reads exactly `length` bytes, synchronously. */
   read(offset: number, length: number): Bytes;
   discard(): Promise<void>;
 }
@@ -56,25 +56,25 @@ export interface BackupEdge {
   destination(settings: Settings, signal: Signal): Promise<Destination>;
   pack(archive: Archive): Promise<Content & { discard(): Promise<void> }>;
   unpack(bytes: AsyncIterable<Bytes>): ArchiveFile;
-  /** An empty storage for about `bytes` of data. That for a ledger takes no other rows. */
+  /** Creates an empty temporary storage for about `bytes` of data. One for a ledger accepts no other rows. */
   scratch(
     bytes: number,
     content?: 'ledger' | 'rows',
   ): Promise<{ readonly engine: StorageEngine; discard(): Promise<void> }>;
-  /** An empty file for `bytes` of data. Refusal 507 without room for them. */
+  /** Creates an empty temporary file for `bytes` of data. Throws Refusal 507 if there is not enough free space. */
   scratchFile(bytes: number): Promise<ScratchFile>;
-  /** As a static seal with `key` does. Undefined if that is the wrong key. */
+  /** Decrypts as a static seal with `key` does. Returns undefined if that is the wrong key. */
   unwrapStatic?(key: Bytes, ciphertext: Bytes): Bytes | undefined;
-  /** Reads the question as a listener would, had it come from the client of `from`. Throws Refusal. */
-  readRequest(question: CopyQuestion, from: Request | undefined): Promise<Request>;
+  /** Parses `request` as a listener would, had it come from the client of `from`. Throws Refusal. */
+  readRequest(request: CopyRequest, from: Request | undefined): Promise<Request>;
 }
 
-/** A whole vault over a scratch storage. */
-export interface Copy {
+/** A complete, isolated server over a scratch storage. */
+export interface IsolatedCopy {
   readonly core: { readonly barrier: BarrierControl; readonly replication: ReplicationControl };
   reopen(rootKey: Bytes): Promise<void>;
-  handle(request: Request): Promise<CopyAnswer>;
-  handleUnlimited(request: Request): Promise<CopyAnswer>;
+  handle(request: Request): Promise<CopyResponse>;
+  handleUnlimited(request: Request): Promise<CopyResponse>;
   close(): Promise<void>;
 }
 
@@ -94,11 +94,12 @@ export type BackupDeps = {
   readonly edge: BackupEdge | undefined;
   readonly otherNodes: () => readonly Member[];
   readonly audit: Pick<AuditBroker, 'localRecord'>;
-  /** A further, stopped broker for the audit devices of this cluster. */
+  /** Creates a second, stopped broker for the audit devices of this cluster. */
   readonly createAudit: () => AuditBroker;
-  readonly createCopy: (ledger: Ledger, isolation: Isolation, audit?: AuditSink) => Promise<Copy>;
+  readonly createCopy: (ledger: Ledger, isolation: Isolation, audit?: AuditSink) => Promise<IsolatedCopy>;
 };
 
+/** Returns the edge, or throws Refusal 400 in an isolated copy, which has none. */
 export function edgeOf({ edge }: BackupDeps): BackupEdge {
   if (edge === undefined)
     throw new Refusal(400, 'this server is an isolated copy: it has no backups and no drills');

@@ -6,7 +6,7 @@ import { go, warn } from '../replication/operations/readiness/check.ts';
 import type { Schedule } from './schedule.ts';
 import { SHARE_DESTINATION, windowCheck } from './window-report.ts';
 
-/** A backup is overdue after two intervals and this time, in which a large one may still be running. */
+/** A backup is overdue after two intervals plus this margin, in which a large one may still be running. */
 const OVERDUE_MARGIN_MS = 15 * 60_000;
 
 export const NO_BACKUP: NodeCheck = warn(
@@ -39,7 +39,7 @@ export function scheduleCheck(
       );
 }
 
-/** A node that takes no backups lists itself first. */
+/** Checks that a node that takes no backups can read the files. It is the first of the window's nodes. */
 export function accessCheck({ name, url, recovery_window }: BackupRow): NodeCheck {
   const access = recovery_window?.nodes[0]?.access ?? 'unknown';
   if (access === 'unknown')

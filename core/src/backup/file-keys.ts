@@ -1,6 +1,7 @@
 /**
- * Each file ends with own entries and a wrapped root key. The last one of a restore may end after a rotation that the restored
- * time precedes, and the keys of that time could not open them. An earlier file supplies them then.
+ * Chooses the file that supplies the keys of a restore. Each file ends with the cluster's `own/` entries and a wrapped root key.
+ * The last file may end after a root key rotation that is later than the restored time, so that the keys of that time cannot
+ * decrypt them. An earlier file supplies them then.
  */
 import { newestFirst, type StateRead } from '../storage/archive/read.ts';
 import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
@@ -10,11 +11,14 @@ import type { Ledger } from '../storage/ledger/ledger.ts';
 type Keys = Pick<StateRead, 'own' | 'wrappedRootKeys'>;
 
 export class FileKeys {
-  /** As of the last file under each root key. The full backup precedes every restored time, so it counts under undefined. */
+  /**
+   * The keys of the last file under each root key ID. The full backup precedes every restored time, so it is stored under
+   * undefined.
+   */
   readonly #byRootKey = new Map<string | undefined, Keys>();
   #last: Keys = { own: [], wrappedRootKeys: [] };
 
-  /** Takes the files in the order of the restore. */
+  /** Adds a file. Call it in the order of the restore. */
   add({ own, wrappedRootKeys, rootKeyId }: StateRead): void {
     this.#last = { own, wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys) };
     this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);

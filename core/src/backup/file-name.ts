@@ -7,26 +7,26 @@ import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import type { Destination, StoredFile } from './deps.ts';
 import { momentOfStamp, stampOf } from './moment.ts';
 
-/** A place in a history: the index of a record, a dot, and the first digits of its hash. */
+/** A position in a history: the index of a WAL entry, a dot, and the first digits of its hash. */
 export type Point = string;
 
-export type FileFacts = {
+export type FileNameInfo = {
   readonly lineage: string;
   /** `to` was the head of the cluster at this time. */
   readonly time: number;
-  /** Where an increment begins; undefined for a full backup. */
+  /** Where an incremental backup begins; undefined for a full backup. */
   readonly from: Point | undefined;
   readonly to: Point;
 };
 
-/** `isDamaged`: its size alone shows that it is not what was written. */
-export type BackupFile = StoredFile & FileFacts & { readonly isDamaged?: boolean };
+/** A backup file at a destination. `isDamaged` means that its size alone shows that it is not what was written. */
+export type BackupFile = StoredFile & FileNameInfo & { readonly isDamaged?: boolean };
 
-/** `to` was the head of a cluster at `time`. */
-export type Tip = Pick<FileFacts, 'to' | 'time'>;
+/** The end of a backed-up history: `to` was the head of a cluster at `time`. */
+export type Tip = Pick<FileNameInfo, 'to' | 'time'>;
 
 const POINT = String.raw`(\d{1,15}\.[0-9a-f]{12})`;
-const BEHIND_PREFIX = String.raw`^-(\d{8}T\d{9}Z)-([0-9a-f]{8})-(?:${POINT}\.snap|${POINT}-${POINT}\.inc)$`;
+const NAME_AFTER_PREFIX = String.raw`^-(\d{8}T\d{9}Z)-([0-9a-f]{8})-(?:${POINT}\.snap|${POINT}-${POINT}\.inc)$`;
 
 export function pointOf({ index, hash }: { readonly index: number; readonly hash: string }): Point {
   return `${index}.${hash.slice(0, 12)}`;
@@ -36,23 +36,26 @@ export function indexOf(point: Point): number {
   return Number.parseInt(point, 10);
 }
 
-/** The same on all clusters that share their oldest data key. It keeps unrelated clusters apart in one folder. */
+/**
+ * The lineage ID, which is the same on all clusters that share their oldest data key. It keeps unrelated clusters apart in one
+ * directory.
+ */
 export function lineageOf(barrier: BarrierControl): string {
   return toHex(barrier.lineageMac(utf8('holdfast backup lineage v1'))).slice(0, 8);
 }
 
-export function fileName(prefix: string, { time, lineage, from, to }: FileFacts): string {
+export function fileName(prefix: string, { time, lineage, from, to }: FileNameInfo): string {
   return `${prefix}-${stampOf(time)}-${lineage}-${from === undefined ? `${to}.snap` : `${from}-${to}.inc`}`;
 }
 
-/** The backup files at a destination, oldest first. Files with other names are left out. */
+/** Lists the backup files at a destination, oldest first. Files with other names are ignored. */
 export async function listFiles(
   destination: Destination,
   prefix: string,
   pace: Pace,
   now: number,
 ): Promise<BackupFile[]> {
-  const form = new RegExp(BEHIND_PREFIX);
+  const form = new RegExp(NAME_AFTER_PREFIX);
   const files = await mapPaced(await destination.list(`${prefix}-`), pace, (stored) => {
     const [, stamp = '', lineage = '', at = '', from, to = at] =
       form.exec(stored.name.slice(prefix.length)) ?? [];
@@ -65,8 +68,8 @@ export async function listFiles(
 }
 
 /**
- * A file that was named under a clock which was ahead would count as the newest, in restores and in retention. It gets a time
- * just before the file that follows it in the WAL, if that one has a credible time.
+ * Corrects the times of files that were named while a clock was ahead, which would count as the newest in restores and in
+ * retention. Such a file gets a time just before the file that follows it in the WAL, if that one has a credible time.
  */
 function redated(files: BackupFile[], now: number): BackupFile[] {
   if (!files.some(({ time }) => isFarFuture(time, now))) return files;

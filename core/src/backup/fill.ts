@@ -1,4 +1,4 @@
-/** Reads the files of a plan into an empty ledger. The root is compared at the end of each. */
+/** Reads the files of a restore plan into an empty ledger. The Merkle root is compared at the end of each. */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';
@@ -13,27 +13,30 @@ import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
-import { gapRefusal, wayBefore } from './gap.ts';
+import { gapRefusal, partialRestoreHint } from './gap.ts';
 import { type LoadPlan, NOT_BACKED_UP } from './loaded/before-deletion.ts';
 
-/** Is told of each file that was read, with the reason if it was refused. */
+/** Is called for each file that was read, with the reason if it was rejected. */
 export type ReadListener = (file: BackupFile, reason?: string) => void;
 
 type PlanSource = {
   readonly onRead?: ReadListener | undefined;
   readonly destination: Destination;
   readonly plan: LoadPlan;
-  /** Takes files under a root key that was retired at their date, as a wrong clock or a former primary leaves them. */
+  /** Accepts files under a root key that was already retired at their date, as a wrong clock or a former primary leaves them. */
   readonly force?: boolean;
 };
 
 type PlanSink = {
   readonly full: (state: AsyncIterable<Bytes>) => Promise<StateRead>;
-  readonly increments: StateSink;
+  readonly incrementals: StateSink;
 };
 
-/** Refusal 400 names a damaged file, 503 one that could not be fetched. `progress` hears the bytes so far. */
-export async function fill(
+/**
+ * Restores the plan's files into `ledger`. Throws Refusal 400 for a damaged file, and 503 for one that could not be fetched.
+ * `progress` receives the bytes read so far.
+ */
+export async function fillLedger(
   deps: BackupDeps,
   source: PlanSource,
   ledger: Ledger,
@@ -43,23 +46,23 @@ export async function fill(
   const replay = new IncrementalReplay(
     ledger,
     plan.moment,
-    (plan.increments.at(-1) ?? plan.full).time,
+    (plan.incrementals.at(-1) ?? plan.full).time,
     plan.deletion?.isEntry,
   );
   const full: PlanSink['full'] = (state) =>
     readState(ledger, (message) => deps.env.crypto.sha256(message), state);
-  const { keys, ...last } = await readPlan(deps, source, { full, increments: replay }, progress);
+  const { keys, ...last } = await readPlan(deps, source, { full, incrementals: replay }, progress);
   await replay.settle();
   if (plan.deletion !== undefined && ledger.head().index === last.taken.head.index)
     throw badRequest(NOT_BACKED_UP);
   return { ...last, taken: { ...(await keys.of(ledger)), head: ledger.head(), entries: entriesIn(ledger) } };
 }
 
-/** Fetches and checks the files, and gives what the last one says. Throws as `fill`. */
+/** Fetches and verifies the files, and returns the metadata of the last one. Throws like `fillLedger`. */
 export async function readPlan(
   deps: BackupDeps,
   source: PlanSource,
-  { full, increments: replay }: PlanSink,
+  { full, incrementals: replay }: PlanSink,
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead> & { readonly keys: FileKeys }> {
   const { destination, plan } = source;
@@ -67,7 +70,7 @@ export async function readPlan(
   let bytes = 0;
   // A file is no older than those that it continues, whatever its name says.
   let time = 0;
-  let good: BackupFile | undefined;
+  let lastGood: BackupFile | undefined;
   const keys = new FileKeys();
 
   async function* fetched(file: BackupFile): AsyncGenerator<Bytes> {
@@ -86,8 +89,8 @@ export async function readPlan(
     time = Math.max(time, file.time);
     const rotation = source.force ? undefined : await rotationAt(deps.barrier, time);
     try {
-      const result = checked(deps, file, rotation, await edgeOf(deps).unpack(fetched(file)).read(take));
-      good = file;
+      const result = verifiedFile(deps, file, rotation, await edgeOf(deps).unpack(fetched(file)).read(take));
+      lastGood = file;
       source.onRead?.(file);
       keys.add(result.taken);
       return result;
@@ -96,7 +99,7 @@ export async function readPlan(
       if (error.status === 400) source.onRead?.(file, error.message);
       throw new Refusal(
         error.status,
-        `${file.name}: ${error.message}${wayBefore(error.status === 400 ? good : undefined)}`,
+        `${file.name}: ${error.message}${partialRestoreHint(error.status === 400 ? lastGood : undefined)}`,
       );
     }
   }
@@ -113,12 +116,12 @@ export async function readPlan(
     },
     end: (head) => replay.end(head),
   };
-  for (const file of plan.increments) last = await read(file, (state) => readMessages(state, sha256, sink));
+  for (const file of plan.incrementals) last = await read(file, (state) => readMessages(state, sha256, sink));
   if (unseen !== undefined) throw gapRefusal(unseen.gap);
   return { ...last, keys };
 }
 
-function checked(
+function verifiedFile(
   { barrier }: BackupDeps,
   file: BackupFile,
   rotation: string | undefined,

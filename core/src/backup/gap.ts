@@ -3,12 +3,12 @@ import type { BackupGap } from '@holdfast/api/backup';
 import { badRequest, type Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import { type BackupFile, indexOf, type Tip } from './file-name.ts';
-import { shownMoment } from './moment.ts';
+import { formatMoment } from './moment.ts';
 
 export type Gap = {
   /** The newest file before the gap that can be restored. */
   readonly before: BackupFile | undefined;
-  /** The first and the last file that cannot. */
+  /** The first and the last file that cannot be restored. */
   readonly first: BackupFile;
   readonly last: BackupFile;
 };
@@ -24,18 +24,18 @@ export function missingText({ to, time }: Tip): string {
 }
 
 export function gapRefusal(gap: Gap): Refusal {
-  return badRequest(gapText(gap) + wayBefore(gap.before));
+  return badRequest(gapText(gap) + partialRestoreHint(gap.before));
 }
 
-/** The end of a refusal: how to restore up to the last good file. */
-export function wayBefore(good: BackupFile | undefined): string {
+/** The hint at the end of a refusal: how to restore up to the last good file. */
+export function partialRestoreHint(good: BackupFile | undefined): string {
   if (good === undefined) return '';
   return `. To restore the part before it, give the time ${rfc3339(good.time)} or the file ${good.name}`;
 }
 
-export function shownGap(gap: Gap): BackupGap {
+export function formatGap(gap: Gap): BackupGap {
   return {
-    from: shownMoment(gap.before?.time),
+    from: formatMoment(gap.before?.time),
     to: rfc3339(gap.last.time),
     last_file: gap.before?.name ?? '',
     next_file: gap.first.name,

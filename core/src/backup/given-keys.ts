@@ -1,6 +1,6 @@
 /**
- * A restore that adds a root token to the backup of another cluster. The caller has to give the key shares or the static seal key
- * of that backup, so the token grants nothing that they lack. The seal of this server is no such proof.
+ * A restore that adds a root token to the backup of another cluster. The caller has to supply the key shares or the static seal
+ * key of that backup, so the token grants nothing that they lack. That this server's seal can open the backup is not enough.
  */
 import { type Bytes, fromHex, wipe } from '../base/bytes.ts';
 import { badRequest } from '../base/refusal.ts';
@@ -15,14 +15,14 @@ import { SHARES_MAX } from '../storage/seal/shamir/split.ts';
 import { checkShareLength, decodeShare } from '../storage/seal/share-text.ts';
 import { decodeCopies } from '../storage/seal/wrapped-root-key.ts';
 import { type BackupDeps, edgeOf } from './deps.ts';
-import type { RestoreOrder } from './source.ts';
+import type { RestoreRequest } from './source.ts';
 
 const NOT_OPENED =
   'the given keys do not open the backup: it needs the static seal key, or a quorum of the key shares, of the restored time. The data of this server is unchanged';
 
-/** Undefined for an ordinary restore. Refusal 400 for malformed keys. */
-export function givenKeysOf(deps: BackupDeps, order: RestoreOrder): GivenKeys | undefined {
-  const { root_token: token, key_shares: shareTexts = [], static_keys: keyTexts = [] } = order;
+/** Parses the keys of such a restore. Returns undefined for an ordinary restore, and throws Refusal 400 for malformed keys. */
+export function givenKeysOf(deps: BackupDeps, request: RestoreRequest): GivenKeys | undefined {
+  const { root_token: token, key_shares: shareTexts = [], static_keys: keyTexts = [] } = request;
   const count = shareTexts.length + keyTexts.length;
   if (token === undefined && count === 0) return undefined;
   if (token === undefined || count === 0 || count > SHARES_MAX)

@@ -1,6 +1,6 @@
 /**
- * The world of a copy. Core touches nothing by itself, so a vault that gets these doors, and none of the original's, reaches
- * no cluster, database, audit device, backup, log or metric.
+ * The environment of an isolated copy. Core performs no I/O by itself, so a server that gets these dependencies, and none of the
+ * original's, reaches no cluster, database, audit device, backup, log or metric.
  */
 
 import { AwsFailure } from '../base/aws.ts';
@@ -29,7 +29,7 @@ const ignore = () => undefined;
 const done = async () => undefined;
 const SILENT: Log = { write: ignore, named: () => SILENT };
 
-/** `blocked` hears of each call that the copy tries to make. */
+/** Creates the isolated environment. `blocked` is called for each outbound call that the copy attempts. */
 export function isolationOf(
   { clock, entropy, timers, crypto, libraries, budget }: Env,
   blocked: () => void,

@@ -1,9 +1,9 @@
-/** Moments as operators type them, as answers show them, and as names of files carry them. */
+/** Timestamps as operators type them, as responses show them, and as file names contain them. */
 import { completeTime } from '@holdfast/api/typed-time';
 import { badRequest } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 
-/** Undefined for none. A time without its zone is refused: a guess could be hours off. */
+/** Parses a time to ms since 1970; undefined if it is empty. A time without a zone is refused, because a guess could be hours off. */
 export function parseMoment(text: string | undefined): number | undefined {
   if (text === undefined || text === '') return undefined;
   const moment = completeTime(text);
@@ -13,12 +13,12 @@ export function parseMoment(text: string | undefined): number | undefined {
   return moment;
 }
 
-/** '' for never. */
-export function shownMoment(moment: number | undefined): string {
+/** Formats a time as RFC 3339, or as '' if it is undefined. */
+export function formatMoment(moment: number | undefined): string {
   return moment === undefined ? '' : rfc3339(moment);
 }
 
-/** `20260301T031208000Z`: stamps sort by time. */
+/** Formats a time for a file name, such as `20260301T031208000Z`. These sort chronologically. */
 export function stampOf(moment: number): string {
   return new Date(moment).toISOString().replace(/[-:.]/g, '');
 }

@@ -1,5 +1,5 @@
 /**
- * Whether the nodes that may take over can read the backups. Each standby node and DR secondary looks for the files that the
+ * Checks that the nodes that may take over can read the backups. Each standby node and DR secondary probes the files that the
  * stored window names, and reports the result in its heartbeat. It reads only their first bytes, and writes nothing.
  */
 import type { NodeAccess } from '@holdfast/api/backup';
@@ -12,19 +12,22 @@ import { readBackups, type StoredBackup } from './rows.ts';
 import { type Settings, urlOf } from './settings.ts';
 
 type Access = NodeAccess['access'];
-type Probe = { readonly asked: string; readonly access: Access; readonly endedMonotonic: number };
+type Probe = { readonly inputs: string; readonly access: Access; readonly endedMonotonic: number };
 
 const READ_EVERY_MS = 1500;
 const PROBE_EVERY_MS = 60_000;
 const RETRY_MS = 5000;
 const PROBE_MS_MAX = 10_000;
-/** The report of a node that has been silent for longer says nothing about the present. */
+/** The report of a node without a heartbeat for longer than this is stale. */
 const SILENT_MS_MAX = 15_000;
 
-/** Equal for settings that share their files. Heartbeats may be stored unencrypted, so it is a hash. */
+/**
+ * Identifies a destination: settings that share their files have the same ID. It is a hash, because heartbeats may be stored
+ * unencrypted.
+ */
 export function destinationId({ crypto }: Env, settings: Settings): string {
-  const place = [urlOf(settings), settings.file_prefix, settings.aws_s3_endpoint];
-  return toHex(crypto.sha256(utf8(JSON.stringify(place)))).slice(0, 16);
+  const location = [urlOf(settings), settings.file_prefix, settings.aws_s3_endpoint];
+  return toHex(crypto.sha256(utf8(JSON.stringify(location)))).slice(0, 16);
 }
 
 export function accessOfNodes(deps: BackupDeps, destination: string): readonly NodeAccess[] {
@@ -47,13 +50,13 @@ export function awaitsReport(deps: BackupDeps, destination: string): boolean {
 
 /** The probes of this node, from one role change to the next. Heartbeats and readiness drive them, so they need no timer. */
 export class AccessProbes {
-  /** As of the last refresh. */
+  /** The stored backups, as of the last refresh. */
   backups: readonly StoredBackup[] = [];
   readonly #deps: BackupDeps;
   readonly #scope = createScope();
   #probes = new Map<string, Probe>();
-  /** A network disk that hangs holds a thread for each call, so a destination gets one at a time. */
-  readonly #unanswered = new Set<string>();
+  /** The destinations with a probe in flight. A hung network disk blocks a thread for each call, so each gets one probe at a time. */
+  readonly #inFlight = new Set<string>();
   #readAtHash: string | undefined;
   #refreshing: Promise<void> | undefined;
   #refreshedMonotonic = Number.NEGATIVE_INFINITY;
@@ -62,7 +65,7 @@ export class AccessProbes {
     this.#deps = deps;
   }
 
-  /** The latest results. It starts the probes that are due, and waits for none. */
+  /** Returns the latest results. It starts the probes that are due, and waits for none. */
   report(): BackupAccess {
     if (this.#deps.env.clock.monotonic() - this.#refreshedMonotonic >= READ_EVERY_MS)
       void this.#refresh(false);
@@ -98,34 +101,34 @@ export class AccessProbes {
     const probeOne = async ({ settings, window }: StoredBackup) => {
       const id = destinationId(env, settings);
       if (window?.destination !== id || window.markers.length === 0) return;
-      const asked = JSON.stringify([settings, window.markers]);
+      const inputs = JSON.stringify([settings, window.markers]);
       const last = this.#probes.get(id);
       const pauseMs = last?.access === 'ok' ? PROBE_EVERY_MS : RETRY_MS;
-      if (!isForced && last?.asked === asked && env.clock.monotonic() - last.endedMonotonic < pauseMs) {
+      if (!isForced && last?.inputs === inputs && env.clock.monotonic() - last.endedMonotonic < pauseMs) {
         probes.set(id, last);
         return;
       }
       const access = await this.#probe(id, settings, window.markers);
-      probes.set(id, { asked, access, endedMonotonic: env.clock.monotonic() });
+      probes.set(id, { inputs, access, endedMonotonic: env.clock.monotonic() });
     };
     await Promise.all(this.backups.map(probeOne));
     this.#probes = probes;
   }
 
   async #probe(id: string, settings: Settings, names: readonly string[]): Promise<Access> {
-    if (this.#unanswered.has(id)) return 'unreadable';
+    if (this.#inFlight.has(id)) return 'unreadable';
     const { timers, log } = this.#deps.env;
     const deadline = createScope(this.#scope.signal);
     timers.sleep(PROBE_MS_MAX, deadline.signal).then(
       () => deadline.end(),
       () => undefined,
     );
-    this.#unanswered.add(id);
-    const finding = this.#find(settings, names, deadline.signal).finally(() => this.#unanswered.delete(id));
-    // It may fail after the deadline, when nobody waits for it.
-    finding.catch(() => undefined);
+    this.#inFlight.add(id);
+    const search = this.#find(settings, names, deadline.signal).finally(() => this.#inFlight.delete(id));
+    // It may fail after the deadline, when it is no longer awaited.
+    search.catch(() => undefined);
     try {
-      return await orAborted(finding, deadline.signal);
+      return await orAborted(search, deadline.signal);
     } catch (error) {
       const reason = deadline.signal.aborted ? `no response within ${PROBE_MS_MAX / 1000} s` : String(error);
       if (this.#probes.get(id)?.access !== 'unreadable' && !this.#scope.signal.aborted)

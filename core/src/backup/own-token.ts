@@ -1,4 +1,4 @@
-/** What a restore means for the token that orders it, whose holder has further steps to take. */
+/** Warnings about what a restore does to the token that requests it, whose holder has further steps to take. */
 import { Memory } from '../base/memory.ts';
 import { Refusal } from '../base/refusal.ts';
 import { callerOf } from '../model/logical/caller.ts';
@@ -12,7 +12,7 @@ const NEXT = 'An administrator who can log in to the restored data must take the
 export const TOKEN_REPLACED =
   'This restore replaces the keys of the server. Your token, and any on-call token, works afterwards only if the restored cluster has issued it.';
 
-/** For a dry run on this lineage. It reads no files, so it cannot know the policies of the restore point. */
+/** The warnings of a dry run on this lineage. It reads no files, so it cannot know the policies of the restore point. */
 export function tokenForecast(caller: Caller | undefined, restoredTo: number): readonly string[] {
   if (caller === undefined || caller.token.creationTime <= restoredTo) return [];
   const { type, parent, policies } = caller.token;
@@ -24,7 +24,7 @@ export function tokenForecast(caller: Caller | undefined, restoredTo: number): r
   ];
 }
 
-/** After a restore in place. */
+/** The warnings after a restore in place. */
 export async function tokenOutcome(
   { env, barrier }: BackupDeps,
   caller: Caller | undefined,

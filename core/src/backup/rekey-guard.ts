@@ -1,4 +1,4 @@
-/** Key holders destroy the old shares after a rekey without a warning, so a backup that lacks the rekey must cause one. */
+/** Warns when a backup lacks a rekey. After a rekey that gives no warning, key holders destroy the old shares. */
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
 import type { Backups } from './backups.ts';
 
@@ -14,7 +14,7 @@ export function guardBackups(ofReplication: RekeyGuard, backups: Backups): Rekey
   };
 }
 
-/** Backs up a rekey or a root key rotation that has just been committed. Gives a warning for each backup that lacks it. */
+/** Backs up a rekey or a root key rotation that has just been committed. Returns a warning for each backup that lacks it. */
 export async function backUpKeys(backups: Backups, only?: 'rotation'): Promise<readonly string[]> {
   return (await backups.lackingNewKeys(only === undefined)).map((name) =>
     only === undefined

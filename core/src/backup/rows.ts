@@ -1,4 +1,7 @@
-/** What a cluster stores about its backups. DR secondaries get it, so settings and proofs outlive a failover. */
+/**
+ * What a cluster stores about its backups. It is replicated to DR secondaries, so settings and restore test results survive a
+ * failover.
+ */
 import type { RestoreTestResult } from '@holdfast/api/backup';
 import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { getJson } from '../storage/barrier/json-entry.ts';
@@ -8,16 +11,20 @@ import type { Settings } from './settings.ts';
 import type { ExpectedWindow } from './window.ts';
 
 export const SETTINGS_PREFIX = 'local/backup/settings/';
-export const PROOFS_PREFIX = 'local/backup/proofs/';
+export const RESTORE_TESTS_PREFIX = 'local/backup/proofs/';
 export const WINDOWS_PREFIX = 'local/backup/windows/';
-/** An entry here says that a full backup was requested and is not done. It is in no record, so it changes no root. */
-export const ORDERS_PREFIX = 'own/backup/order/';
+/**
+ * An entry here means that a full backup was requested and is not done. It is not in the WAL, so it does not change the Merkle
+ * root.
+ */
+export const FULL_REQUESTED_PREFIX = 'own/backup/order/';
 
-export type Proofs = {
+/** The stored results of a backup's restore tests. */
+export type RestoreTestResults = {
   readonly newest?: RestoreTestResult;
-  /** The time of the newest proof that passed. */
+  /** The time of the newest restore test that passed. */
   readonly verified?: number;
-  /** The proof of the newest state failed. A proof of an older moment does not make up for that. */
+  /** The restore test of the newest state failed. A test of an older time does not make up for that. */
   readonly isOwed?: boolean;
 };
 
@@ -26,7 +33,7 @@ export type WindowRecord = ExpectedWindow & {
   readonly destination: string;
   /** The time of the last restore that this record accounts for. */
   readonly restoredAt: number;
-  /** The oldest retained full backup and the newest one, which the other nodes look for. */
+  /** The names of the oldest retained full backup and the newest one, which the other nodes probe. */
   readonly markers: readonly string[];
   readonly corrupt: readonly string[];
   /** Files that have shrunk, with the size that they should have. */
@@ -37,8 +44,8 @@ export type WindowRecord = ExpectedWindow & {
 export type StoredBackup = {
   readonly name: string;
   readonly settings: Settings;
-  readonly proofs: Proofs;
-  readonly isFullOrdered: boolean;
+  readonly restoreTests: RestoreTestResults;
+  readonly isFullRequested: boolean;
   /** Undefined before the first full backup. */
   readonly window: WindowRecord | undefined;
   /** When this cluster was last restored; 0 for never. */
@@ -57,11 +64,12 @@ export async function readBackups(tx: ReadTx): Promise<readonly StoredBackup[]> 
   const backups: StoredBackup[] = [];
   for (const name of await backupNames(tx)) {
     const settings = await readSettings(tx, name);
-    const proofs = (await getJson<Proofs>(tx, PROOFS_PREFIX + name)) ?? {};
-    const isFullOrdered = (await tx.get(ORDERS_PREFIX + name)) !== undefined;
+    const restoreTests = (await getJson<RestoreTestResults>(tx, RESTORE_TESTS_PREFIX + name)) ?? {};
+    const isFullRequested = (await tx.get(FULL_REQUESTED_PREFIX + name)) !== undefined;
     const window = await getJson<WindowRecord>(tx, WINDOWS_PREFIX + name);
     const restoredAt = await lastRestoreTime(tx);
-    if (settings !== undefined) backups.push({ name, settings, proofs, isFullOrdered, window, restoredAt });
+    if (settings !== undefined)
+      backups.push({ name, settings, restoreTests, isFullRequested, window, restoredAt });
   }
   return backups;
 }

@@ -1,4 +1,4 @@
-/** A scratch server: a whole vault in isolation, over a storage that is thrown away. */
+/** A scratch server: a complete server in isolation, over a temporary storage. */
 
 import { EMPTY, text, utf8, wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
@@ -9,31 +9,32 @@ import { createRootToken } from '../model/tokens/create.ts';
 import type { StorageEngine, Write } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { openLedger } from '../storage/ledger/open.ts';
-import { type BackupDeps, type Copy, edgeOf } from './deps.ts';
+import { type BackupDeps, edgeOf, type IsolatedCopy } from './deps.ts';
 import { isolationOf } from './isolation.ts';
 
-/** About how fast a scratch server takes in rows, or checks them. */
+/** The approximate rate at which a scratch server writes or verifies rows. */
 const ROW_BYTES_PER_MS = 8 * 1024;
 
 export type Scratch = {
   /** Empty at first, and to be filled before `open`. */
   readonly ledger: Ledger;
-  /** Starts a vault over the ledger, and unseals it with the present or a retired root key of this cluster. */
-  open(): Promise<Copy>;
+  /** Starts a server over the ledger, and unseals it with the current or a retired root key of this cluster. */
+  open(): Promise<IsolatedCopy>;
 };
 
 export type ScratchOptions = {
-  /** About the size of the data. */
+  /** The approximate size of the data. */
   readonly bytes: number;
   /** Ends the work at its next use of the storage. */
   readonly signal: Signal;
-  /** Awaited with the cost of the rows that are written and scanned, until the vault starts. */
+  /** Throttles the work: it is awaited with the cost of the rows that are written and scanned, until the server starts. */
   readonly pause: (workMs: number) => Promise<void>;
   readonly blocked?: () => void;
-  /** Without it, the audit entries of the vault are discarded. */
+  /** Receives the audit entries of the scratch server. Without it they are discarded. */
   readonly audit?: AuditSink;
 };
 
+/** Runs `work` with a scratch server, and discards that afterwards. */
 export async function withScratch<T>(
   deps: BackupDeps,
   { bytes, signal, pause, blocked = () => undefined, audit }: ScratchOptions,
@@ -42,7 +43,7 @@ export async function withScratch<T>(
   const isolation = isolationOf(deps.env, blocked);
   const storage = await edgeOf(deps).scratch(bytes);
   let ledger: Ledger | undefined;
-  let copy: Copy | undefined;
+  let copy: IsolatedCopy | undefined;
   let isOver = false;
   const engine = watched(storage.engine, async (used) => {
     if (isOver || signal.aborted) throw new Error('the scratch server was stopped');
@@ -66,7 +67,7 @@ export async function withScratch<T>(
     };
     return await work({ ledger: staged, open });
   } finally {
-    // A seal forgets the keys even when it fails, and the rest of the copy is worth nothing.
+    // A seal wipes the keys even if it fails, and the rest of the copy is discarded anyway.
     await copy?.close().catch(() => undefined);
     isOver = true;
     await ledger?.close();
@@ -74,21 +75,27 @@ export async function withScratch<T>(
   }
 }
 
-/** Writes a secret through the whole pipeline of the copy and reads it back. The token for that never leaves here. */
-export async function mustServe(deps: BackupDeps, copy: Copy): Promise<void> {
+/**
+ * A smoke test: writes a secret through the copy's whole request pipeline and reads it back. Its token never leaves this
+ * function.
+ */
+export async function mustServe(deps: BackupDeps, copy: IsolatedCopy): Promise<void> {
   const { env } = deps;
   const { barrier } = copy.core;
-  const unseen = isolationOf(env, () => undefined).env;
-  const token = await barrier.transact((tx) => createRootToken(tx, { env: unseen, cipher: barrier.cipher }));
+  const silentEnv = isolationOf(env, () => undefined).env;
+  const token = await barrier.transact((tx) =>
+    createRootToken(tx, { env: silentEnv, cipher: barrier.cipher }),
+  );
   const value = uuid(env.entropy);
-  const ask = async (method: string, body = EMPTY) => {
-    const question = { method, target: '/v1/cubbyhole/probe', headers: { 'x-vault-token': token }, body };
-    const answer = await copy.handleUnlimited(await edgeOf(deps).readRequest(question, undefined));
-    if (answer.status >= 300) throw new Fault(`the copy refuses to serve: ${text(answer.body).trim()}`);
-    return text(answer.body);
+  const send = async (method: string, body = EMPTY) => {
+    const request = { method, target: '/v1/cubbyhole/probe', headers: { 'x-vault-token': token }, body };
+    const response = await copy.handleUnlimited(await edgeOf(deps).readRequest(request, undefined));
+    if (response.status >= 300) throw new Fault(`the copy refuses to serve: ${text(response.body).trim()}`);
+    return text(response.body);
   };
-  await ask('POST', utf8(JSON.stringify({ value })));
-  if (!(await ask('GET')).includes(value)) throw new Fault('the copy lost a secret that it had acknowledged');
+  await send('POST', utf8(JSON.stringify({ value })));
+  if (!(await send('GET')).includes(value))
+    throw new Fault('the copy lost a secret that it had acknowledged');
 }
 
 function watched(engine: StorageEngine, uses: (bytes: number) => Promise<void>): StorageEngine {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULTS, mergeSettings, shownSettings, urlOf } from './settings.ts';
+import { DEFAULTS, mergeSettings, settingsResponse, urlOf } from './settings.ts';
 
 const BUCKET = {
   aws_s3_bucket: 'backups',
@@ -15,7 +15,7 @@ test('a bucket takes both keys or none, keeps them through a change, and never s
     assert.throws(() => mergeSettings(DEFAULTS, { ...BUCKET, ...half }), /give both/);
   const changed = mergeSettings(mergeSettings(DEFAULTS, BUCKET), { path_prefix: '/a//b' });
   assert.deepEqual([changed.aws_secret_access_key, urlOf(changed)], ['hidden', 's3://backups/a/b/']);
-  assert.doesNotMatch(JSON.stringify(shownSettings(changed)), /hidden/);
+  assert.doesNotMatch(JSON.stringify(settingsResponse(changed)), /hidden/);
 });
 
 test('no setting leads out of the bucket', () => {

@@ -13,7 +13,7 @@ export type Settings = {
     GivenSettings[name]
   >;
 } & {
-  /** Null leaves it to the endpoint: AWS takes the bucket in the host, all others in the path. */
+  /** Null chooses by endpoint: AWS gets the bucket in the host name, and all others in the path. */
   readonly aws_s3_force_path_style: boolean | null;
 };
 
@@ -108,7 +108,7 @@ const RULES_OF_TYPE: Readonly<Record<string, readonly Rule[]>> = {
   ],
 };
 
-/** `before` with the settings that are given. Refusal 400 names the first one that is wrong. */
+/** Applies the given settings to `before`. Throws Refusal 400 for the first invalid one. */
 export function mergeSettings(before: Settings, given: GivenSettings): Settings {
   const changes = Object.entries(given).filter(([name, value]) => name in DEFAULTS && value !== undefined);
   const merged: Settings = { ...before, ...Object.fromEntries(changes) };
@@ -129,8 +129,8 @@ export function mergeSettings(before: Settings, given: GivenSettings): Settings 
   return settings;
 }
 
-/** The settings of its type of storage, without secrets, and with durations in seconds. */
-export function shownSettings(settings: Settings): Json {
+/** The settings for a response: those of its storage type, without secrets, and with durations in seconds. */
+export function settingsResponse(settings: Settings): Json {
   const { aws_secret_access_key: _key, aws_session_token: _token, ...open } = settings;
   const foreign = settings.storage_type === 'local' ? 'aws_' : 'local_';
   const shown = {
@@ -143,7 +143,7 @@ export function shownSettings(settings: Settings): Json {
   return Object.fromEntries(Object.entries(shown).filter(([name]) => !name.startsWith(foreign)));
 }
 
-/** What the operator should know of settings that are valid. */
+/** Warnings about settings that are valid. */
 export function warningsOf({
   storage_type,
   aws_access_key_id,
@@ -155,7 +155,7 @@ export function warningsOf({
   ];
 }
 
-/** For a write that changes the endpoint and keeps the access key or the session token. */
+/** Warnings for a write that changes the endpoint, and keeps the secret access key or the session token. */
 export function endpointWarnings(before: Settings, given: GivenSettings, after: Settings): readonly string[] {
   const destinationsOf = ({
     storage_type,
@@ -172,7 +172,7 @@ export function endpointWarnings(before: Settings, given: GivenSettings, after: 
   return newAddressWarnings({ secrets, before: destinationsOf(before), after: destinationsOf(after) });
 }
 
-/** A dot in the name of a bucket does not fit the wildcard certificate of AWS. */
+/** Whether the bucket goes in the URL's path. A bucket name with a dot does not match the wildcard certificate of AWS. */
 export function usesPathStyle(settings: Settings): boolean {
   return (
     settings.aws_s3_force_path_style ??
@@ -180,7 +180,7 @@ export function usesPathStyle(settings: Settings): boolean {
   );
 }
 
-/** The segments of `path_prefix`, each with a slash behind it. */
+/** The segments of `path_prefix`, each followed by a slash. */
 export function folderOf({ path_prefix }: Settings): string {
   return path_prefix
     .split('/')
@@ -189,12 +189,13 @@ export function folderOf({ path_prefix }: Settings): string {
     .join('');
 }
 
-/** Ends with a slash. */
+/** The URL of the destination, with a trailing slash. */
 export function urlOf(settings: Settings): string {
   if (settings.storage_type === 'aws-s3') return `s3://${settings.aws_s3_bucket}/${folderOf(settings)}`;
   return `file://${settings.path_prefix.startsWith('/') ? '/' : ''}${folderOf(settings)}`;
 }
 
+/** Whether two backups would use the same files. */
 export function shareFiles(a: Settings, b: Settings): boolean {
   return urlOf(a) === urlOf(b) && a.file_prefix === b.file_prefix && a.aws_s3_endpoint === b.aws_s3_endpoint;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULTS, mergeSettings } from './settings.ts';
-import type { SourceOrder } from './source.ts';
+import type { SourceRequest } from './source.ts';
 import { sourceSettings } from './source-settings.ts';
 
 const KEYS = { aws_access_key_id: 'STORED', aws_secret_access_key: 'stored', aws_session_token: 'session' };
@@ -18,7 +18,7 @@ const MOVES = [
 function settingsOf(given: object, order: object) {
   const stored = mergeSettings(DEFAULTS, given);
   // A request has undefined for each field that it leaves out.
-  return sourceSettings(stored, order as SourceOrder, [stored], undefined);
+  return sourceSettings(stored, order as SourceRequest, [stored], undefined);
 }
 
 test('stored credentials go only to the stored endpoint', () => {

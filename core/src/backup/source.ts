@@ -1,4 +1,4 @@
-/** The files that a request to list or to restore means. */
+/** Opens the backup files that a request to list, load or restore refers to. */
 import type { Fields } from '@holdfast/api';
 import type { BackupFiles } from '@holdfast/api/backup';
 import type { sysBackupFiles, sysBackupLoad, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
@@ -12,24 +12,24 @@ import { Catalog, type RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, indexOf, lineageOf, listFiles, type Tip } from './file-name.ts';
 import type { ReadListener } from './fill.ts';
-import { missingText, shownGap, wayBefore } from './gap.ts';
+import { formatGap, missingText, partialRestoreHint } from './gap.ts';
 import { parseMoment } from './moment.ts';
 import { type Settings, urlOf } from './settings.ts';
 
-export type SourceOrder = Fields<typeof sysBackupFiles>;
-export type RestoreOrder = Fields<typeof sysBackupRestore>;
-export type LoadOrder = Fields<typeof sysBackupLoad>;
-type Choice = Pick<RestoreOrder, 'file' | 'time' | 'lineage' | 'force' | 'dry_run'>;
+export type SourceRequest = Fields<typeof sysBackupFiles>;
+export type RestoreRequest = Fields<typeof sysBackupRestore>;
+export type LoadRequest = Fields<typeof sysBackupLoad>;
+type Choice = Pick<RestoreRequest, 'file' | 'time' | 'lineage' | 'force' | 'dry_run'>;
 
 export type Source = {
   readonly settings: Settings;
   readonly destination: Destination;
-  /** Of every lineage, oldest first. */
+  /** The files of every lineage, oldest first. */
   readonly files: readonly BackupFile[];
   readonly onRead?: ReadListener | undefined;
 };
 
-/** Runs `work` for a request. A Refusal tells the operator what the destination said. */
+/** Runs `work` on a destination for a request. A failure becomes a Refusal with the destination's error. */
 export async function atDestination<T>(
   deps: BackupDeps,
   settings: Settings,
@@ -55,11 +55,11 @@ export function openSource(deps: BackupDeps, settings: Settings): Promise<Source
 export async function describeFiles(
   deps: BackupDeps,
   source: Source,
-  order: SourceOrder,
+  request: SourceRequest,
 ): Promise<BackupFiles> {
   const pace = paceOf(deps.env);
   const chosen = source.files.filter(
-    ({ lineage }) => !order.lineage || lineage === order.lineage.toLowerCase(),
+    ({ lineage }) => !request.lineage || lineage === request.lineage.toLowerCase(),
   );
   // The files of one cluster must not cover the gap of another.
   const catalogs = new Map<string, Catalog>();
@@ -79,37 +79,40 @@ export async function describeFiles(
   return {
     url: urlOf(source.settings),
     windows: ofEach((catalog) => catalog.windows()),
-    gaps: ofEach((catalog) => catalog.gaps().map(shownGap)),
+    gaps: ofEach((catalog) => catalog.gaps().map(formatGap)),
     files,
   };
 }
 
-/** `stored` is the newest state that this cluster knows it stored there: the files alone do not show a missing last one. */
+/**
+ * Plans the restore that a request asks for. `stored` is the newest state that this cluster knows it stored there: the files
+ * alone do not show a missing last one.
+ */
 export async function planRestore(
   deps: BackupDeps,
   source: Source,
-  order: Choice,
+  request: Choice,
   stored: Tip | undefined,
 ): Promise<RestorePlan> {
-  if (order.file && order.time) throw badRequest('give either time or file');
-  const file = source.files.find(({ name }) => name === order.file);
-  if (order.file && file === undefined)
+  if (request.file && request.time) throw badRequest('give either time or file');
+  const file = source.files.find(({ name }) => name === request.file);
+  if (request.file && file === undefined)
     throw badRequest(`${urlOf(source.settings)} contains no backup file with this name`);
   const own = lineageOf(deps.barrier);
-  const lineage = file?.lineage ?? chosenLineage(source, order, own);
-  if (lineage !== own && !order.force && !order.dry_run) {
+  const lineage = file?.lineage ?? chosenLineage(source, request, own);
+  if (lineage !== own && !request.force && !request.dry_run) {
     throw badRequest(
       'the backup has other unseal keys than this server: restore it with force, which replaces all data here, then unseal with the keys of the backup',
     );
   }
   const catalog = await catalogOf(deps, source, lineage);
   if (file !== undefined) return catalog.planOfFile(file);
-  const moment = parseMoment(order.time);
+  const moment = parseMoment(request.time);
   const plan = catalog.planFor(moment);
   const isCutShort = stored !== undefined && stored.time > plan.restoredTo && !catalog.has(stored.to);
   if (moment === undefined && lineage === own && isCutShort) {
-    const way = wayBefore(plan.increments.at(-1) ?? plan.full);
-    throw badRequest(`the backup has a gap at its end: ${missingText(stored)}${way}`);
+    const hint = partialRestoreHint(plan.incrementals.at(-1) ?? plan.full);
+    throw badRequest(`the backup has a gap at its end: ${missingText(stored)}${hint}`);
   }
   return plan;
 }
@@ -121,14 +124,14 @@ export function catalogOf({ env }: BackupDeps, { files }: Source, lineage: strin
   );
 }
 
-function chosenLineage({ settings, files }: Source, order: Choice, own: string): string {
+function chosenLineage({ settings, files }: Source, request: Choice, own: string): string {
   const newest = new Map(files.map(({ lineage, time }) => [lineage, time]));
   const [first] = newest.keys();
   if (first === undefined) {
     throw badRequest(`${urlOf(settings)} contains no backup with the file_prefix "${settings.file_prefix}"`);
   }
-  const obvious = newest.size === 1 ? first : order.force ? '' : own;
-  const lineage = order.lineage?.toLowerCase() || obvious;
+  const obvious = newest.size === 1 ? first : request.force ? '' : own;
+  const lineage = request.lineage?.toLowerCase() || obvious;
   if (newest.has(lineage)) return lineage;
   const choices = [...newest].map(
     ([id, time]) => `${id} (${id === own ? 'this cluster, ' : ''}until ${rfc3339(time)})`,

@@ -17,7 +17,7 @@ import {
 import { compareKeys } from '../storage/engine/key-order.ts';
 import type { ScratchFile } from './deps.ts';
 
-/** A `get` reads one block. A gigabyte of them has about 20 MB of first keys. */
+/** A `get` reads one block. The first keys of a gigabyte of blocks take about 20 MB. */
 const BLOCK_BYTES = 8 * 1024;
 const APPEND_BYTES = 1024 * 1024;
 const INDEX_CHARACTERS_MAX = 512 * 1024 * 1024;
@@ -33,14 +33,14 @@ export class Spool {
   readonly #ends: number[] = [];
   #indexCharacters = 0;
 
-  /** The entries that `sift` has taken. */
+  /** The number of entries that `sift` has stored. */
   sifted = 0;
 
   constructor(file: ScratchFile) {
     this.#file = file;
   }
 
-  /** `inspect` sees each entry before it is written. */
+  /** Writes `entries` into a new spool. `inspect` sees each entry before it is written. */
   static async write(
     file: ScratchFile,
     entries: AsyncIterable<Message>,
@@ -142,7 +142,7 @@ export class Spool {
     }
   }
 
-  /** Each key of either spool, in order. */
+  /** Yields each key of either spool in order, and whether the two differ in it. */
   *comparedWith(other: Spool): Generator<{ readonly key: string; readonly differs: boolean }> {
     const theirs = other.scan('');
     let their = theirs.next().value;
@@ -185,7 +185,10 @@ export class Spool {
   }
 }
 
-/** From the end, because neighboring keys begin alike. Neither keys nor ciphertexts are secret. */
+/**
+ * Compares from the end, because neighboring keys share a prefix. Neither keys nor ciphertexts are secret, so it need not take
+ * constant time.
+ */
 function isSame(a: Bytes, b: Bytes): boolean {
   if (a.length !== b.length) return false;
   for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;

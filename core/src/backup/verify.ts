@@ -1,4 +1,4 @@
-/** The proof of a backup: a real restore of the destination's files into a scratch server. */
+/** The restore test of a backup: a real restore of the destination's files into a scratch server. */
 import type { RestoreTestResult } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
 import { backupThrottle } from '../base/budget.ts';
@@ -13,7 +13,7 @@ import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { Archiver, Progress } from './archiver.ts';
 import type { RestorePlan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';
-import { fill, type ReadListener } from './fill.ts';
+import { fillLedger, type ReadListener } from './fill.ts';
 import { mustServe, withScratch } from './scratch.ts';
 
 type RestoreTest = {
@@ -23,19 +23,22 @@ type RestoreTest = {
   readonly onRead: ReadListener;
 };
 
-/** The rest of the work is to read the rows back from the disk. */
+/** The restore's share of the progress. The rest is reading the rows back from the disk. */
 const SHARE_OF_RESTORE = 0.85;
 
-/** Brings the destination up to now, and chooses the files for `moment` or for the newest state of this cluster. */
-export async function planOfProof(archiver: Archiver, moment: number | undefined): Promise<RestorePlan> {
-  await archiver.look();
+/** Brings the backup up to date, and chooses the files for `moment` or for the newest state of this cluster. */
+export async function planRestoreTest(archiver: Archiver, moment: number | undefined): Promise<RestorePlan> {
+  await archiver.refreshCatalog();
   await archiver.increment(moment !== undefined);
   const { catalog, tip } = archiver;
   return moment === undefined && tip !== undefined ? catalog.planTo(tip) : catalog.planFor(moment);
 }
 
-/** A failure is a proof that did not pass. `isDamaged` blames the files, and not the way to them or this host. */
-export async function prove(
+/**
+ * Runs a restore test. A failure is returned as a result that did not pass. `isDamaged` means that the files are at fault, and
+ * not the connection or this host.
+ */
+export async function runRestoreTest(
   deps: BackupDeps,
   archiver: Archiver,
   { moment, signal, progress, onRead }: RestoreTest,
@@ -48,13 +51,13 @@ export async function prove(
     return { time: rfc3339(env.clock.now()), passed, error, ...found, duration_ms };
   };
   try {
-    const plan = await planOfProof(archiver, moment);
-    found = { ...found, restored_to: rfc3339(plan.restoredTo), files: 1 + plan.increments.length };
+    const plan = await planRestoreTest(archiver, moment);
+    found = { ...found, restored_to: rfc3339(plan.restoredTo), files: 1 + plan.incrementals.length };
     const source = { destination: await archiver.destination(), plan, onRead };
     const throttle = backupThrottle(env, barrier.ledger, signal);
     const pause = (workMs: number) => throttle.pause(workMs);
     await withScratch(deps, { bytes: plan.bytes, signal, pause }, async ({ ledger, open }) => {
-      const { taken } = await fill(deps, source, ledger, (bytes) =>
+      const { taken } = await fillLedger(deps, source, ledger, (bytes) =>
         progress((SHARE_OF_RESTORE * bytes) / plan.bytes),
       );
       const { root } = await ledger.verify();
@@ -80,7 +83,10 @@ export async function prove(
   }
 }
 
-/** With strict recovery keys only the key service opens a backup on a new server. Refusal 400 if it works, but not on these files. */
+/**
+ * Checks that the key service can decrypt the backup: with strict recovery keys, nothing else opens it on a new server. Throws
+ * Refusal 400 if the service works, but not on these files.
+ */
 async function mustUnwrap(
   { seal }: BackupDeps,
   ledger: Ledger,

@@ -1,5 +1,5 @@
 /**
- * The WAL entries since a snapshot: from incremental backups as far as this cluster has dropped them, then from its own WAL.
+ * Reads the WAL entries since a snapshot: from incremental backups where this cluster has truncated them, then from its own WAL.
  * Across a restore they lead to the restore point, or, if the restore undid the snapshot, to the last entry before the restore.
  */
 
@@ -17,13 +17,13 @@ import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, indexOf, lineageOf, type Point, pointOf } from './file-name.ts';
 import type { Source } from './source.ts';
 
-/** Moves on with each entry that `take` has got. */
+/** Receives the WAL entries. `position` advances with each entry that is passed to `take`. */
 export type WalReader = {
   position: WalPoint;
   readonly take: (record: LogRecord) => Promise<void>;
-  /** Gets the keyring of the stranded entries that follow. */
+  /** Receives the keyring of the stranded entries that follow. */
   readonly useKeyring: (kept: Bytes) => void;
-  /** A restore has undone the snapshot and the entries so far. Those that follow change older data. */
+  /** Reports that a restore has undone the snapshot and the entries so far. Those that follow change older data. */
   readonly rewind: () => void;
 };
 
@@ -33,8 +33,9 @@ type Leg = { readonly end: WalPoint; readonly resumed: WalPoint; readonly isUndo
 const PAGE_BYTES_MAX = 256 * 1024;
 
 /**
- * True when the hashes chain from the reader's position to this cluster's head, which also authenticates what the files held.
- * After false, what the reader has got is worthless. It throws instead when a backup that might close the gap could not be read.
+ * Feeds `reader`, and returns true if the hashes chain from its position to this cluster's head, which also authenticates what
+ * the files held. After false, discard what the reader received. It throws instead if a backup that might close the gap could not
+ * be read.
  */
 export async function readWalSince(
   deps: BackupDeps,
@@ -44,7 +45,7 @@ export async function readWalSince(
   const { ledger } = deps.barrier;
   const hold = { needs: Math.max(ledger.oldest(), reader.position.index + 1) };
   const failures: unknown[] = [];
-  const reach = async (end: WalPoint | undefined, readLocal: () => Promise<boolean>) => {
+  const readUpTo = async (end: WalPoint | undefined, readLocal: () => Promise<boolean>) => {
     if (await readLocal()) return true;
     for (const open of sources) {
       await open()
@@ -58,7 +59,7 @@ export async function readWalSince(
     const { index } = reader.position;
     const links = await deps.barrier.read((tx) => restoreLinksAfter(tx, index));
     for (const { end, resumed, isUndone } of legsFrom(index, links)) {
-      if (!(await reach(end, () => readStranded(deps, reader, end)))) return false;
+      if (!(await readUpTo(end, () => readStranded(deps, reader, end)))) return false;
       if (isUndone) reader.rewind();
       reader.position = resumed;
     }
@@ -67,19 +68,19 @@ export async function readWalSince(
   ledger.logReaders.add(hold);
   try {
     const own = () => readOwn(ledger, reader);
-    // The backups come before the restores, because a failover may have undone those.
-    if ((await reach(undefined, own)) || ((await crossRestores()) && (await reach(undefined, own))))
+    // Try the backups before crossing restores, because a failover may have undone those.
+    if ((await readUpTo(undefined, own)) || ((await crossRestores()) && (await readUpTo(undefined, own))))
       return true;
   } finally {
     ledger.logReaders.delete(hold);
   }
-  // A damaged file will not get better.
+  // A damaged file is permanent, so it is not thrown.
   const failure = failures.find((one) => !(one instanceof Refusal && one.status === 400));
   if (failure !== undefined) throw failure;
   return false;
 }
 
-/** Oldest first. A restore that a later one has undone is passed over. */
+/** The legs of the history after `index`, oldest first. A restore that a later one has undone is skipped. */
 export function legsFrom(index: number, links: readonly RestoreLink[]): readonly Leg[] {
   const legs: Leg[] = [];
   for (const { ended, restored, resumed } of links) {
@@ -90,8 +91,11 @@ export function legsFrom(index: number, links: readonly RestoreLink[]): readonly
   return legs.reverse();
 }
 
-/** Passes on the WAL entries of a file without authenticating them. Refusal 400 if it is damaged, 503 if it cannot be fetched. */
-export async function readIncrement(
+/**
+ * Passes the WAL entries of a file to `records`, without authenticating them. Throws Refusal 400 if it is damaged, and 503 if it
+ * cannot be fetched.
+ */
+export async function readIncrementalBackup(
   deps: BackupDeps,
   destination: Destination,
   file: BackupFile,
@@ -116,7 +120,7 @@ export async function readIncrement(
     .read((state) => readMessages(state, sha256, sink));
 }
 
-/** Reads towards `end` in the stranded sets of restores. Whether the reader is there. */
+/** Reads towards `end` in the stranded sets of restores. Returns whether the reader has reached it. */
 async function readStranded({ barrier }: BackupDeps, reader: WalReader, end: WalPoint): Promise<boolean> {
   const rows = ownStrandedRows(barrier);
   for (const set of await barrier.read(listStranded)) {
@@ -124,7 +128,7 @@ async function readStranded({ barrier }: BackupDeps, reader: WalReader, end: Wal
     if (set.cause !== 'restore' || index >= end.index || index + 1 < set.from || index >= set.to) continue;
     const keyring = await keyringIn(rows, set);
     if (keyring !== undefined) reader.useKeyring(keyring);
-    // The hash of an entry is known from its successor, and that of the last one from the set.
+    // The hash of an entry is known from its successor, and that of the last one from the stranded set.
     let previous: LogRecord | undefined;
     const pass = async (point: WalPoint) => {
       if (previous?.index !== point.index || point.index > end.index) return;
@@ -152,7 +156,7 @@ async function readOwn(ledger: Reading, reader: WalReader): Promise<boolean> {
   return true;
 }
 
-/** Hands on those of `records` that continue the chain. */
+/** Passes the reader those of `records` that continue the hash chain. */
 async function advance(reader: WalReader, records: readonly EncodedRecord[]): Promise<void> {
   for (const { index, hash, bytes } of records) {
     const record = index === reader.position.index + 1 ? decodeRecord(bytes) : undefined;
@@ -162,7 +166,7 @@ async function advance(reader: WalReader, records: readonly EncodedRecord[]): Pr
   }
 }
 
-/** Up to `end`, or else into this cluster's WAL. */
+/** Reads incremental backups up to `end`, or without it until they reach this cluster's WAL. */
 async function readFiles(
   deps: BackupDeps,
   { destination, files }: Source,
@@ -176,7 +180,9 @@ async function readFiles(
       : indexOf(file.to) + 1 >= ledger.unbrokenFrom() && isInWal(ledger, file.to);
   const isWanted = ({ index }: EncodedRecord) => end === undefined || index <= end.index;
   for (const file of await chainOf(isLast, files, reader.position.index))
-    await readIncrement(deps, destination, file, (records) => advance(reader, records.filter(isWanted)));
+    await readIncrementalBackup(deps, destination, file, (records) =>
+      advance(reader, records.filter(isWanted)),
+    );
 }
 
 async function hasEntry(
@@ -189,7 +195,7 @@ async function hasEntry(
   if (file.lineage !== lineageOf(deps.barrier)) return false;
   if (indexOf(file.from ?? file.to) >= entry.index || indexOf(file.to) <= entry.index) return false;
   let isFound = false;
-  await readIncrement(deps, destination, file, async (records) => {
+  await readIncrementalBackup(deps, destination, file, async (records) => {
     isFound ||= records.some(({ hash }) => hash === entry.hash);
   });
   return isFound;

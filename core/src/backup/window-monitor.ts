@@ -1,4 +1,4 @@
-/** Keeps the stored record of one backup's recovery window in step with its destination, on the active node. */
+/** Keeps the stored record of one backup's recovery window in sync with its destination, on the active node. */
 import type { RecoveryWindow, WindowLossCause } from '@holdfast/api/backup';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
@@ -11,8 +11,8 @@ import type { BackupDeps } from './deps.ts';
 import { type BackupFile, indexOf } from './file-name.ts';
 import { accessOfNodes, awaitsReport, destinationId } from './node-access.ts';
 import { type StoredBackup, WINDOWS_PREFIX, type WindowRecord } from './rows.ts';
-import { closed, includes, type Loss, NO_WINDOW, restorableSpans, reviewWindow } from './window.ts';
-import { lossText, shownWindow } from './window-report.ts';
+import { closeWindow, type Loss, NO_WINDOW, restorableSpans, reviewWindow, spanIncludes } from './window.ts';
+import { lossText, windowReport } from './window-report.ts';
 
 const DAMAGED_FILES_MAX = 100;
 /** After the first backup to a destination, and after an election, a status waits this long for the standby nodes. */
@@ -47,16 +47,16 @@ export class WindowMonitor {
     archiver.expectSizes(known?.truncated ?? []);
   }
 
-  /** Takes what the archiver knows now. `save` stores the result. */
+  /** Updates the record from the archiver's current state. `save` stores the result. */
   review(): void {
     if (!this.#isKnown() || this.#signal.aborted) return;
     const { env, replication } = this.#deps;
     const { name, settings, restoredAt } = this.#backup;
     const { catalog, tip, lastFull } = this.#archiver;
     const before = this.#record;
-    const expected = before && restoredAt > before.restoredAt ? closed(before) : (before ?? NO_WINDOW);
+    const expected = before && restoredAt > before.restoredAt ? closeWindow(before) : (before ?? NO_WINDOW);
     this.#corrupt = this.#corrupt.filter((corrupt) => catalog.files.some((file) => file.name === corrupt));
-    const ends = [catalog.fulls().slice(0, settings.retain).at(-1), lastFull];
+    const ends = [catalog.fullBackups().slice(0, settings.retain).at(-1), lastFull];
     const next: WindowRecord = {
       ...reviewWindow(expected, {
         catalog,
@@ -77,14 +77,14 @@ export class WindowMonitor {
     if (next.markers.length > 0) this.#reportsDueMonotonic ??= env.clock.monotonic() + FIRST_REPORTS_MS_MAX;
     if (before ? JSON.stringify(next) === JSON.stringify(before) : next.markers.length === 0) return;
     this.#record = { ...next, writer: this.#writer() };
-    const fresh = next.losses.find(({ from }) => !expected.losses.some((known) => includes(known, from)));
+    const fresh = next.losses.find(({ from }) => !expected.losses.some((known) => spanIncludes(known, from)));
     if (fresh === undefined) return;
     const reason = lossText(fresh);
     env.log.named('backup').write('warn', 'the recovery window has shrunk', { name, reason });
     replication.history.record('backup-window-shrunk', 'warn', reason, { name });
   }
 
-  /** Writes only a record that has changed. */
+  /** Stores the record if it has changed. */
   save(): Promise<void> {
     return this.#saving.run(async () => {
       const record = this.#record;
@@ -96,14 +96,14 @@ export class WindowMonitor {
     });
   }
 
-  /** The operator gives up the lost times: only what the destination holds now is expected from here on. */
+  /** Accepts the losses: from now on, only what the destination holds now is expected. */
   accept(): Promise<void> {
     this.#record &&= { ...this.#record, ...NO_WINDOW };
     this.review();
     return this.save();
   }
 
-  /** Takes the result of reading a file, and returns whether it is news. */
+  /** Records the result of reading a file, and returns whether that changed anything. */
   noteRead({ name }: BackupFile, isIntact: boolean): boolean {
     if (this.#corrupt.includes(name) !== isIntact) return false;
     const others = this.#corrupt.filter((other) => other !== name);
@@ -111,7 +111,10 @@ export class WindowMonitor {
     return true;
   }
 
-  /** A rekey is dated before its commit, so its caller also gives the WAL `index` that a backup must reach. */
+  /**
+   * Reads the time of the last rekey. A rekey is dated before its commit, so its caller also passes the WAL `index` that a backup
+   * must reach.
+   */
   async readKeys(index = 0): Promise<void> {
     this.#rekey.index = Math.max(this.#rekey.index, index);
     this.#rekey.time = (await readSealConfig(this.#deps.barrier.ledger))?.time ?? 0;
@@ -122,7 +125,7 @@ export class WindowMonitor {
     const { isIncremental, tip, lastFull } = this.#archiver;
     const newest = isIncremental ? tip : lastFull;
     if (!this.#isKnown() || newest === undefined || indexOf(newest.to) < index) return false;
-    return this.#corrupt.length === 0 || this.spans().some((span) => includes(span, newest.time));
+    return this.#corrupt.length === 0 || this.spans().some((span) => spanIncludes(span, newest.time));
   }
 
   async firstReports(): Promise<void> {
@@ -140,15 +143,15 @@ export class WindowMonitor {
   }
 
   lossAt(time: number): Loss | undefined {
-    return this.#record?.losses.find((loss) => includes(loss, time));
+    return this.#record?.losses.find((loss) => spanIncludes(loss, time));
   }
 
-  shown(): RecoveryWindow {
+  report(): RecoveryWindow {
     const { time, index } = this.#rekey;
     if (this.holds(index)) this.#rekey.index = 0;
     // A rekey that a wrong clock has dated in the future counts as long ago.
     const rekeyed = isFarFuture(time, this.#deps.env.clock.now()) ? 0 : time;
-    return shownWindow({
+    return windowReport({
       spans: this.#isKnown() ? this.spans() : undefined,
       losses: this.#record?.losses ?? [],
       nodes: accessOfNodes(this.#deps, this.#destination),
@@ -157,7 +160,7 @@ export class WindowMonitor {
   }
 
   #isKnown(): boolean {
-    return this.#archiver.looked !== undefined && this.#archiver.unreadable === '';
+    return this.#archiver.refreshedAt !== undefined && this.#archiver.refreshError === '';
   }
 
   #change(): WindowLossCause | undefined {

@@ -3,16 +3,16 @@ import type { NodeAccess, RecoveryWindow, WindowLossCause, WindowWarning } from 
 import type { Check } from '@holdfast/api/failover';
 import { rfc3339 } from '../base/time.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
-import { type Span, shownSpan } from './catalog.ts';
-import { shownMoment } from './moment.ts';
+import { formatSpan, type Span } from './catalog.ts';
+import { formatMoment } from './moment.ts';
 import type { Loss } from './window.ts';
 
-export type WindowFacts = {
+export type WindowState = {
   /** Undefined while the contents of the destination are unknown. */
   readonly spans: readonly Span[] | undefined;
   readonly losses: readonly Loss[];
   readonly nodes: readonly NodeAccess[];
-  /** On a new server, the current key shares open the times from this one on. */
+  /** On a new server, the current key shares can open the backups from this time on. */
   readonly keysFrom: number;
 };
 
@@ -50,16 +50,16 @@ const LACKS_KEYS: WindowWarning = {
   remedy: 'Keep the old shares until "holdfast operator dr backup run" succeeds.',
 };
 
-export function shownWindow({ spans, losses, nodes, keysFrom }: WindowFacts): RecoveryWindow {
+export function windowReport({ spans, losses, nodes, keysFrom }: WindowState): RecoveryWindow {
   const withKeys = spans?.find(({ to }) => to >= keysFrom);
-  const from = spans === undefined ? 'unknown' : shownMoment(spans[0]?.from);
+  const from = spans === undefined ? 'unknown' : formatMoment(spans[0]?.from);
   const lacking = nodes.filter(lacksAccess).length;
   const isUncertain = from !== '' && nodes.some(({ access }) => access === 'unknown');
   return {
     from,
     from_any_node: lacking > 0 ? '' : isUncertain ? 'unknown' : from,
-    from_current_keys: spans ? shownMoment(withKeys && Math.max(withKeys.from, keysFrom)) : 'unknown',
-    lost: losses.map((loss) => ({ ...shownSpan(loss), cause: loss.cause })),
+    from_current_keys: spans ? formatMoment(withKeys && Math.max(withKeys.from, keysFrom)) : 'unknown',
+    lost: losses.map((loss) => ({ ...formatSpan(loss), cause: loss.cause })),
     nodes,
     warnings: [
       ...lossWarnings(losses),
@@ -72,17 +72,17 @@ export function shownWindow({ spans, losses, nodes, keysFrom }: WindowFacts): Re
 /** The readiness of one backup. `problem` is '' unless the backup itself fails. */
 export function windowCheck(name: string, window: RecoveryWindow, problem: string): Check {
   const { from, nodes, warnings } = window;
-  const reach = from === '' || from === 'unknown' ? [] : [`The recovery window begins at ${from}.`];
+  const extent = from === '' || from === 'unknown' ? [] : [`The recovery window begins at ${from}.`];
   const failure = { message: problem, remedy: 'Run "holdfast operator dr backup status".' };
   const all = problem === '' ? warnings : [failure, ...warnings];
   if (all.length > 0) {
-    const reason = [...all.map(({ message }) => message), ...reach].join(' ');
+    const reason = [...all.map(({ message }) => message), ...extent].join(' ');
     return warn('backup', name, reason, all.map(({ remedy }) => remedy).join(' '));
   }
   const silent = nodes.filter(({ access }) => access === 'unknown').length;
   const reason = [
-    reach.length > 0 ? 'The backup is complete at the destination.' : 'This node finds the backup files.',
-    ...reach,
+    extent.length > 0 ? 'The backup is complete at the destination.' : 'This node finds the backup files.',
+    ...extent,
     ...(silent > 0 ? [`Standby nodes whose access to the files is unknown: ${silent}.`] : []),
   ];
   return go('backup', name, reason.join(' '));

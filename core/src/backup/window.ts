@@ -1,5 +1,5 @@
 /**
- * Compares the recovery window that a destination gives with the one that the cluster has recorded. Pure. The files alone
+ * Compares the recovery window that a destination provides with the one that the cluster has recorded. Pure. The files alone
  * cannot show a loss: a destination that was emptied looks healthy again after the next full backup.
  */
 import type { WindowLossCause } from '@holdfast/api/backup';
@@ -10,7 +10,10 @@ import type { Settings } from './settings.ts';
 
 export type Loss = Span & { readonly cause: WindowLossCause };
 
-/** It changes with a full backup or a loss. An incremental backup changes nothing, so an idle cluster stays idle. */
+/**
+ * The recovery window that the cluster expects. It changes with a full backup or a loss. An incremental backup changes nothing,
+ * so an idle cluster stays idle.
+ */
 export type ExpectedWindow = {
   /** The times before `openFrom` that were restorable. */
   readonly spans: readonly Span[];
@@ -33,30 +36,36 @@ export type Observation = {
 
 export const NO_WINDOW: ExpectedWindow = { spans: [], openFrom: null, losses: [] };
 
-/** Without incremental backups each full backup is a span. The oldest ones decide how far back the window reaches. */
+/**
+ * The most spans that are stored. Without incremental backups each full backup is a span. The oldest ones decide how far back the
+ * window reaches.
+ */
 const SPANS_MAX = 1000;
 
-/** A loss stays until its files are back, or until retention would have deleted them. */
+/**
+ * Returns the expected window after an observation, with any new losses. A loss remains until its files are back, or until
+ * retention would have deleted them.
+ */
 export function reviewWindow(before: ExpectedWindow, seen: Observation): ExpectedWindow {
   const { catalog, settings, now } = seen;
   const isIncremental = settings.increment_interval > 0;
-  const { spans, openFrom, losses } = isIncremental ? before : closed(before);
+  const { spans, openFrom, losses } = isIncremental ? before : closeWindow(before);
   const covered = restorableSpans(catalog, seen.corrupt);
-  const retainedFrom = catalog.fulls()[settings.retain - 1]?.time ?? 0;
+  const retainedFrom = catalog.fullBackups()[settings.retain - 1]?.time ?? 0;
   const retained = (some: readonly Span[]) => without(some, [{ from: 0, to: retainedFrom - 1 }]);
   const last = catalog.spans().at(-1);
 
   const expected = [...spans];
   if (openFrom !== null && last !== undefined && last.to >= openFrom)
     expected.push({ from: openFrom, to: last.to });
-  else if (openFrom !== null && !losses.some((loss) => includes(loss, openFrom)))
+  else if (openFrom !== null && !losses.some((loss) => spanIncludes(loss, openFrom)))
     expected.push({ from: openFrom, to: Math.max(openFrom, Math.floor(now)) });
 
   const damaged = catalog.files.filter(({ name, isDamaged }) => isDamaged || seen.corrupt.includes(name));
   const causeOf = (lost: Span): WindowLossCause =>
     losses.find(({ from, to }) => from <= lost.to && lost.from <= to)?.cause ??
-    (damaged.some(({ time }) => includes(lost, time)) ? 'damage' : (seen.change ?? 'missing-files'));
-  const lost = without(joined([...retained(expected), ...losses]), covered).filter(
+    (damaged.some(({ time }) => spanIncludes(lost, time)) ? 'damage' : (seen.change ?? 'missing-files'));
+  const lost = without(mergeSpans([...retained(expected), ...losses]), covered).filter(
     ({ to }) => !isFarFuture(to, now) && now - to < settings.retain * settings.interval,
   );
   const nextOpenFrom =
@@ -70,16 +79,16 @@ export function reviewWindow(before: ExpectedWindow, seen: Observation): Expecte
   };
 }
 
-/** Expects no further incremental backups. A restore ends their chain on purpose. */
-export function closed({ spans, openFrom, losses }: ExpectedWindow): ExpectedWindow {
+/** Closes a window, so that it expects no further incremental backups. A restore ends their chain on purpose. */
+export function closeWindow({ spans, openFrom, losses }: ExpectedWindow): ExpectedWindow {
   const rest = openFrom === null ? [] : [{ from: openFrom, to: openFrom }];
   return { spans: [...spans, ...rest], openFrom: null, losses };
 }
 
-/** A corrupt file stops every restore from its first write up to the next full backup. */
+/** The restorable periods without those that a corrupt file blocks: from its first write up to the next full backup. */
 export function restorableSpans(catalog: Catalog, corrupt: readonly string[], tip?: Tip): readonly Span[] {
   if (corrupt.length === 0) return catalog.spans(tip);
-  const fulls = catalog.fulls().filter(({ name }) => !corrupt.includes(name));
+  const fulls = catalog.fullBackups().filter(({ name }) => !corrupt.includes(name));
   const blocked = catalog.files
     .filter(({ name }) => corrupt.includes(name))
     .map((file) => {
@@ -93,12 +102,12 @@ export function restorableSpans(catalog: Catalog, corrupt: readonly string[], ti
   return without(catalog.spans(tip), blocked);
 }
 
-export function includes({ from, to }: Span, time: number): boolean {
+export function spanIncludes({ from, to }: Span, time: number): boolean {
   return from <= time && time <= to;
 }
 
 function without(spans: readonly Span[], removed: readonly Span[]): readonly Span[] {
-  const cuts = joined(removed);
+  const cuts = mergeSpans(removed);
   return spans.flatMap(({ from, to }) => {
     const rest: Span[] = [];
     let next = from;
@@ -111,7 +120,7 @@ function without(spans: readonly Span[], removed: readonly Span[]): readonly Spa
   });
 }
 
-function joined(spans: readonly Span[]): readonly Span[] {
+function mergeSpans(spans: readonly Span[]): readonly Span[] {
   const result: { from: number; to: number }[] = [];
   for (const { from, to } of spans.toSorted((a, b) => a.from - b.from)) {
     const last = result.at(-1);

@@ -191,7 +191,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     ...(deps.backupEdge && {
       logReaders: () => backups.logReaders(),
       backupChecks: () => backups.checks(),
-      repairFromBackups: (signal) => backups.heal(signal),
+      repairFromBackups: (signal) => backups.repair(signal),
     }),
     ...(autopilot && { raftChecks: () => autopilot.checks() }),
     ...(deps.hostFacts && { hostFacts: deps.hostFacts }),

@@ -1,6 +1,6 @@
 /**
- * The audit log of a drill. Its copy serves real secrets, so its entries go to the cluster's own devices, and a request that none takes
- * fails. The devices are read from the DR secondary, so no request to the copy can add or disable one.
+ * The audit log of a drill. Its copy serves real secrets, so its entries go to the cluster's own devices, and a request fails if
+ * none of them logs it. The devices are read from the DR secondary, so no request to the copy can add or disable one.
  */
 import type { AuditBroker, AuditRecord, AuditSink } from '../../model/audit/broker.ts';
 import { KEY as HEADERS_KEY } from '../../model/audit/headers.ts';
@@ -17,13 +17,13 @@ export class DrillAudit implements AuditSink {
     this.#drillId = drillId;
   }
 
-  /** Before the first request of a client. */
+  /** Opens the devices. Call it before the first client request. */
   start(): Promise<void> {
     this.#broker = this.#deps.createAudit();
     return this.#broker.start();
   }
 
-  /** Later requests are refused. */
+  /** Closes the devices. Later requests are refused. */
   async stop(): Promise<void> {
     await this.#broker?.stop();
   }

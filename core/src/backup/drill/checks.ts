@@ -1,4 +1,4 @@
-/** The operator's checks: requests to the copy, and what their answers must hold. No result repeats a value. */
+/** The operator's checks in a drill: requests to the copy, and what their responses must contain. No result quotes a value. */
 import { type DrillCheck, signedText } from '@holdfast/api/drill';
 import { pastedText, withoutBom } from '@holdfast/api/text';
 import { isObject } from '@holdfast/api/values';
@@ -8,7 +8,7 @@ import { tryParseJson } from '../../base/json.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Json } from '../../model/logical/request.ts';
-import type { CopyAnswer, CopyQuestion } from '../deps.ts';
+import type { CopyRequest, CopyResponse } from '../deps.ts';
 
 export type Check = {
   readonly path: string;
@@ -18,7 +18,7 @@ export type Check = {
   readonly token?: string;
   readonly namespace?: string;
   readonly status?: number;
-  /** Values by their place in the answer, such as `data.data.user`. */
+  /** The expected values by their path in the response, such as `data.data.user`. */
   readonly expect?: Json;
 };
 
@@ -54,7 +54,7 @@ const RESULT: Shape<Result> = {
   duration_ms: 'a whole number',
 };
 
-/** Takes a list, or its JSON text. Refusal 400 names the check and the member that is wrong. */
+/** Parses a list of checks, or its JSON text. Throws Refusal 400 that names the check and the invalid field. */
 export function parseChecks(given: unknown): readonly Check[] {
   const checks = listOf<Check>('check', given, CHECK, ['path']) ?? [];
   const wrong = checks.findIndex((check) => !METHODS.includes(methodOf(check)));
@@ -62,6 +62,7 @@ export function parseChecks(given: unknown): readonly Check[] {
   return checks;
 }
 
+/** Parses the results that the operator's programs report. Returns undefined if none were given. */
 export function parseResults(given: unknown): readonly DrillCheck[] | undefined {
   return listOf<Result>('result', given, RESULT, ['name', 'passed'])?.map(
     ({ name, passed, detail = '', duration_ms = 0 }) => ({
@@ -74,26 +75,26 @@ export function parseResults(given: unknown): readonly DrillCheck[] | undefined 
   );
 }
 
-/** Runs the checks in order. One that gets a token, as a login does, hands it to the later ones. */
+/** Runs the checks in order. If one returns a token, as a login does, the later ones use it. */
 export async function* runChecks(
   env: Env,
-  order: { readonly checks: readonly Check[]; readonly token: string },
-  ask: (question: CopyQuestion) => Promise<CopyAnswer>,
+  options: { readonly checks: readonly Check[]; readonly token: string },
+  send: (request: CopyRequest) => Promise<CopyResponse>,
 ): AsyncGenerator<DrillCheck> {
   const pace = paceOf(env);
-  let { token } = order;
-  for (const check of order.checks) {
+  let { token } = options;
+  for (const check of options.checks) {
     const begun = env.clock.monotonic();
-    const { status, body } = await ask(questionOf(check, pastedText(check.token ?? token)));
+    const { status, body } = await send(requestOf(check, pastedText(check.token ?? token)));
     const document = tryParseJson(tryText(body) ?? '');
     const granted = valueAt(document, 'auth.client_token');
     if (typeof granted === 'string' && granted !== '') token = granted;
-    const fault = faultOf(check, status, document);
+    const problem = failureOf(check, status, document);
     yield {
       name: oneLine(check.name || `${methodOf(check)} ${check.path.split('?')[0]}`),
       by: 'server',
-      passed: fault === undefined,
-      detail: oneLine(fault ?? `status ${status}`),
+      passed: problem === undefined,
+      detail: oneLine(problem ?? `status ${status}`),
       duration_ms: Math.round(env.clock.monotonic() - begun),
     };
     await pace();
@@ -104,7 +105,7 @@ function methodOf({ method, body }: Check): string {
   return method?.trim().toUpperCase() || (body === undefined ? 'GET' : 'POST');
 }
 
-function questionOf(check: Check, token: string): CopyQuestion {
+function requestOf(check: Check, token: string): CopyRequest {
   const method = methodOf(check);
   const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
   return {
@@ -119,27 +120,27 @@ function questionOf(check: Check, token: string): CopyQuestion {
   };
 }
 
-function faultOf(check: Check, status: number, document: unknown): string | undefined {
+function failureOf(check: Check, status: number, document: unknown): string | undefined {
   if (check.status === undefined ? status >= 300 : status !== check.status) {
     const error = valueAt(document, 'errors.0');
     return `status ${status} instead of ${check.status ?? '2xx'}${typeof error === 'string' ? `: ${error}` : ''}`;
   }
-  for (const [place, expected] of Object.entries(check.expect ?? {})) {
-    const found = valueAt(document, place);
-    if (found === undefined) return `the response lacks ${place}`;
+  for (const [fieldPath, expected] of Object.entries(check.expect ?? {})) {
+    const found = valueAt(document, fieldPath);
+    if (found === undefined) return `the response lacks ${fieldPath}`;
     if (signedText(found) !== signedText(JSON.parse(JSON.stringify(expected))))
-      return `${place} has a different value`;
+      return `${fieldPath} has a different value`;
   }
   return undefined;
 }
 
-/** The last name of `place` may hold dots itself, as `tls.crt` does. */
-function valueAt(document: unknown, place: string): unknown {
+/** The value at a dotted path. Its last key may contain dots itself, as `tls.crt` does. */
+function valueAt(document: unknown, fieldPath: string): unknown {
   if (typeof document !== 'object' || document === null) return undefined;
-  const member = (name: string): unknown => Object.getOwnPropertyDescriptor(document, name)?.value;
-  const dot = place.indexOf('.');
-  if (dot < 0 || Object.hasOwn(document, place)) return member(place);
-  return valueAt(member(place.slice(0, dot)), place.slice(dot + 1));
+  const field = (name: string): unknown => Object.getOwnPropertyDescriptor(document, name)?.value;
+  const dot = fieldPath.indexOf('.');
+  if (dot < 0 || Object.hasOwn(document, fieldPath)) return field(fieldPath);
+  return valueAt(field(fieldPath.slice(0, dot)), fieldPath.slice(dot + 1));
 }
 
 function listOf<T>(
@@ -158,11 +159,11 @@ function listOf<T>(
     for (const name of [...Object.keys(item), ...required]) {
       const kind = kinds.get(name);
       if (kind !== undefined && KINDS[kind](item[name])) continue;
-      const fault = kind === undefined ? `is none of ${[...kinds.keys()].join(', ')}` : `must be ${kind}`;
-      throw badRequest(`${noun} ${at + 1}: "${oneLine(name)}" ${fault}`);
+      const problem = kind === undefined ? `is none of ${[...kinds.keys()].join(', ')}` : `must be ${kind}`;
+      throw badRequest(`${noun} ${at + 1}: "${oneLine(name)}" ${problem}`);
     }
   }
-  // Every member has the kind that the shape names.
+  // Every field has the type that the shape names.
   return list as T[];
 }
 

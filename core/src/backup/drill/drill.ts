@@ -1,4 +1,4 @@
-/** One drill: copy the standby, promote the copy, check it, throw it away. The standby itself is only read. */
+/** One drill: copy the DR secondary, promote the copy, check it, and discard it. The DR secondary itself is only read. */
 import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
 import { backupThrottle } from '../../base/budget.ts';
@@ -13,18 +13,18 @@ import { readState } from '../../storage/archive/read.ts';
 import { entriesIn, estimatedBytes, writeState } from '../../storage/archive/write.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
-import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
+import { type BackupDeps, type CopyRequest, type CopyResponse, edgeOf, type IsolatedCopy } from '../deps.ts';
 import { stampOf } from '../moment.ts';
 import { mustServe, type Scratch, withScratch } from '../scratch.ts';
 import { DrillAudit } from './audit.ts';
 import { type Check, runChecks } from './checks.ts';
 import { repeatRevocation } from './revocations.ts';
 
-export type DrillOrder = {
+export type DrillOptions = {
   readonly checks: readonly Check[];
-  /** Of the checks. Secret. */
+  /** The token for the checks. Secret. */
   readonly token: string;
-  /** How long the copy waits for the operator's programs; 0 for not at all. */
+  /** How long the copy stays available to the operator's programs; 0 for not at all. */
   readonly holdMs: number;
   readonly from: Request;
 };
@@ -34,15 +34,15 @@ export class Drill {
   readonly started: string;
   readonly audit: DrillAudit;
   step: DrillStep = 'copy';
-  /** Of the data that is copied. */
-  share = 0;
+  /** The fraction of the data that has been copied. */
+  progress = 0;
   cancelledFor: string | undefined;
   readonly #deps: BackupDeps;
-  readonly #order: DrillOrder;
+  readonly #options: DrillOptions;
   readonly #scope = createScope();
   readonly #checks: DrillCheck[] = [];
   readonly #warnings: string[] = [];
-  readonly #found = {
+  readonly #stats = {
     index: 0,
     root: '',
     entries: 0,
@@ -52,18 +52,18 @@ export class Drill {
     blocked_calls: 0,
   };
   #opened = 0;
-  #held: { readonly copy: Copy; release(): void } | undefined;
+  #held: { readonly copy: IsolatedCopy; release(): void } | undefined;
 
-  constructor(deps: BackupDeps, order: DrillOrder) {
+  constructor(deps: BackupDeps, options: DrillOptions) {
     const now = deps.env.clock.now();
     this.id = stampOf(now);
     this.started = rfc3339(now);
     this.audit = new DrillAudit(deps, this.id);
     this.#deps = deps;
-    this.#order = order;
+    this.#options = options;
   }
 
-  /** A failure is a record that did not pass. */
+  /** Runs the drill. A failure is returned as a record that did not pass. */
   async run(): Promise<DrillRecord> {
     const { env, config } = this.#deps;
     const cluster = this.#deps.identity();
@@ -81,7 +81,7 @@ export class Drill {
       finished: rfc3339(env.clock.now()),
       passed: error === '',
       error,
-      ...this.#found,
+      ...this.#stats,
       checks: this.#checks,
       warnings: this.#warnings,
     };
@@ -92,8 +92,8 @@ export class Drill {
     void this.#scope.end();
   }
 
-  ask(question: CopyQuestion, from: Request): Promise<CopyAnswer> {
-    return this.#ask(this.#mustHold().copy, question, from);
+  send(copyRequest: CopyRequest, from: Request): Promise<CopyResponse> {
+    return this.#send(this.#mustHold().copy, copyRequest, from);
   }
 
   /** Ends the hold with the results of the operator's programs. */
@@ -105,10 +105,10 @@ export class Drill {
 
   async #rehearse(): Promise<void> {
     const { env, barrier } = this.#deps;
-    await this.#noteVerdict();
+    await this.#recordReadiness();
     const bytes = estimatedBytes(barrier.ledger);
     const blocked = () => {
-      this.#found.blocked_calls += 1;
+      this.#stats.blocked_calls += 1;
     };
     await withScratch(
       this.#deps,
@@ -122,25 +122,28 @@ export class Drill {
   }
 
   async #steps({ ledger, open }: Scratch): Promise<void> {
-    const { from, holdMs } = this.#order;
-    this.#found.copy_ms = await this.#timed(() => this.#copyInto(ledger));
+    const { from, holdMs } = this.#options;
+    this.#stats.copy_ms = await this.#timed(() => this.#copyInto(ledger));
     const copy = await open();
     this.#opened = this.#deps.env.clock.now();
     this.step = 'promote';
-    this.#found.time_to_serve_ms = await this.#timed(async () => {
-      // The copy has no link and no host, so the verdict of the real standby counts in place of its own.
+    this.#stats.time_to_serve_ms = await this.#timed(async () => {
+      // The copy has no replication link and no host, so the readiness of the real DR secondary counts in place of its own.
       await copy.core.replication.promote({ primaryClusterAddr: '', force: true });
       await mustServe(this.#deps, copy);
     });
     this.step = 'checks';
     await this.audit.start();
-    const ask = (question: CopyQuestion) => this.#ask(copy, question, from);
-    for await (const result of runChecks(this.#deps.env, this.#order, ask)) this.#checks.push(result);
+    const send = (copyRequest: CopyRequest) => this.#send(copy, copyRequest, from);
+    for await (const result of runChecks(this.#deps.env, this.#options, send)) this.#checks.push(result);
     if (holdMs > 0) await this.#hold(copy);
   }
 
-  /** Isolation hides the faults of this host, such as an audit device that cannot be opened. The verdict has them. */
-  async #noteVerdict(): Promise<void> {
+  /**
+   * Adds the DR secondary's readiness to the results. Isolation hides the faults of this host, such as an audit device that
+   * cannot be opened.
+   */
+  async #recordReadiness(): Promise<void> {
     const { checks } = await this.#deps.replication.readiness();
     for (const { name, subject, state, reason } of checks) {
       if (name === 'drill' || state === 'go') continue;
@@ -160,19 +163,19 @@ export class Drill {
   async #copyInto(ledger: Ledger): Promise<void> {
     const { env, barrier } = this.#deps;
     const throttle = backupThrottle(env, barrier.ledger, this.#scope.signal);
-    const { state } = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
-      paged: (share, workMs) => {
-        this.share = share;
+    const { state } = archiveOf(this.#deps, (fields) => writeState(barrier.ledger, fields), {
+      paged: (fraction, workMs) => {
+        this.progress = fraction;
         return throttle.pause(workMs * env.budget.cpuFactor);
       },
     });
     const { head, own } = await readState(ledger, (message) => env.crypto.sha256(message), state);
     await putOwn(ledger, own);
-    Object.assign(this.#found, { index: head.index, root: head.root, entries: entriesIn(ledger) });
+    Object.assign(this.#stats, { index: head.index, root: head.root, entries: entriesIn(ledger) });
   }
 
-  async #hold(copy: Copy): Promise<void> {
-    const { holdMs } = this.#order;
+  async #hold(copy: IsolatedCopy): Promise<void> {
+    const { holdMs } = this.#options;
     const hold = createScope(this.#scope.signal);
     this.#held = { copy, release: () => void hold.end() };
     this.step = 'hold';
@@ -181,15 +184,15 @@ export class Drill {
       throw new Fault(`the operator's checks reported nothing within ${goDuration(holdMs)}`);
   }
 
-  /** The server log names each request, because the cluster may have no audit device. */
-  async #ask(copy: Copy, question: CopyQuestion, from: Request): Promise<CopyAnswer> {
+  /** Sends a request to the copy. The server log records each one, because the cluster may have no audit device. */
+  async #send(copy: IsolatedCopy, copyRequest: CopyRequest, from: Request): Promise<CopyResponse> {
     if (this.cancelledFor !== undefined) throw badRequest(this.cancelledFor);
     try {
-      const request = await edgeOf(this.#deps).readRequest(question, from);
+      const request = await edgeOf(this.#deps).readRequest(copyRequest, from);
       const { operation, path, remoteAddress } = request;
-      const facts = { drill: this.id, operation, path, remote_address: remoteAddress };
-      this.#deps.env.log.named('backup').write('info', 'the copy of a drill takes a request', facts);
-      this.#found.requests += 1;
+      const fields = { drill: this.id, operation, path, remote_address: remoteAddress };
+      this.#deps.env.log.named('backup').write('info', 'the copy of a drill takes a request', fields);
+      this.#stats.requests += 1;
       await repeatRevocation(this.#deps, copy.core.barrier, {
         token: request.token ?? '',
         opened: this.#opened,
@@ -201,7 +204,7 @@ export class Drill {
     }
   }
 
-  #mustHold(): { readonly copy: Copy; release(): void } {
+  #mustHold(): { readonly copy: IsolatedCopy; release(): void } {
     if (this.#held === undefined)
       throw badRequest(`the drill is at the step "${this.step}", and has no copy`);
     return this.#held;

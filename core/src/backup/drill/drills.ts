@@ -1,14 +1,14 @@
-/** The drills of this standby, one at a time. A real promotion or a seal cancels a drill and never waits for it. */
+/** Runs the drills of this DR secondary, one at a time. A real promotion or a seal cancels a drill and never waits for it. */
 import { DRILL_INTERRUPTED, type DrillCheck, type DrillStatus } from '@holdfast/api/drill';
 import { toBase64 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
-import { type BackupDeps, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
-import { Drill, type DrillOrder } from './drill.ts';
-import { keepRecord, listRecords, publicKeyOf } from './records.ts';
+import { type BackupDeps, type CopyRequest, type CopyResponse, edgeOf } from '../deps.ts';
+import { Drill, type DrillOptions } from './drill.ts';
+import { listRecords, publicKeyOf, storeRecord } from './records.ts';
 
-/** The copy keeps the policies and passwords of its start, for this long at most. */
+/** The longest hold. The copy keeps the policies and passwords that it started with, so its life is limited. */
 const HOLD_MS_MAX = 4 * 3_600_000;
 
 export class Drills {
@@ -20,14 +20,14 @@ export class Drills {
     this.#deps = deps;
   }
 
-  /** Gives the id of the drill. */
-  start(order: DrillOrder): string {
+  /** Starts a drill, and returns its ID. */
+  start(options: DrillOptions): string {
     const { replication, barrier } = this.#deps;
     edgeOf(this.#deps);
     if (replication.drMode() !== 'secondary' || barrier.ledger.repairing()) {
       throw badRequest('a drill needs a DR secondary that has all its data');
     }
-    if (order.holdMs < 0 || order.holdMs > HOLD_MS_MAX) {
+    if (options.holdMs < 0 || options.holdMs > HOLD_MS_MAX) {
       throw badRequest(`hold must be between 0 and ${goDuration(HOLD_MS_MAX)}`);
     }
     if (this.#running !== undefined) {
@@ -35,17 +35,17 @@ export class Drills {
         `the drill ${this.#running.id} is running: wait, or cancel it with "operator dr drill -cancel -dr-token=-"`,
       );
     }
-    const drill = new Drill(this.#deps, order);
+    const drill = new Drill(this.#deps, options);
     this.#running = drill;
-    this.#ended = this.#conduct(drill);
+    this.#ended = this.#runAndRecord(drill);
     return drill.id;
   }
 
-  ask(id: string, question: CopyQuestion, from: Request): Promise<CopyAnswer> {
-    return this.#drill(id).ask(question, from);
+  send(id: string, request: CopyRequest, from: Request): Promise<CopyResponse> {
+    return this.#drill(id).send(request, from);
   }
 
-  /** Resolves when the record is stored. */
+  /** Ends the hold with `results`, or cancels the drill without them. Resolves when its record is stored. */
   finish(id: string, results: readonly DrillCheck[] | undefined): Promise<void> {
     if (results === undefined) this.#drill(id).cancel('the operator cancelled the drill');
     else this.#drill(id).report(results);
@@ -58,7 +58,7 @@ export class Drills {
       id: drill.id,
       started: drill.started,
       step: drill.step,
-      percent: Math.floor(100 * drill.share),
+      percent: Math.floor(100 * drill.progress),
     };
     return {
       running: running ?? null,
@@ -80,12 +80,12 @@ export class Drills {
     return this.#ended;
   }
 
-  async #conduct(drill: Drill): Promise<void> {
+  async #runAndRecord(drill: Drill): Promise<void> {
     const { env, replication } = this.#deps;
     const log = env.log.named('backup');
     try {
       const record = await drill.run();
-      await keepRecord(this.#deps, record, drill.cancelledFor === undefined);
+      await storeRecord(this.#deps, record, drill.cancelledFor === undefined);
       const { id, passed, error, time_to_serve_ms } = record;
       const level = passed ? 'info' : 'warn';
       log.write(level, 'drill finished', { id, passed, error, time_to_serve_ms });

@@ -1,9 +1,9 @@
 /**
- * Signs and keeps the records of drills.
+ * Signs and stores the records of drills.
  *
- * The seed of the Ed25519 key is a MAC of a fixed label under the key of the lineage. So every unsealed cluster of a set has
- * the same key, a standby needs no write to get it, and it outlives failovers, rekeys and restores. Every other use of that
- * MAC begins with another label.
+ * The seed of the Ed25519 key is a MAC of a fixed label under the key of the lineage. So every unsealed cluster of a replication
+ * set has the same key, a DR secondary needs no write to get it, and it survives failovers, rekeys and restores. Every other use
+ * of that MAC begins with another label.
  */
 import { type DrillRecord, type DrillSummary, type SignedDrill, signedText } from '@holdfast/api/drill';
 import { assert } from '../../base/assert.ts';
@@ -36,8 +36,11 @@ export async function isSigned(signer: Signer, record: unknown, signature: strin
   return signer.env.crypto.keys.verify(publicKeyOf(signer), ED25519, utf8(signedText(record)), bytes);
 }
 
-/** A drill that was cancelled says nothing about the standby, so it `counts` not as its last one. */
-export async function keepRecord(signer: Signer, record: DrillRecord, counts: boolean): Promise<void> {
+/**
+ * Signs and stores a record. With `counts` it becomes the last drill; a cancelled one does not, because it says nothing about the
+ * DR secondary.
+ */
+export async function storeRecord(signer: Signer, record: DrillRecord, counts: boolean): Promise<void> {
   const signature = await signer.env.crypto.keys.sign(
     privateKeyOf(signer),
     ED25519,

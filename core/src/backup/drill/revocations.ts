@@ -1,13 +1,19 @@
-/** The copy of a drill follows no log. So before it takes a token, it asks the standby whether that token still lives. */
+/**
+ * The copy of a drill does not follow the WAL. So before it accepts a token, it checks on the DR secondary that the token is
+ * still valid.
+ */
 
 import { lookupToken, lookupTokenById } from '../../model/tokens/lookup.ts';
 import { revokeTree } from '../../model/tokens/revoke.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { BackupDeps } from '../deps.ts';
 
-/** The copy made the tokens from `opened` on (ms since 1970) itself. Those and batch tokens end with their ancestors. */
+/**
+ * Revokes in the copy what the DR secondary has revoked of `token`. Tokens created from `opened` on (ms since 1970) are the
+ * copy's own; for those and for batch tokens, the nearest copied ancestor is checked.
+ */
 export async function repeatRevocation(
-  { env, barrier: standby }: BackupDeps,
+  { env, barrier: secondary }: BackupDeps,
   copy: BarrierControl,
   { token, opened }: { readonly token: string; readonly opened: number },
 ): Promise<void> {
@@ -18,7 +24,7 @@ export async function repeatRevocation(
       entry = entry.parent === '' ? undefined : await lookupTokenById(tx, deps, entry.parent);
     return entry;
   });
-  if (inherited === undefined || (await standby.read((tx) => lookupTokenById(tx, deps, inherited.id))))
+  if (inherited === undefined || (await secondary.read((tx) => lookupTokenById(tx, deps, inherited.id))))
     return;
   await copy.transact((tx) => revokeTree(tx, deps, inherited.id));
 }

@@ -1,6 +1,6 @@
 /**
- * Plans a load or a restore that ends with the WAL entry before the deletion of a mount or namespace. No time can express that: other writes
- * commit while the deletion waits for its turn, a group commit shares a millisecond, and a clock may be wrong.
+ * Plans a load or a restore that ends with the WAL entry before the deletion of a mount or namespace. No time can express that:
+ * other writes commit while the deletion is queued, a group commit shares a millisecond, and a clock may be wrong.
  *
  * The search only chooses the last file. The load finds the entry again while it authenticates that file.
  */
@@ -25,10 +25,10 @@ import type { Catalog, RestorePlan } from '../catalog.ts';
 import type { BackupDeps } from '../deps.ts';
 import { type BackupFile, indexOf, lineageOf, type Point } from '../file-name.ts';
 import { parseMoment } from '../moment.ts';
-import { catalogOf, type LoadOrder, type Source } from '../source.ts';
-import { readIncrement } from '../wal-since.ts';
+import { catalogOf, type LoadRequest, type Source } from '../source.ts';
+import { readIncrementalBackup } from '../wal-since.ts';
 
-/** Whether these are the writes of the WAL entry that is looked for. */
+/** Whether these are the writes of the WAL entry that is being searched for. */
 export type EntryTest = (writes: readonly Write[]) => boolean;
 
 export type LoadPlan = RestorePlan & {
@@ -36,23 +36,26 @@ export type LoadPlan = RestorePlan & {
   readonly deletion?: { readonly id: string; readonly isEntry: EntryTest };
 };
 
-type Increment = BackupFile & { readonly from: Point };
-type Found = { readonly deleted: Deleted; readonly file: Increment; readonly index: number };
+type IncrementalFile = BackupFile & { readonly from: Point };
+type DeletionMatch = { readonly deleted: Deleted; readonly file: IncrementalFile; readonly index: number };
 
 export const NOT_BACKED_UP =
   'the backup does not contain the WAL entry of this deletion: use another backup, or an earlier time';
 
-/** In each direction. The entry is nearly always in the first file, unless it has expired or a failover has forked the files. */
+/**
+ * The files that are searched in each direction. The entry is nearly always in the first, unless that has expired or a failover
+ * has forked the files.
+ */
 const SEARCHED_FILES_MAX = 16;
 
-/** The deletion that `before_deletion` names, or those whose `existed_at` is `time`. */
-export async function deletionsMeant(
+/** Returns the deletion that `before_deletion` names, or those whose `existed_at` is `time`. */
+export async function requestedDeletions(
   { barrier, env }: BackupDeps,
-  order: Partial<Pick<LoadOrder, 'before_deletion' | 'file' | 'time'>>,
+  request: Partial<Pick<LoadRequest, 'before_deletion' | 'file' | 'time'>>,
 ): Promise<readonly Deleted[]> {
-  const { before_deletion: id, file } = order;
-  if (id && (file || order.time)) throw badRequest('give only one of time, file and before_deletion');
-  const time = parseMoment(order.time);
+  const { before_deletion: id, file } = request;
+  if (id && (file || request.time)) throw badRequest('give only one of time, file and before_deletion');
+  const time = parseMoment(request.time);
   if (file || (!id && time === undefined)) return [];
   const pace = paceOf(env);
   const namespaces = await barrier.read(async (tx) => {
@@ -63,20 +66,23 @@ export async function deletionsMeant(
     }
     return all;
   });
-  const meant = new Map<string, Deleted>();
+  const matching = new Map<string, Deleted>();
   for (const namespace of namespaces) {
     await barrier.read(async (tx) => {
       for await (const one of recentlyDeleted(inNamespace(tx, namespace), pace))
-        if (deletionId(one) === id || existedAt(one) === time) meant.set(deletionId(one), one);
+        if (deletionId(one) === id || existedAt(one) === time) matching.set(deletionId(one), one);
     });
     await pace();
   }
-  if (id && meant.size === 0)
+  if (id && matching.size === 0)
     throw badRequest('before_deletion must be the id of a deletion that sys/recovery/deleted lists');
-  return [...meant.values()];
+  return [...matching.values()];
 }
 
-/** Ends before the first of `deletions`, so that all their mounts exist. Undefined when the files have none of them. */
+/**
+ * Plans a load that ends before the first of `deletions`, so that all their mounts exist. Returns undefined if the files have
+ * none of them.
+ */
 export async function planBefore(
   deps: BackupDeps,
   source: Source,
@@ -84,18 +90,18 @@ export async function planBefore(
 ): Promise<LoadPlan | undefined> {
   if (deletions.length === 0) return undefined;
   const catalog = await catalogOf(deps, source, lineageOf(deps.barrier));
-  let first: Found | undefined;
+  let first: DeletionMatch | undefined;
   for (const deleted of deletions) {
     const found = await search(deps, source, candidates(catalog, deleted), deleted);
     if (found !== undefined && (first === undefined || found.index < first.index)) first = found;
   }
   if (first === undefined) return undefined;
   const { deleted, file } = first;
-  // A full backup at the end of the file would be shorter, but has the deletion in it.
+  // A full backup at the end of the file would be faster to load, but already contains the deletion.
   const start = catalog.planTo({ to: file.from, time: file.time });
   return {
     ...start,
-    increments: [...start.increments, file],
+    incrementals: [...start.incrementals, file],
     bytes: start.bytes + file.bytes,
     restoredTo: existedAt(deleted),
     deletion: { id: deletionId(deleted), isEntry: entryTest(deps, deleted) },
@@ -103,9 +109,9 @@ export async function planBefore(
 }
 
 /** The files that may have the deletion, the most likely first. */
-function candidates(catalog: Catalog, { afterIndex, time }: Deleted): readonly Increment[] {
+function candidates(catalog: Catalog, { afterIndex, time }: Deleted): readonly IncrementalFile[] {
   const files = catalog.files.filter(
-    (file): file is Increment =>
+    (file): file is IncrementalFile =>
       file.from !== undefined && file.from !== file.to && catalog.isRestorable(file),
   );
   if (afterIndex !== undefined) {
@@ -121,20 +127,23 @@ function candidates(catalog: Catalog, { afterIndex, time }: Deleted): readonly I
   ];
 }
 
-/** If no readable file has the entry, the first unreadable one is chosen: the load tries it again, and reports its fault. */
+/**
+ * Finds the file with the deletion. If no readable file has it, the first unreadable one is chosen: the load tries it again, and
+ * reports its error.
+ */
 async function search(
   deps: BackupDeps,
   { destination }: Source,
-  files: readonly Increment[],
+  files: readonly IncrementalFile[],
   deleted: Deleted,
-): Promise<Found | undefined> {
+): Promise<DeletionMatch | undefined> {
   const pace = paceOf(deps.env);
   const isEntry = entryTest(deps, deleted);
-  let found: Found | undefined;
-  let unreadable: Found | undefined;
+  let found: DeletionMatch | undefined;
+  let unreadable: DeletionMatch | undefined;
   for (const file of files) {
     try {
-      await readIncrement(deps, destination, file, async (records) => {
+      await readIncrementalBackup(deps, destination, file, async (records) => {
         for (const { index, bytes } of records)
           if (found === undefined && isEntry(decodeRecord(bytes).ops)) found = { deleted, file, index };
         await pace();
@@ -148,7 +157,10 @@ async function search(
   return unreadable;
 }
 
-/** Another history may have written the same key for another deletion, so the row itself is compared. */
+/**
+ * Builds the test for a deletion's WAL entry. Another history may have written the same key for another deletion, so the row
+ * itself is compared.
+ */
 function entryTest({ barrier }: BackupDeps, deleted: Deleted): EntryTest {
   const rowKey = deletionKey(deleted);
   const isRow = (stored: Bytes): boolean => {

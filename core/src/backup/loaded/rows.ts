@@ -1,6 +1,6 @@
 /**
- * The data of a loaded snapshot, still encrypted: the entries of the full backup in a spool, and above them what its WAL entries
- * have changed, in a scratch storage.
+ * The data of a loaded snapshot, still encrypted: the entries of the full backup in a spool, and an overlay with the changes of
+ * its WAL entries, in a scratch storage.
  *
  * There is no Merkle index, which is most of the cost of a restore. The sealed checksums authenticate each file, the hash chain
  * joins the files, and the barrier authenticates each entry when it is read.
@@ -27,13 +27,13 @@ export type Sizes = { readonly entryBytes: number; readonly changeBytes: number 
 
 export const UNLOADED = 'the snapshot was unloaded';
 
-const WRITTEN_AT_ONCE_MAX = 512;
-const WRITTEN_BYTES_MAX = 1024 * 1024;
+const FLUSH_ROWS_MAX = 512;
+const FLUSH_BYTES_MAX = 1024 * 1024;
 const CHANGES_PAGE = 256;
 
 export class Rows {
   readonly spool: Spool;
-  /** No stored value is empty, so that stands for a deletion. */
+  /** The overlay. No stored value is empty, so an empty one marks a deletion. */
   readonly #changes: StorageEngine;
   readonly #fence: FencingToken;
   readonly #signal: Signal;
@@ -47,7 +47,7 @@ export class Rows {
     this.#signal = signal;
   }
 
-  /** The rows are empty at first, and are deleted when `work` ends. */
+  /** Runs `work` with empty rows, which are deleted when it ends. */
   static async during(
     edge: BackupEdge,
     sizes: Sizes,
@@ -67,13 +67,13 @@ export class Rows {
     }
   }
 
-  /** Reads see the writes after `flush`. */
+  /** Buffers writes to the overlay. Reads see them after `flush`. */
   async change(writes: readonly Write[]): Promise<void> {
     for (const { key, value = EMPTY } of writes) {
       if (key === '') throw badRequest('the snapshot is damaged: an entry has no key');
       this.#unwritten.set(key, value);
       this.#unwrittenBytes += key.length + value.length;
-      if (this.#unwritten.size >= WRITTEN_AT_ONCE_MAX || this.#unwrittenBytes >= WRITTEN_BYTES_MAX)
+      if (this.#unwritten.size >= FLUSH_ROWS_MAX || this.#unwrittenBytes >= FLUSH_BYTES_MAX)
         await this.flush();
     }
   }
@@ -92,7 +92,7 @@ export class Rows {
     });
   }
 
-  /** Fewer than `limit` only at the end. */
+  /** Reads a range. It returns fewer than `limit` entries only at the end. */
   range(range: Pick<Range, 'from' | 'to' | 'limit' | 'keysOnly'>): Promise<readonly Entry[]> {
     return this.#loaded(async () => {
       const found: Entry[] = [];
@@ -110,7 +110,7 @@ export class Rows {
         )
           take(next.name, next.value);
       };
-      const page = { ...range, keysOnly: false, limit: CHANGES_PAGE, bytesMax: WRITTEN_BYTES_MAX };
+      const page = { ...range, keysOnly: false, limit: CHANGES_PAGE, bytesMax: FLUSH_BYTES_MAX };
       while (found.length < range.limit && (range.to === undefined || compareKeys(page.from, range.to) < 0)) {
         const changes = await this.#changes.range(page);
         if (changes.length === 0) break;
@@ -126,7 +126,7 @@ export class Rows {
     });
   }
 
-  /** An unload closes the storage under its readers. */
+  /** Runs `work`, and turns its failure into Refusal 400 after an unload, which closes the storage while readers use it. */
   async #loaded<T>(work: () => Promise<T>): Promise<T> {
     if (this.#signal.aborted) throw badRequest(UNLOADED);
     try {

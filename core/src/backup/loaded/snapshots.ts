@@ -16,25 +16,25 @@ import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
 import { type BackupDeps, edgeOf } from '../deps.ts';
-import { shownMoment } from '../moment.ts';
-import { Intake } from './intake.ts';
+import { formatMoment } from '../moment.ts';
+import { SnapshotLoader } from './loader.ts';
 import { Rows, UNLOADED } from './rows.ts';
 import { type LoadSource, OF_OTHER_CLUSTER, uploadSource } from './sources.ts';
 
 export type LoadedSnapshot = {
   readonly id: string;
-  /** The data is as of this time, and behind this WAL entry. */
+  /** The data is as of this time, and includes the WAL entry at `index`. */
   readonly time: number;
   readonly index: number;
   readonly hash: string;
   readonly epoch: Position['epoch'];
   /** Aborted when it is unloaded. Reads then fail with Refusal 400. */
   readonly signal: Signal;
-  /** In the root namespace. It never changes, so a read may take any time. */
+  /** The decrypted data, in the root namespace. It never changes, so a read may take any time. */
   readonly store: Pick<Store, 'read'>;
   /** The ciphertext. */
   readonly rows: Pick<Rows, 'get' | 'range'>;
-  /** The job status of the recoveries from it. */
+  /** Tracks the job status of the recoveries from this snapshot. */
   readonly track: Tracker;
 };
 
@@ -53,7 +53,7 @@ type Load = {
   users: number;
 };
 
-/** As in Vault. */
+/** How long a snapshot stays loaded, as in Vault. */
 const LIFE_MS = 72 * 3_600_000;
 /** Each takes the disk space of a full backup. */
 const LOADED_MAX = 4;
@@ -71,12 +71,12 @@ export class LoadedSnapshots {
     this.#isActive = isActive;
   }
 
-  /** Returns at once. The status shows the progress, and a failure. */
+  /** Starts a load and returns immediately. The status shows its progress, and any failure. */
   start(source: LoadSource): LoadedSnapshotStatus {
     return this.#statusOf(this.#begin(source, () => undefined));
   }
 
-  /** Resolves when it is ready. A file that is refused leaves nothing behind. */
+  /** Loads an uploaded file, and resolves when it is ready. A rejected file leaves nothing behind. */
   async upload(file: ArchiveFile, bytes: number): Promise<LoadedSnapshotStatus> {
     const load = await new Promise<Load>((settled) =>
       this.#begin(uploadSource(this.#deps, file, bytes), settled),
@@ -99,17 +99,17 @@ export class LoadedSnapshots {
     return this.#statusOf(this.#find(id, 404));
   }
 
-  /** Refusal 400 unless it is ready. Meanwhile only a forced unload ends it. */
+  /** Runs `work` with a snapshot, which only a forced unload ends meanwhile. Throws Refusal 400 unless it is ready. */
   async use<T>(id: string, work: (snapshot: LoadedSnapshot) => Promise<T>): Promise<T> {
     const load = this.#find(id, 400);
     const { state } = load;
-    // The reason may name files, which are not for every caller.
+    // The load's error may name files, which not every caller may see.
     if (state.kind !== 'ready') throw badRequest(`the snapshot is not ready: its status is "${state.kind}"`);
     load.users += 1;
     try {
       return await work(state.snapshot);
     } catch (error) {
-      // Its barrier says that it is sealed.
+      // After an unload, the snapshot's barrier reports that it is sealed.
       throw load.scope.signal.aborted && error instanceof Refusal && error.status === 503
         ? badRequest(UNLOADED)
         : error;
@@ -126,7 +126,7 @@ export class LoadedSnapshots {
     await this.#end(load);
   }
 
-  /** Takes effect at once, and resolves when the files are deleted. */
+  /** Unloads all snapshots immediately, and resolves when their files are deleted. */
   async unloadAll(): Promise<void> {
     for (const load of this.#loads.values()) void this.#end(load);
     await this.#unloading;
@@ -136,7 +136,7 @@ export class LoadedSnapshots {
     const { clock, entropy } = this.#deps.env;
     const edge = edgeOf(this.#deps);
     if (!this.#isActive()) throw new Refusal(503, 'this node is changing its role: load the snapshot again');
-    this.#makeRoom(source);
+    this.#ensureCapacity(source);
     const scope = createScope();
     const id = uuid(entropy);
     const load: Load = {
@@ -177,20 +177,20 @@ export class LoadedSnapshots {
     const { env, barrier } = this.#deps;
     const { id, source } = load;
     const { signal } = load.scope;
-    const intake = new Intake(env, rows, signal);
+    const loader = new SnapshotLoader(env, rows, signal);
     const progress = (bytes: number) => {
       load.doneBytes = bytes;
     };
-    // A silent client or destination holds up no unload.
-    await orAborted(source.read(intake, progress), signal);
-    const store = barrier.over(intake.ledger);
-    const rootKey = await barrier.rootKeyOf(intake.ledger);
+    // An unresponsive client or destination must not delay an unload.
+    await orAborted(source.read(loader, progress), signal);
+    const store = barrier.over(loader.ledger);
+    const rootKey = await barrier.rootKeyOf(loader.ledger);
     if (rootKey === undefined) throw badRequest(OF_OTHER_CLUSTER);
     try {
       await store.unseal(rootKey).finally(() => wipe(rootKey));
-      const time = source.time ?? intake.ledger.head().time;
+      const time = source.time ?? loader.ledger.head().time;
       const track = trackerOf(env, 'recovery', signal);
-      settle({ kind: 'ready', snapshot: { id, time, ...intake.position, signal, store, rows, track } });
+      settle({ kind: 'ready', snapshot: { id, time, ...loader.position, signal, store, rows, track } });
       await env.timers.sleep(LIFE_MS, signal).catch(() => undefined);
       void this.#end(load);
     } finally {
@@ -198,11 +198,12 @@ export class LoadedSnapshots {
     }
   }
 
-  #makeRoom({ isExclusive }: LoadSource): void {
+  #ensureCapacity({ isExclusive }: LoadSource): void {
     for (const load of this.#current().values()) {
-      const isRival = isExclusive && load.source.isExclusive;
-      if (load.state.kind === 'error' && (isRival || this.#loads.size >= LOADED_MAX)) void this.#end(load);
-      else if (isRival) throw badRequest(`the snapshot ${load.id} is already loaded: unload it first`);
+      const isConflicting = isExclusive && load.source.isExclusive;
+      if (load.state.kind === 'error' && (isConflicting || this.#loads.size >= LOADED_MAX))
+        void this.#end(load);
+      else if (isConflicting) throw badRequest(`the snapshot ${load.id} is already loaded: unload it first`);
     }
     if (this.#loads.size >= LOADED_MAX)
       throw badRequest(
@@ -238,7 +239,7 @@ export class LoadedSnapshots {
       created_at: rfc3339(created),
       expires_at: rfc3339(created + LIFE_MS),
       ...source.shown,
-      time: shownMoment(source.time),
+      time: formatMoment(source.time),
       done_bytes: Math.min(doneBytes, total || doneBytes),
       total_bytes: total,
       percent: total === 0 ? 0 : Math.min(99, Math.floor((100 * doneBytes) / total)),

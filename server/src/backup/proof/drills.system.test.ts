@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SignedDrill } from '@holdfast/api/drill';
-import type { CopyAnswer, CopyQuestion } from '@holdfast/core/backup/deps';
+import type { CopyRequest, CopyResponse } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { OUTAGE_STATUS } from '@holdfast/core/base/outage';
 import { nobodyOutside } from '@holdfast/core/base/testing/outside';
@@ -194,7 +194,7 @@ test('the copy spends nothing that would stay usable on the real cluster, and it
     ];
   };
   const callOf =
-    (ask: (question: CopyQuestion) => Promise<CopyAnswer>): Call =>
+    (ask: (question: CopyRequest) => Promise<CopyResponse>): Call =>
     async (method, path, body, token = a.keys.token) => {
       const wraps = method === 'WRAP';
       const answer = await ask({

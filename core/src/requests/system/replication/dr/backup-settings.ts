@@ -1,7 +1,7 @@
 /** The handlers that backup/config and Vault's snapshot-auto/config share. */
 
 import { backupNames, readSettings } from '../../../../backup/rows.ts';
-import { type GivenSettings, type Settings, shownSettings } from '../../../../backup/settings.ts';
+import { type GivenSettings, type Settings, settingsResponse } from '../../../../backup/settings.ts';
 import { notFound } from '../../../../base/refusal.ts';
 import { listResponse } from '../../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
@@ -24,7 +24,7 @@ export function settingsHandlers(defaults: Settings): Handlers {
     async read({ tx, fields }) {
       const settings = await readSettings(tx, fields.name);
       if (settings === undefined) throw notFound();
-      return { data: shownSettings(settings) };
+      return { data: settingsResponse(settings) };
     },
     async update({ core, fields }) {
       const warnings = await core.backups.configure(fields.name, fields, defaults);

@@ -29,7 +29,7 @@ export const drillRoutes = [
       const { id, method, target, headers = {} } = fields;
       const body = fromBase64(fields.body);
       if (body === undefined) throw badRequest('body must be base64');
-      const answer = await core.drills.ask(id, { method, target, headers, body }, request);
+      const answer = await core.drills.send(id, { method, target, headers, body }, request);
       return { data: { status: answer.status, headers: answer.headers, body: toBase64(answer.body) } };
     },
   }),

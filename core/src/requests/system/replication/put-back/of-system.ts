@@ -1,6 +1,6 @@
 /** The rules for the lost writes below `sys/`, but for those to the mount tables. */
 
-import { PROOFS_PREFIX, readBackups, SETTINGS_PREFIX } from '../../../../backup/rows.ts';
+import { RESTORE_TESTS_PREFIX, readBackups, SETTINGS_PREFIX } from '../../../../backup/rows.ts';
 import { type Settings, shareFiles } from '../../../../backup/settings.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
@@ -155,7 +155,7 @@ function backupSchedules({ backups, env }: Core): PutBack {
             throw badRequest(`the backup "${rival.name}" uses the same files: delete it first`);
           await copy.apply();
           // Restore tests of other files say nothing about these.
-          if (sharing.length === 0) at.tx.delete(PROOFS_PREFIX + name);
+          if (sharing.length === 0) at.tx.delete(RESTORE_TESTS_PREFIX + name);
           at.tx.afterCommit(() => {
             backups.reload(name).catch((error: unknown) => {
               env.log.named('backup').write('error', 'could not start a backup that was put back', {

@@ -11,16 +11,20 @@ import { lineageOf, listFiles } from './file-name.ts';
 import type { Settings } from './settings.ts';
 
 /** Reads from the newest file back to the first full backup that is intact. Returns how many entries were repaired. */
-export async function healFromBackup(deps: BackupDeps, settings: Settings, signal: Signal): Promise<number> {
+export async function repairFromBackup(
+  deps: BackupDeps,
+  settings: Settings,
+  signal: Signal,
+): Promise<number> {
   const { env, barrier } = deps;
   const { ledger } = barrier;
   const pace = paceOf(env);
   const destination = await edgeOf(deps).destination(settings, signal);
   const own = lineageOf(barrier);
-  let healed = 0;
+  let repaired = 0;
   const take = async (entries: readonly Entry[]) => {
     if (signal.aborted) throw signal.reason;
-    healed += await ledger.repairEntries(entries);
+    repaired += await ledger.repairEntries(entries);
     await pace();
   };
   for (const file of (
@@ -47,5 +51,5 @@ export async function healFromBackup(deps: BackupDeps, settings: Settings, signa
       });
     }
   }
-  return healed;
+  return repaired;
 }

@@ -1,4 +1,4 @@
-/** Reads a full backup and the incremental backups behind it into the rows of a loaded snapshot, up to a time or a WAL entry. */
+/** Reads a full backup and the incremental backups after it into the rows of a loaded snapshot, up to a time or a WAL entry. */
 
 import { AssertionError, assert } from '../../base/assert.ts';
 import { Throttle, TIME_SHARES } from '../../base/budget.ts';
@@ -18,21 +18,24 @@ import type { Rows } from './rows.ts';
 
 /** About how fast a slow core loads a backup. `npm run bench -- recover` shows the effect on clients. */
 const BYTES_PER_MS = 92_500;
-/** Besides its bytes, a message that has to be decoded costs as much as this many. */
+/** The extra cost of decoding a message, in equivalent bytes. */
 const DECODING_BYTES = 1000;
-/** Others run while a piece is awaited. Under load, a further turn for each piece would keep the load below its share. */
+/**
+ * The bytes between explicit yields. Other work already runs while a chunk is awaited, and under load a further yield for each
+ * chunk would keep the snapshot load below its share.
+ */
 const UNPACED_BYTES_MAX = 1024 * 1024;
 
-export class Intake {
-  /** What a barrier needs to read the rows. */
+export class SnapshotLoader {
+  /** A read-only ledger over the rows, for a barrier. */
   readonly ledger: Ledger;
-  /** Of the last WAL entry that counts. */
+  /** The position of the last WAL entry that was applied. */
   position: Position = { epoch: { counter: 0, id: '' }, index: 0, hash: '' };
   readonly #env: Env;
   readonly #rows: Rows;
   readonly #signal: Signal;
   readonly #pace: Pace;
-  /** Of the full backup. */
+  /** The head of the full backup. */
   #head: Head | undefined;
   readonly #throttle: Throttle;
 
@@ -48,7 +51,7 @@ export class Intake {
     });
   }
 
-  /** WAL entries count above the entries of the file, wherever they stand in it (storage/archive/write.ts). */
+  /** Reads a full backup. Its WAL entries override its storage entries, wherever they are in the file (storage/archive/write.ts). */
   full(state: AsyncIterable<Bytes>, received: (bytes: number) => void = () => undefined): Promise<StateRead> {
     const rows = this.#rows;
     return readMessages(
@@ -75,10 +78,10 @@ export class Intake {
   }
 
   /**
-   * Takes the WAL entries up to `moment`, and before the one that `isEnd` recognizes. As in a restore, those that are dated after
-   * `storedAt`, the time of the last file, count if a later one does.
+   * Returns the sink for incremental backups. It applies the WAL entries up to `moment`, and before the one that `isEnd`
+   * recognizes. As in a restore, entries dated after `storedAt`, the time of the last file, are applied if a later one is.
    */
-  increments(moment: number, storedAt: number, isEnd: EntryTest = () => false): StateSink {
+  incrementals(moment: number, storedAt: number, isEnd: EntryTest = () => false): StateSink {
     const postdated: (readonly Write[])[] = [];
     let isPast = false;
     let last: string | undefined;
@@ -113,8 +116,8 @@ export class Intake {
   async *#throttled(state: AsyncIterable<Bytes>, received: (bytes: number) => void): AsyncGenerator<Bytes> {
     let bytes = 0;
     for await (const piece of state) {
-      const isTurnDue = (bytes % UNPACED_BYTES_MAX) + piece.length >= UNPACED_BYTES_MAX;
-      await this.#spend(piece.length, isTurnDue ? this.#pace : UNPACED);
+      const shouldYield = (bytes % UNPACED_BYTES_MAX) + piece.length >= UNPACED_BYTES_MAX;
+      await this.#spend(piece.length, shouldYield ? this.#pace : UNPACED);
       bytes += piece.length;
       received(bytes);
       yield piece;
@@ -128,7 +131,7 @@ export class Intake {
   }
 }
 
-/** The rows never change, so no read conflicts. */
+/** A ledger that only reads `rows`. They never change, so no read conflicts. */
 function ledgerOver(rows: Rows, head: () => Head): Ledger {
   const missing = (name: string): never => {
     throw new AssertionError(`a loaded snapshot can only be read, and has no "${name}"`);
