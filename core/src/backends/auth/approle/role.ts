@@ -3,7 +3,7 @@
  *   salt                                      key of the HMAC of role ids: without bind_secret_id they are secrets
  *   role/<name>                               Role
  *   role-id/<HMAC of the role id>             name of the role
- * Its secret ids stand beside it, or on this cluster alone (secret-id.ts).
+ * Its secret IDs are stored beside it, or only on this cluster (secret-id.ts).
  */
 
 import { fromBase64, toBase64, toHex, utf8 } from '../../../base/bytes.ts';

@@ -1,4 +1,4 @@
-/** Names of entities and groups, which are given in a body and asked for in a path, and of keys and roles. */
+/** Validates the names of entities and groups, which are set in a body and looked up in a path, and of keys and roles. */
 
 import { utf8 } from '../../../base/bytes.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
@@ -9,8 +9,8 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 const NAME_BYTES_MAX = PATH_BYTES_MAX - '/v1/identity/entity/name/'.length;
 
 /**
- * The name after a write. Refusal 400 for a new one that a path cannot hold. The `current` one always passes, since clients
- * repeat it with every change.
+ * Returns the name after a write. Throws Refusal 400 for a new one that cannot appear in a path. The `current` one is always
+ * accepted, since clients repeat it with every change.
  */
 export function checkedName(name: string | undefined, current: string): string {
   if (!name || name === current) return current;
@@ -20,12 +20,12 @@ export function checkedName(name: string | undefined, current: string): string {
   if (name.split('/').some((part) => part === '.' || part === '..')) {
     throw badRequest('name cannot contain "." or ".." between slashes');
   }
-  // A slash at the beginning passes: the groups of Keycloak have one.
+  // A leading slash is allowed: Keycloak's groups have one.
   if (name.includes('//') || name.endsWith('/')) throw badRequest('name cannot contain "//" or end in "/"');
   return name;
 }
 
-/** Refusal 404, as for any path that leads nowhere, unless a key or role of identity tokens can have the name. */
+/** Throws Refusal 404, as for any unknown path, unless the name is valid for a key or role of identity tokens. */
 export function checkPlainName(name: string): void {
   if (isIdentifier(name)) return;
   throw new Refusal(
@@ -35,8 +35,8 @@ export function checkPlainName(name: string): void {
 }
 
 /**
- * The entity or group that a path names. Refusal 400 when the body gives another id: Vault would change that one, which the
- * policies were not asked about.
+ * Returns the entity or group that a path names. Throws Refusal 400 if the body gives another ID: Vault would change that one,
+ * which the policies did not authorize.
  */
 export function checkedId<T extends { readonly id: string }>(
   named: T | undefined,

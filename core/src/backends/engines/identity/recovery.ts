@@ -1,4 +1,4 @@
-/** What stays of later changes when an entity returns, by itself or with its namespace. */
+/** The later changes that are preserved when an entity is recovered, by itself or with its namespace. */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import type { Entity } from '../../../model/identity/entity.ts';
@@ -12,13 +12,13 @@ export function wasDisabledLater(later: Later, id: string): boolean {
   return last !== undefined && parseJsonEntry<Entity>(last).disabled;
 }
 
-export const carryEntity: RecoverKey = (at, key, value) => {
+export const recoverEntity: RecoverKey = (at, key, value) => {
   const entity = value && parseJsonEntry<Entity>(value);
   const isDisabled = entity !== undefined && wasDisabledLater(at.later, entity.id);
   return asInSnapshot(at, key, isDisabled ? jsonEntry({ ...entity, disabled: true }) : value);
 };
 
-/** The secret that the entity had last. The deletion of the entity takes its secrets along, and revokes none. */
+/** Returns the entity's last MFA secret. Deleting an entity deletes its secrets, which does not count as revoking them. */
 export function lastMfaSecret(later: Later, key: string, value: Bytes | undefined): Bytes | undefined {
   const ofEntity = later.writes.get(entityKey(ownerOf(key))) ?? [];
   const deletions = new Set(ofEntity.flatMap((write) => (write.value ? [] : write.index)));
@@ -28,8 +28,8 @@ export function lastMfaSecret(later: Later, key: string, value: Bytes | undefine
   return stranded === undefined || sameValue(stranded.value, value) ? value : undefined;
 }
 
-/** The secret of a merged entity went to its heir, who may have replaced it since. */
-export const carryMfaSecret: RecoverKey = async (at, key, value) => {
+/** Recovers an MFA secret. That of a merged entity went to the merge target, which may have replaced it since. */
+export const recoverMfaSecret: RecoverKey = async (at, key, value) => {
   const owner = ownerOf(key);
   if ((await at.past.view.get(entityKey(owner))) === undefined) return;
   const own = lastMfaSecret(at.later, key, value);
@@ -38,8 +38,8 @@ export const carryMfaSecret: RecoverKey = async (at, key, value) => {
   await asInSnapshot(at, key, inherited ? lastMfaSecret(at.later, inherited, own) : own);
 };
 
-/** As `asInSnapshot`, but later merges are collected for `carryMfaSecret`. */
-export const carryMerge: RecoverKey = (at, key, value) => asInSnapshot(at, key, value);
+/** Like `asInSnapshot`, but later merges are collected for `recoverMfaSecret`. */
+export const recoverMerge: RecoverKey = (at, key, value) => asInSnapshot(at, key, value);
 
 function ownerOf(key: string): string {
   return key.slice(SECRETS.length, key.lastIndexOf('/'));

@@ -1,4 +1,4 @@
-/** Entities, aliases and groups as answers show them. */
+/** Formats entities, aliases and groups for responses. */
 
 import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -24,7 +24,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 const INCOMPLETE =
   'Some groups of other namespaces are not listed: there are too many, or a paths filter withholds them from this cluster.';
 
-/** Go has no value for these while they are empty, and clients of Vault have seen `null` ever since. */
+/** Returns null for an empty value. Go leaves these nil, so Vault's clients expect `null`. */
 function orNull<T extends object | null>(value: T): T | null {
   return value !== null && (Array.isArray(value) ? value : Object.keys(value)).length === 0 ? null : value;
 }
@@ -41,7 +41,7 @@ export async function mountsOf(tx: ReadTx, aliases: readonly (Alias | GroupAlias
   return mounts;
 }
 
-/** Where the alias logs in; nothing when the auth method is gone. */
+/** Returns the path and type of an alias's mount; nothing if the auth method is disabled. */
 export function mountOf(
   mounts: Mounts,
   accessor: string,

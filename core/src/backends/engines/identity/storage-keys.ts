@@ -30,16 +30,16 @@ import { CODES } from './oidc/provider/codes.ts';
 import { assignments, CLIENT_IDS, clients, providers, scopes } from './oidc/provider/entries.ts';
 import { providerPutBack } from './oidc/provider/put-back.ts';
 import { oidcPutBack } from './oidc/put-back.ts';
-import { carryClient } from './oidc/recovery.ts';
+import { recoverClient } from './oidc/recovery.ts';
 import { ROLES } from './oidc/role-entry.ts';
-import { carryEntity, carryMerge, carryMfaSecret } from './recovery.ts';
+import { recoverEntity, recoverMerge, recoverMfaSecret } from './recovery.ts';
 
 export const identityKeys: KeyTable = keyTable([
-  { keys: ENTITIES, class: 'grant', putBack: 'kernel', carry: carryEntity },
+  { keys: ENTITIES, class: 'grant', putBack: 'kernel', carry: recoverEntity },
   { keys: `${ROOT}entity-name/`, class: 'index', path: 'entity' },
   { keys: ALIASES, class: 'index', path: 'entity' },
   { keys: `${ROOT}factor/`, class: 'index', path: 'entity' },
-  { keys: `${ROOT}merged/`, class: 'index', path: 'entity', carry: carryMerge },
+  { keys: `${ROOT}merged/`, class: 'index', path: 'entity', carry: recoverMerge },
   { keys: LOCAL_ENTITIES, class: 'grant', putBack: 'kernel' },
   { keys: localKey(ALIASES), class: 'index', path: 'entity' },
   { keys: `${LOCAL_ROOT}factor/`, class: 'index', path: 'entity' },
@@ -61,7 +61,7 @@ export const identityKeys: KeyTable = keyTable([
   { keys: METHODS, class: 'setting', putBack: 'kernel' },
   { keys: ENFORCEMENTS, class: 'setting', putBack: 'kernel' },
   { keys: `${ROOT}mfa/enforced`, class: 'index', path: 'mfa/login-enforcement' },
-  { keys: SECRETS, class: 'credential', putBack: 'kernel', carry: carryMfaSecret, revokes: true },
+  { keys: SECRETS, class: 'credential', putBack: 'kernel', carry: recoverMfaSecret, revokes: true },
   { keys: USES, class: 'revocation', putBack: 'kernel' },
   {
     keys: PENDING,
@@ -87,7 +87,7 @@ export const identityKeys: KeyTable = keyTable([
   { keys: providers.prefix, class: 'grant', putBack: providerPutBack },
   { keys: assignments.prefix, class: 'grant', putBack: providerPutBack },
   { keys: scopes.prefix, class: 'grant', putBack: providerPutBack },
-  { keys: clients.prefix, class: 'credential', putBack: providerPutBack, carry: carryClient },
+  { keys: clients.prefix, class: 'credential', putBack: providerPutBack, carry: recoverClient },
   { keys: CLIENT_IDS, class: 'index', path: 'oidc/client', carry: 'omit' },
   { keys: `${ROOT}oidc/key-client/`, class: 'index', path: 'oidc/client' },
   { keys: CODES, class: 'ephemeral', path: 'oidc/provider' },

@@ -21,7 +21,7 @@ async function read({ env, view, fields, defaultLeaseTtlMs }: Call): Promise<Res
   return { data: document, leaseDurationSeconds: Math.trunc(ttlMs / 1000) };
 }
 
-/** The document's own idea of when it should be read again. */
+/** Returns the document's own refresh interval hint, if it has one. */
 function hintedTtlMs(document: Json): number | undefined {
   const hint = 'ttl' in document ? document['ttl'] : document['lease'];
   return hint === undefined ? undefined : parseDuration(hint);

@@ -5,8 +5,8 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { History } from './history.ts';
 import type { Settings } from './settings.ts';
 
-/** As forgiving as Vault: numbers, texts of numbers, booleans, and null for 0. */
-function wanted(value: unknown): number | undefined {
+/** Parses `cas` as leniently as Vault: numbers, numeric strings, booleans, and null for 0. */
+function parseCas(value: unknown): number | undefined {
   const exact = exactNumberText(value);
   if (exact !== undefined) return Math.trunc(Number(exact));
   if (value === null) return 0;
@@ -23,7 +23,7 @@ export function checkAndSet(
   history: History | undefined,
 ): void {
   if (options !== undefined && Object.hasOwn(options, 'cas')) {
-    const version = wanted(options['cas']);
+    const version = parseCas(options['cas']);
     if (version === undefined || Number.isNaN(version)) {
       throw badRequest('error parsing check-and-set parameter');
     }
@@ -35,7 +35,7 @@ export function checkAndSet(
   }
 }
 
-/** The same for `metadata_cas`, with OpenBao's texts. */
+/** Like `checkAndSet`, for `metadata_cas`, with OpenBao's messages. */
 export function checkMetadataVersion(
   given: number | undefined,
   settings: Settings,

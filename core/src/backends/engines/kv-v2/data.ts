@@ -29,7 +29,7 @@ import { loadSettings, type Settings } from './settings.ts';
 
 type Call = Context<typeof kvV2Data>;
 
-/** Answers with the metadata of the version that is asked for, and under `field` with what `load` gives for its number. */
+/** Responds with the metadata of the requested version, and under `field` with what `load` returns for its number. */
 export async function readVersion(
   call: Call | Context<typeof kvV2Subkeys>,
   field: 'data' | 'subkeys',
@@ -53,7 +53,7 @@ function read(call: Call): Promise<Response> {
   return readVersion(call, 'data', (number) => loadVersion(call, call.fields.path, number));
 }
 
-/** Stores `document` as the new current version and answers with its metadata. */
+/** Stores `document` as the new current version and responds with its metadata. */
 async function append(
   call: Call,
   history: History,

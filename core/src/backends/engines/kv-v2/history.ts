@@ -1,15 +1,15 @@
 /**
- * The versions of one secret, as data: what a write, a deletion, an undeletion and a destruction make of them.
- * Nothing here reads or writes storage.
+ * The version history of one secret, and how a write, delete, undelete or destroy changes it. Nothing here reads or writes
+ * storage.
  */
 import { asMigrated, displayTime, type Migrated } from '../../../base/as-migrated.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Settings } from './settings.ts';
 
-/** Times are ms since 1970. */
+/** The metadata of one version. Times are ms since 1970. */
 export type Version = Migrated & {
   readonly createdTime: number;
-  /** When it counts as deleted; may lie in the future. undefined never. */
+  /** When it counts as deleted, which may be in the future. Undefined for never. */
   readonly deletionTime?: number;
   readonly destroyed: boolean;
 };
@@ -27,12 +27,12 @@ export type History = Migrated & {
   readonly metadataCasRequired?: boolean | undefined;
   /** Counts the writes of settings and custom metadata. Absent: 0. */
   readonly metadataVersion?: number | undefined;
-  /** ms; 0 = as the mount says. */
+  /** ms; 0 uses the mount's setting. */
   readonly deleteVersionAfterMs: number;
   readonly customMetadata: Readonly<Record<string, string>> | null;
 };
 
-/** Kept versions where neither the mount nor the secret says otherwise. */
+/** The number of versions kept if neither the mount nor the secret sets one. */
 const VERSIONS_DEFAULT = 10;
 
 export function newHistory(now: number): History {
@@ -53,7 +53,7 @@ export function withNextMetadataVersion(history: History): History {
   return { ...history, metadataVersion: (history.metadataVersion ?? 0) + 1 };
 }
 
-/** A secret that was written before its mount had versions: one version, made at the upgrade. */
+/** Returns the history of a secret that was written before its mount had versions: one version, created at the upgrade. */
 export function upgradedHistory(since: number): History {
   return {
     ...newHistory(since),
@@ -63,7 +63,7 @@ export function upgradedHistory(since: number): History {
   };
 }
 
-/** When a version made at `now` is deleted by its age: the shorter of the two settings. */
+/** Returns when a version created at `now` is deleted by age, using the shorter of the two settings. */
 function agedDeletion(history: History, settings: Settings, now: number): number | undefined {
   if (settings.deleteVersionAfterMs < 0) return undefined;
   const ages = [settings.deleteVersionAfterMs, history.deleteVersionAfterMs].filter((age) => age > 0);
@@ -103,7 +103,7 @@ export function withNewVersion(
   };
 }
 
-/** Whether the version's time of deletion has come. */
+/** Whether the version's deletion time has passed. */
 export function isDeleted(one: Version, now: number): boolean {
   return one.deletionTime !== undefined && one.deletionTime <= now;
 }
@@ -126,7 +126,7 @@ export function withDeleted(history: History, numbers: readonly number[], now: n
   return mapVersions(history, numbers, (one) => (isDeleted(one, now) ? one : { ...one, deletionTime: now }));
 }
 
-/** The given versions brought back; deletion by age begins anew. */
+/** Returns `history` with the given versions undeleted. Their deletion by age starts again. */
 export function withUndeleted(
   history: History,
   settings: Settings,
@@ -157,7 +157,7 @@ export function versionJson(one: Version): Json {
   };
 }
 
-/** Metadata of one version as it stands beside its data. */
+/** The metadata of one version, as it is returned with its data. */
 export function versionMetadataJson(history: History, number: number, one: Version): Json {
   return {
     created_time: displayTime(one, 'createdTime'),
@@ -168,7 +168,7 @@ export function versionMetadataJson(history: History, number: number, one: Versi
   };
 }
 
-/** null when empty, as Vault shows it. */
+/** Returns the custom metadata, or null if it is empty, as Vault does. */
 export function customMetadataJson(history: History): Json | null {
   const pairs = history.customMetadata;
   return pairs === null || Object.keys(pairs).length === 0 ? null : pairs;

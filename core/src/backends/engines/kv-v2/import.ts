@@ -1,4 +1,7 @@
-/** Stores a secret with the history that it had on another server. Afterwards, as ever, a version has a document unless it is destroyed. */
+/**
+ * Stores a secret with the history that it had on another server. As always, a version then has a document unless it is
+ * destroyed.
+ */
 import { withMigrated, withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -6,7 +9,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { useMountFeature } from '../../../model/mounts/restrictions.ts';
 import type { History, Version } from './history.ts';
-import { dropVersions, type Place, storeHistory, storeVersion } from './secrets.ts';
+import { dropVersions, type MountStorage, storeHistory, storeVersion } from './secrets.ts';
 
 /** Null where the source shows that it has none, and undefined where it records no authors. */
 type Author = Readonly<Record<string, string>> | null | undefined;
@@ -14,12 +17,12 @@ type Shown<Times extends string, Authors extends string> = Readonly<
   Record<Times, string | undefined> & Record<Authors, Author>
 >;
 
-/** A history is one entry, so it has only so much room for what the source showed of its versions. */
+/** A history is one entry, which limits the space for what the source showed of its versions. */
 const AS_MIGRATED_BYTES_MAX = 256 * 1024;
 
 /** `stored` is the secret's history here. A version for which `documentOf` gives nothing keeps the document that it has. */
 export async function importSecret(
-  place: Place & Pick<Context, 'env' | 'useFeature'>,
+  place: MountStorage & Pick<Context, 'env' | 'useFeature'>,
   path: string,
   history: History,
   stored: History | undefined,
@@ -43,7 +46,7 @@ export async function importSecret(
     (number) => !before[number]?.destroyed && versions[number]?.destroyed !== false,
   );
   dropVersions(place, path, ended.map(Number));
-  storeHistory(place, path, { ...history, versions: withinRoom(versions) });
+  storeHistory(place, path, { ...history, versions: withinSizeLimit(versions) });
 }
 
 /** `version` with its times and authors as the source showed them. */
@@ -55,7 +58,7 @@ export function migratedVersion(
   return withMigrated(created, 'deletedBy', version.deletionTime ?? 0, deletedBy);
 }
 
-/** The same for the metadata of the secret. */
+/** Like `migratedVersion`, for the secret's metadata. */
 export function migratedHistory(
   history: History,
   { updatedBy, ...times }: Shown<'createdTime' | 'updatedTime', 'updatedBy'>,
@@ -63,8 +66,8 @@ export function migratedHistory(
   return withTimeTexts(withMigrated(history, 'updatedBy', history.updatedTime, updatedBy), times);
 }
 
-/** The newest versions come first. */
-function withinRoom(versions: History['versions']): History['versions'] {
+/** Keeps the source's details only as far as they fit the size limit, newest versions first. */
+function withinSizeLimit(versions: History['versions']): History['versions'] {
   const kept: Record<string, Version> = {};
   let bytes = 0;
   for (const [number, version] of Object.entries(versions).reverse()) {

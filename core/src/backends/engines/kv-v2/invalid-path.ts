@@ -1,4 +1,4 @@
-/** Every other path of a KV v2 mount: 404 with a hint for those who address it as version 1. */
+/** Every other path of a KV v2 mount: 404, with a hint for clients that address it as version 1. */
 import { kvV2InvalidPath } from '@holdfast/api/endpoints/kv-v2';
 import { notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
@@ -8,7 +8,7 @@ type Call = Context<typeof kvV2InvalidPath>;
 
 const SUBCOMMAND = { read: 'get', update: 'put', patch: 'patch', delete: 'delete', list: 'list' } as const;
 
-/** The answer to `data`, `metadata` and their like without a secret's path. Empty 404 with a trailing slash. */
+/** The response to `data`, `metadata` and the like without a secret's path. With a trailing slash it is an empty 404. */
 export function rootWarning(request: Request): Response {
   if (request.path.endsWith('/')) throw notFound();
   return {

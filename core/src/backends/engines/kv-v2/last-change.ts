@@ -27,7 +27,7 @@ export function lastChangeOf(history: Noted): LastChange | undefined {
   return lastChange && lastChange.crc === checksumOf(history) ? lastChange : undefined;
 }
 
-/** For a stored history that is copied, and so may stand for several changes. */
+/** Removes the note from a stored history that is being copied, and so may represent several changes. */
 export function withoutLastChange(stored: Bytes): Bytes {
   return jsonEntry(withLastChange(parseJsonEntry<Noted>(stored), undefined));
 }

@@ -5,7 +5,7 @@ import type { Steps } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { STEP_FIELDS } from '../document.ts';
 
-/** `target` changed by `patch`: null removes a member, objects merge, everything else replaces. */
+/** `target` changed by `patch`: null removes a field, objects merge, everything else replaces. */
 export function* mergePatch(target: Json, patch: Json): Steps<Json> {
   const merged: Record<string, unknown> = Object.create(null);
   let seen = 0;
@@ -28,7 +28,7 @@ export function* mergePatch(target: Json, patch: Json): Steps<Json> {
   return merged;
 }
 
-/** The structure of `document` down to `depth` levels (0: all), every value and deeper member replaced by null. */
+/** The structure of `document` down to `depth` levels (0: all), every value and deeper field replaced by null. */
 export function* withoutValues(document: Json, depth: number): Steps<Json> {
   const shown: Record<string, unknown> = Object.create(null);
   let seen = 0;

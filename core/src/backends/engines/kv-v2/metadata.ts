@@ -129,7 +129,7 @@ function wholeSeconds(age: number): number {
   return Math.trunc(age / 1000) * 1000;
 }
 
-/** The members that the request sets; the others are absent. */
+/** Returns the fields that the request sets; the others are absent. */
 function settingsOf({ fields }: Call): Partial<History> {
   const { max_versions, cas_required, delete_version_after, metadata_cas_required } = fields;
   return {
@@ -140,7 +140,7 @@ function settingsOf({ fields }: Call): Partial<History> {
   };
 }
 
-async function answer(call: Call): Promise<Response> {
+async function respond(call: Call): Promise<Response> {
   const settings = await loadSettings(call.view);
   const warnings = (
     [
@@ -176,7 +176,7 @@ async function update(call: Call): Promise<Response> {
     withNextMetadataVersion({ ...(history ?? newHistory(now)), ...changes, updatedTime: now }),
     { operation: 'metadata-write' },
   );
-  return answer(call);
+  return respond(call);
 }
 
 /** custom_metadata after a patch: null removes a pair, or all of them. Its size is checked as a whole. */
@@ -202,7 +202,7 @@ async function patch(call: Call): Promise<Response> {
   storeHistory(call, fields.path, withNextMetadataVersion({ ...history, ...changes }), {
     operation: 'metadata-patch',
   });
-  return answer(call);
+  return respond(call);
 }
 
 async function remove(call: Call): Promise<Response> {

@@ -1,13 +1,13 @@
-/** Numbers that requests give: versions and how many of them to keep. */
+/** Parses version numbers and version limits in requests. */
 import { badRequest } from '../../../base/refusal.ts';
 
 /**
- * Most versions of one secret: deleting a secret deletes them all in one record (RECORD_OPS_MAX), and its
+ * The maximum number of versions of one secret: deleting a secret deletes them all in one WAL entry (RECORD_OPS_MAX), and its
  * history is one entry (ENTRY_BYTES_MAX).
  */
 export const VERSIONS_MAX = 4000;
 
-/** Version numbers of `versions`. Refusal 400 for anything else than whole numbers. */
+/** Parses version numbers. Throws Refusal 400 for anything but integers. */
 export function parseVersions(versions: readonly string[] | undefined, missing: string): readonly number[] {
   const texts = (versions ?? []).filter((text) => text !== '');
   if (texts.length === 0) throw badRequest(missing);
@@ -21,7 +21,7 @@ export function parseVersions(versions: readonly string[] | undefined, missing: 
   });
 }
 
-/** Refusal 400 for a number of kept versions that cannot be. */
+/** Throws Refusal 400 for an invalid `max_versions`. */
 export function checkMaxVersions(value: number): number {
   if (value < 0 || value > VERSIONS_MAX) {
     throw badRequest(`max_versions must be between 0 and ${VERSIONS_MAX}`);

@@ -21,8 +21,8 @@ import { V1_PREFIX } from '../kv-v1/secret.ts';
 import { type History, upgradedHistory } from './history.ts';
 import { type LastChange, withLastChange } from './last-change.ts';
 
-/** A mount's storage and what is known of its past. */
-export type Place = { readonly view: Tx; readonly mount: MountEntry };
+/** A mount's storage, and its mount table entry. */
+export type MountStorage = { readonly view: Tx; readonly mount: MountEntry };
 
 export const METADATA = 'metadata/';
 
@@ -36,7 +36,7 @@ export function parseVersionKey(key: string): { readonly path: string; readonly 
 }
 
 /** The history of the secret at `path`, or undefined when there is none. */
-export async function loadHistory({ view, mount }: Place, path: string): Promise<History | undefined> {
+export async function loadHistory({ view, mount }: MountStorage, path: string): Promise<History | undefined> {
   const history = await getFrozenJson<History>(view, METADATA + path);
   if (history !== undefined || mount.versionedSince === undefined) return history;
   const old = await view.get(V1_PREFIX + path);
@@ -44,26 +44,31 @@ export async function loadHistory({ view, mount }: Place, path: string): Promise
 }
 
 /** Like `loadHistory`, for a caller that is going to write: an old document becomes version 1 first. */
-export async function loadHistoryToChange(place: Place, path: string): Promise<History | undefined> {
-  const { view, mount } = place;
-  const history = await loadHistory(place, path);
+export async function loadHistoryToChange(storage: MountStorage, path: string): Promise<History | undefined> {
+  const { view, mount } = storage;
+  const history = await loadHistory(storage, path);
   if (history === undefined || mount.versionedSince === undefined) return history;
   const old = await view.get(V1_PREFIX + path);
   if (old !== undefined) {
     view.put(versionKey(path, 1), old);
     view.delete(V1_PREFIX + path);
-    storeHistory(place, path, history);
+    storeHistory(storage, path, history);
   }
   return history;
 }
 
-export function storeHistory({ view }: Place, path: string, history: History, change?: LastChange): void {
+export function storeHistory(
+  { view }: MountStorage,
+  path: string,
+  history: History,
+  change?: LastChange,
+): void {
   putJson(view, METADATA + path, withLastChange(history, change));
 }
 
 /** The document of a version that is neither deleted nor destroyed. */
 export async function loadVersion(
-  { env, view, mount }: Place & { readonly env: Env },
+  { env, view, mount }: MountStorage & { readonly env: Env },
   path: string,
   number: number,
 ): Promise<Json | null> {
@@ -79,24 +84,24 @@ export async function loadVersion(
 }
 
 /** Stores the document of a version, as `encodeDocument` gave it. */
-export function storeVersion({ view }: Place, path: string, number: number, document: Bytes): void {
+export function storeVersion({ view }: MountStorage, path: string, number: number, document: Bytes): void {
   view.put(versionKey(path, number), document);
 }
 
 /** Deletes the documents of versions, not their metadata. */
-export function dropVersions({ view }: Place, path: string, numbers: readonly number[]): void {
+export function dropVersions({ view }: MountStorage, path: string, numbers: readonly number[]): void {
   for (const number of numbers) view.delete(versionKey(path, number));
 }
 
 /** Deletes a secret with all that belongs to it. */
-export function dropSecret(place: Place, path: string, history: History): void {
-  dropVersions(place, path, Object.keys(history.versions).map(Number));
-  place.view.delete(METADATA + path);
+export function dropSecret(storage: MountStorage, path: string, history: History): void {
+  dropVersions(storage, path, Object.keys(history.versions).map(Number));
+  storage.view.delete(METADATA + path);
 }
 
 /** Names directly below `path`, sorted. */
 export async function listSecrets(
-  { view, mount }: Place,
+  { view, mount }: MountStorage,
   path: string,
   page: { readonly after?: string; readonly limit?: number },
 ): Promise<readonly string[]> {
@@ -107,7 +112,7 @@ export async function listSecrets(
   return page.limit === undefined ? merged : merged.slice(0, page.limit);
 }
 
-/** Where a mount has one key for each secret, in the order of keys. */
+/** Returns the prefixes under which a mount has one key for each secret, in key order. */
 export function areasOf(mount: MountEntry): readonly string[] {
   if (backendOf(mount) === 'kv-v1') return [V1_PREFIX];
   return mount.versionedSince === undefined ? [METADATA] : [METADATA, V1_PREFIX];

@@ -18,13 +18,13 @@ export const kvBackend: Backend = {
   version: 'v0.20.0+builtin',
   keys: kvKeys,
   routes: served(SERVING, [...kvV1Routes, ...kvV2Routes]),
-  apiPathOf: placeOf,
+  apiPathOf: secretOfKey,
   events: kvEvents,
   recovery: kvRecovery,
 };
 
-/** The layout of both versions: what was written before a mount had versions stays below `v1/`. */
-function placeOf(mount: MountEntry, key: string): SecretLocation | undefined {
+/** Maps a storage key to its secret, for both versions: what was written before a mount had versions stays under `v1/`. */
+function secretOfKey(mount: MountEntry, key: string): SecretLocation | undefined {
   const versioned = mount.options?.['version'] === '2';
   const [, kind, below] = /^(v1|versions|metadata)\/(.+)$/s.exec(key) ?? [];
   if (kind === undefined || below === undefined) return undefined;

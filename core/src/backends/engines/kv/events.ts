@@ -10,7 +10,7 @@ import { type History, isDeleted } from '../kv-v2/history.ts';
 import { lastChangeOf, type VersionOperation } from '../kv-v2/last-change.ts';
 import { areasOf, METADATA, parseVersionKey } from '../kv-v2/secrets.ts';
 
-/** By operation: what stands before the secret's name in `path`, and in `data_path`. */
+/** By operation: the prefix of the secret's name in `path`, and in `data_path`. */
 const V2_PATHS = {
   'config-write': ['', ''],
   'data-write': ['data/', 'data/'],

@@ -7,7 +7,7 @@ import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 
-/** `passage`: it cannot be listed, and a folder below it may be. */
+/** `passage`: the folder cannot be listed, but one below it may be. */
 export type FolderAccess = 'listable' | 'passage' | 'closed';
 
 /** The paths that the caller's rules spell out, and all above them. */

@@ -1,6 +1,6 @@
 /**
- * Lost writes of key-value secrets. An untouched secret gets its rows back, so every version has the number that its writer
- * was told. In a conflict both clusters have given out the same numbers: the last lost value becomes a new version.
+ * Put-back of lost writes of key-value secrets. An untouched secret gets its rows back, so every version keeps the number that
+ * its writer received. In a conflict both clusters have issued the same numbers, and the last lost value becomes a new version.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -45,7 +45,7 @@ type LostSecret = {
   readonly action: PutBackPlan['action'];
   /** Undefined for a secret without versions, and for one that was removed whole. */
   readonly history: History | undefined;
-  /** Of its current version, when that was written in the loss window. */
+  /** The document of its current version, if that was written in the loss window. */
   readonly document: Bytes | undefined;
 };
 
@@ -69,7 +69,8 @@ export const kvPutBack: PutBack = {
     const hasVersions = rows.has(METADATA + lost.name);
     if (backendOf(at.mount) === 'kv-v1') return hasVersions ? withoutVersions(at, lost) : copyRows(at, rows);
     const copy = await copySecret(at, rows, METADATA + lost.name);
-    // This mount may have got versions since: then an old row below a history would be taken for its first version.
+    // This mount may have been upgraded to versions since. An old row under a history would then be mistaken for its first
+    // version.
     const fits = hasVersions || (await at.view.get(METADATA + lost.name)) === undefined;
     return fits && copy.state !== 'conflict' ? { ...copy, action: lost.action } : merge(at, lost);
   },
@@ -91,7 +92,7 @@ async function missingRows(at: PutBackContext, rows: LostRows): Promise<LostRows
   const missing = new Map<string, Bytes>();
   const here = await at.view.get(METADATA + name);
   const metadata = here ?? rows.get(METADATA + name);
-  // Where both have metadata, one number may stand for two versions.
+  // If both have metadata, one number may refer to two different versions.
   if (metadata === undefined || (here !== undefined && rows.has(METADATA + name))) return missing;
   const { versions, currentVersion } = parseJsonEntry<History>(metadata);
   if (here === undefined) {
@@ -106,7 +107,7 @@ async function missingRows(at: PutBackContext, rows: LostRows): Promise<LostRows
   return missing;
 }
 
-/** What can be read here although the former primary deleted or destroyed it, and stricter metadata. */
+/** Lists what is readable here although the former primary deleted or destroyed it, and stricter metadata. */
 async function restrictions(
   at: PutBackContext,
   rows: LostRows,
@@ -152,7 +153,7 @@ function afterBoth(merged: History, lost: History): History {
   return { ...merged, metadataVersion: Math.max(merged.metadataVersion ?? 0, lost.metadataVersion ?? 0) + 1 };
 }
 
-/** Both clusters may have given out a number: a version is the same one when its time is. */
+/** Finds the versions that both histories share. Both clusters may have issued a number, so their times must match too. */
 function sharedVersions(lost: History, here: History) {
   return Object.entries(lost.versions).flatMap(([number, theirs]) => {
     const ours = here.versions[number];
@@ -177,7 +178,7 @@ async function historyToChange(at: PutBackContext, name: string): Promise<Histor
   return (await loadHistoryToChange(at, name)) ?? newHistory(at.env.clock.now());
 }
 
-/** Repeats the lost deletions and destructions of versions, and gives the history to store. */
+/** Replays the lost deletes and destroys of versions, and returns the history to store. */
 async function endVersions(at: PutBackContext, name: string, lost: History): Promise<History> {
   const here = await historyToChange(at, name);
   const { destroyed, deleted } = endedVersions(at, lost, here);
@@ -224,7 +225,7 @@ function actionOf(lost: History, before: History | undefined, now: number): Lost
   return here !== undefined && isDeleted(here, now) ? 'undelete' : 'write';
 }
 
-/** The upgrade of the mount to versions was lost too. */
+/** Plans the put-back if the mount's upgrade to versions was lost too. */
 async function withoutVersions(
   at: PutBackContext,
   { name, action, document }: LostSecret,

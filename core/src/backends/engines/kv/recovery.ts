@@ -1,6 +1,6 @@
 /**
- * Secrets from a snapshot. One that was removed returns with its versions and their numbers. One that exists keeps its newer
- * versions: those of the snapshot become readable again, and the value of that time is written as a new one.
+ * Recovery of secrets from a snapshot. A removed secret is recovered with its versions and their numbers. An existing one keeps
+ * its newer versions: the snapshot's become readable again, and the snapshot's value is written as a new version.
  */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
@@ -38,7 +38,7 @@ import {
 } from '../kv-v2/secrets.ts';
 import { loadSettings } from '../kv-v2/settings.ts';
 
-type Place = RecoveryContext['past'];
+type SnapshotMount = RecoveryContext['past'];
 
 const DATA = 'data/';
 const OVER_MAX = 'A secret has more versions than max_versions. Its next write removes the oldest.';
@@ -46,7 +46,7 @@ const KEEPS_SETTINGS = 'It keeps its present max_versions, cas_required and dele
 const FEWER_VERSIONS =
   'An existing secret gets no version back that it no longer lists. Recover it under a new name for all of them.';
 
-/** Also of a cubbyhole. */
+/** Describes the recovery of unversioned secrets, including a cubbyhole's. */
 export function plainSecrets(stored: string): Recoverable {
   return {
     kind: 'secret',
@@ -63,12 +63,12 @@ const PLAIN = plainSecrets(V1_PREFIX);
 const VERSIONED: Recoverable = {
   kind: 'secret',
   folder: DATA,
-  async exists(place, name) {
-    const history = await historyAt(place, name);
-    return isReadable(history?.versions[history.currentVersion], place.time);
+  async exists(snapshot, name) {
+    const history = await historyAt(snapshot, name);
+    return isReadable(history?.versions[history.currentVersion], snapshot.time);
   },
-  async deletion(place, name) {
-    const history = await historyAt(place, name);
+  async deletion(snapshot, name) {
+    const history = await historyAt(snapshot, name);
     const version = history?.versions[history.currentVersion];
     if (history === undefined || version === undefined) return { key: METADATA + name };
     return version.destroyed || version.deletionTime === undefined
@@ -122,17 +122,17 @@ export const kvRecovery: Recovery = {
   },
 };
 
-export async function hasDeletedVersions(place: Place, name: string): Promise<boolean> {
-  const versions = Object.values((await historyAt(place, name))?.versions ?? {});
-  return versions.some((version) => !version.destroyed && isDeleted(version, place.time));
+export async function hasDeletedVersions(snapshot: SnapshotMount, name: string): Promise<boolean> {
+  const versions = Object.values((await historyAt(snapshot, name))?.versions ?? {});
+  return versions.some((version) => !version.destroyed && isDeleted(version, snapshot.time));
 }
 
 function hasVersions(mount: MountEntry): boolean {
   return backendOf(mount) === 'kv-v2';
 }
 
-/** The mount may have got versions only after the snapshot. */
-function historyAt({ view, mount, time }: Place, name: string): Promise<History | undefined> {
+/** Returns a secret's history in the snapshot. The mount may have been upgraded to versions only later. */
+function historyAt({ view, mount, time }: SnapshotMount, name: string): Promise<History | undefined> {
   return loadHistory({ view, mount: hasVersions(mount) ? mount : { ...mount, versionedSince: time } }, name);
 }
 
@@ -186,7 +186,7 @@ async function merge(at: RecoveryContext, secret: Secret, here: History): Promis
   const { from, to, past } = secret;
   const now = at.env.clock.now();
   const wasReadable = (number: number) => isReadable(past.versions[number], at.past.time);
-  // A secret that was removed and written again has given out the same numbers.
+  // A secret that was removed and written again has reused the same numbers.
   const shared = numbersOf(past).filter(
     (number) => from === to && here.versions[number]?.createdTime === past.versions[number]?.createdTime,
   );
@@ -215,7 +215,7 @@ async function merge(at: RecoveryContext, secret: Secret, here: History): Promis
   };
 }
 
-/** It prunes nothing. The next ordinary write applies `max_versions`. */
+/** Adds a version without pruning any. The next ordinary write applies `max_versions`. */
 async function addVersion(at: RecoveryContext, name: string, here: History, document: Bytes): Promise<void> {
   const { history, pruned } = withNewVersion(here, await loadSettings(at.view), at.env.clock.now());
   if (pruned.length > 0) at.note(OVER_MAX);

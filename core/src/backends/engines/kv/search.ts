@@ -1,6 +1,6 @@
 /**
- * Finds secrets by name in all kv mounts. It reads storage keys, never a value, in short transactions of their own, so writers
- * make nothing begin again. One call does bounded work and says where the next goes on.
+ * Finds secrets by name in all kv mounts. It reads only storage keys, in short transactions of their own, so concurrent writes
+ * restart nothing. One call does bounded work and returns the position at which the next continues.
  */
 
 import { mapPaced, type Pace, paceOf } from '../../../base/pace.ts';
@@ -13,7 +13,7 @@ import { compareKeys } from '../../../storage/engine/key-order.ts';
 import { areasOf } from '../kv-v2/secrets.ts';
 import { folderAccess, namedBy } from './listable.ts';
 
-/** The last storage key that was looked at. The caller may have no right to know it. */
+/** The last storage key that was examined. The caller may not be allowed to know it. */
 export type SearchPosition = { readonly mount: string; readonly key: string };
 
 export type Search = {
@@ -29,10 +29,10 @@ export type Match = { readonly mount: string; readonly path: string };
 export type Found = { readonly matches: readonly Match[]; readonly next: SearchPosition | undefined };
 
 const PAGE_KEYS = 256;
-/** Pages and mounts of one call. */
+/** The maximum number of pages and mounts in one call. */
 const STEPS_MAX = 200;
-/** Sorts behind every name in a folder. */
-const LAST_LETTER = '\u{10FFFF}';
+/** Sorts after every name in a folder. */
+const LAST_CHARACTER = '\u{10FFFF}';
 
 export async function searchSecrets(search: Search, external: ExternalContext): Promise<Found> {
   const fits = matcherOf(search.query);
@@ -49,10 +49,13 @@ export async function searchSecrets(search: Search, external: ExternalContext): 
   return { matches, next: undefined };
 }
 
-/** Every word has to occur. Only a word with a slash looks at the mount too: "secret" would fit all of `secret/`. */
+/**
+ * Builds a matcher that requires every word. Only a word with a slash is matched against the mount too: "secret" would match all
+ * of `secret/`.
+ */
 function matcherOf(query: string): (mount: string, path: string) => boolean {
   const folded = (text: string) => text.normalize('NFC').toLowerCase();
-  // People type `stripe*`. A word fits anywhere in a name, so a star only parts words.
+  // Users type `stripe*`. A word matches anywhere in a name, so a star only separates words.
   const words = folded(query)
     .trim()
     .split(/[\s*]+/);
@@ -77,7 +80,7 @@ async function* pagesOf(search: Search, external: ExternalContext, pace: Pace): 
     let last = after?.mount === mount.path ? after.key : '';
     for (const area of acl.reaches(mount.path) ? areasOf(mount) : []) {
       const prefix = area + typed;
-      for (let more = compareKeys(last, prefix + LAST_LETTER) < 0; more; await pace()) {
+      for (let more = compareKeys(last, prefix + LAST_CHARACTER) < 0; more; await pace()) {
         const keys = await external.readAll((tx) =>
           viewOf(tx, mountPrefix(mount)).scan(prefix, PAGE_KEYS, last),
         );
@@ -88,13 +91,13 @@ async function* pagesOf(search: Search, external: ExternalContext, pace: Pace): 
         }));
         const end = seen.at(-1);
         if (end === undefined) break;
-        const behind = end.access === 'closed' ? area + end.folder + LAST_LETTER : '';
+        const behind = end.access === 'closed' ? area + end.folder + LAST_CHARACTER : '';
         last = compareKeys(behind, end.key) > 0 ? behind : end.key;
         more = keys.length === PAGE_KEYS;
         yield { mount: mount.path, names: seen.filter(({ access }) => access === 'listable'), last };
       }
     }
-    yield { mount: mount.path, names: [], last: LAST_LETTER };
+    yield { mount: mount.path, names: [], last: LAST_CHARACTER };
     await pace();
   }
 }

@@ -1,4 +1,4 @@
-/** Passwords and users of an LDAP directory: static roles, dynamic users, and accounts that are lent out. */
+/** The LDAP secrets engine: static roles, dynamic users, and libraries of accounts for check-out. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Json } from '../../../model/logical/request.ts';

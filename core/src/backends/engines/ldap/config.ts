@@ -35,7 +35,7 @@ import { MANAGED } from './managed.ts';
 
 export type Config = Connection & {
   readonly skipsImportRotation: boolean;
-  /** As they were at the last write, for leases that no request stands behind. */
+  /** The mount's TTL limits at the last write, for leases created outside a request. */
   readonly limits: TtlLimits;
 };
 
@@ -43,7 +43,7 @@ type Call = Context<typeof ldapConfig>;
 
 const USER_ATTRIBUTES: Readonly<Record<string, string>> = { ad: 'userPrincipalName', racf: 'racfid' };
 
-/** Refusal 400 while the engine cannot bind. */
+/** Returns the root connection. Throws Refusal 400 while the engine cannot bind. */
 export async function needRoot(view: ReadTx): Promise<Root<Config>> {
   const root = await getRoot<Config>(view);
   if (root === undefined) throw badRequest('missing LDAP configuration');

@@ -1,4 +1,4 @@
-/** One password has one keeper. An index names the static role or library set that rotates each account. */
+/** Ensures that only one static role or library set manages each password. An index names the owner of each account. */
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -7,11 +7,11 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { isUsableName, NAME_LENGTH_MAX, normalized, parseDn } from '../../directory/names.ts';
 
-type Place<T> = { readonly view: T; readonly env: Env };
+type MountStorage<T> = { readonly view: T; readonly env: Env };
 
 export const MANAGED = 'managed/';
 
-/** The same for the spellings of a name or a DN that differ in case, Unicode form or spaces. */
+/** Returns an ID that is the same for all spellings of a name or DN that differ in case, Unicode form or spaces. */
 export function accountId({ crypto }: Env, name: string): string {
   const parts = parseDn(name)?.map(({ type, value }) => `${type}=${value}`);
   const compared = normalized(parts?.join() ?? name);
@@ -23,31 +23,31 @@ export function checkAccountName(field: string, name: string): void {
     throw badRequest(`${field} must have 1 to ${NAME_LENGTH_MAX} characters, and no control characters`);
 }
 
-export async function isManaged({ view, env }: Place<ReadTx>, name: string): Promise<boolean> {
+export async function isManaged({ view, env }: MountStorage<ReadTx>, name: string): Promise<boolean> {
   return (await view.get(MANAGED + accountId(env, name))) !== undefined;
 }
 
-/** `keeper` is the path of a role or a set. Refusal 400 when another one has any of the accounts. */
+/** Throws Refusal 400 if a role or set other than `owner`, given by its path, manages any of the accounts. */
 export async function refuseManaged(
-  { view, env }: Place<ReadTx>,
-  keeper: string,
+  { view, env }: MountStorage<ReadTx>,
+  owner: string,
   names: readonly string[],
 ): Promise<void> {
   for (const name of names) {
-    if (((await getJson<string>(view, MANAGED + accountId(env, name))) ?? keeper) !== keeper)
+    if (((await getJson<string>(view, MANAGED + accountId(env, name))) ?? owner) !== owner)
       throw badRequest(`${JSON.stringify(name)} is already managed by the secrets engine`);
   }
 }
 
-/** Makes `keeper` the keeper of `names`, in place of `before`. */
+/** Makes `owner` manage `names` instead of `before`. */
 export async function manage(
-  place: Place<Tx>,
-  keeper: string,
+  storage: MountStorage<Tx>,
+  owner: string,
   before: readonly string[],
   names: readonly string[],
 ): Promise<void> {
-  const { view, env } = place;
-  await refuseManaged(place, keeper, names);
+  const { view, env } = storage;
+  await refuseManaged(storage, owner, names);
   for (const name of before) view.delete(MANAGED + accountId(env, name));
-  for (const name of names) putJson(view, MANAGED + accountId(env, name), keeper);
+  for (const name of names) putJson(view, MANAGED + accountId(env, name), owner);
 }

@@ -11,7 +11,7 @@ import { NAME_LENGTH_MAX } from '../../directory/names.ts';
 type Call = { readonly fields: { readonly name: string } };
 type ListCall = Call & { readonly view: ReadTx; readonly fields: Parameters<typeof pageOf>[0] };
 
-/** In lower case. Refusal 404, as for any path that leads nowhere, when it cannot be a name. */
+/** Returns the request's name in lower case. Throws Refusal 404, as for any unknown path, if it is invalid. */
 export function nameIn({ fields: { name } }: Call): string {
   if (/^\w(?:[\w./-]*\w)?$/.test(name)) return name.toLowerCase();
   throw new Refusal(
@@ -20,7 +20,7 @@ export function nameIn({ fields: { name } }: Call): string {
   );
 }
 
-/** For a write. `old` is what is stored under the name. */
+/** Validates the name for a write. `old` is what is stored under it. */
 export function checkNewName(call: Call & Pick<Context, 'isConversion'>, old: object | undefined): void {
   if (isNewNameTooLong(call, call.fields.name, old, NAME_LENGTH_MAX))
     throw new Refusal(404, `unsupported path; a name has up to ${NAME_LENGTH_MAX} characters`);

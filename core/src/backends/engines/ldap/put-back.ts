@@ -1,4 +1,4 @@
-/** Lost roles and library sets. */
+/** Put-back of lost roles and library sets. */
 
 import { copyRows, grantingRows, onlyRow, type PutBack } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';

@@ -1,4 +1,4 @@
-/** Roles, static roles and mounts from a snapshot. */
+/** Recovery of roles, static roles and mounts from a snapshot. */
 import { type RecoverKey, type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
@@ -9,8 +9,8 @@ import { MANAGED } from './managed.ts';
 import { staticRolePutBack } from './put-back.ts';
 import { STATIC_ROLES } from './static/role.ts';
 
-/** No check-out returns, and a borrower may know the password of the snapshot. */
-export const carryAccount: RecoverKey = ({ view }, key, value) =>
+/** Recovers a library account without its loan or password: a borrower may know the snapshot's password. */
+export const recoverAccount: RecoverKey = ({ view }, key, value) =>
   value &&
   putJson(view, key, { name: parseJsonEntry<Account>(value).name, kind: 'rotating' } satisfies Account);
 

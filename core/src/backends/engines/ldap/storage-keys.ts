@@ -10,7 +10,7 @@ import { ACCOUNTS } from './library/accounts.ts';
 import { SETS } from './library/sets.ts';
 import { MANAGED } from './managed.ts';
 import { librarySetPutBack, staticRolePutBack } from './put-back.ts';
-import { carryAccount } from './recovery.ts';
+import { recoverAccount } from './recovery.ts';
 import { STATIC_ROLES } from './static/role.ts';
 
 export const ldapKeys: KeyTable = keyTable([
@@ -25,7 +25,7 @@ export const ldapKeys: KeyTable = keyTable([
     path: 'library',
     staysLost:
       'A promotion rotates the passwords of all available accounts: their borrowers check out again.',
-    carry: carryAccount,
+    carry: recoverAccount,
   },
   { keys: MANAGED, class: 'index', path: 'config' },
   ...dynamicUserRows('config', KEPT),

@@ -4,9 +4,9 @@
  */
 import {
   type Account,
+  accountKeyOf,
   getAccount,
   type Loan,
-  placeOf,
 } from '../../../backends/engines/ldap/library/accounts.ts';
 import { type Borrowed, borrowerHash } from '../../../backends/engines/ldap/library/loans.ts';
 import { type LibrarySet, SETS } from '../../../backends/engines/ldap/library/sets.ts';
@@ -44,7 +44,7 @@ export async function exportSet(item: ExportItem): Promise<void> {
   const pace = paceOf(item.env);
   let isSettled = true;
   for (const name of set.accounts) {
-    const account = await getAccount(item.view, placeOf(item.env, set.name, name));
+    const account = await getAccount(item.view, accountKeyOf(item.env, set.name, name));
     if (account === undefined) throw new Unconvertible('it was changed during the export');
     if (!(await exportAccount(item, set.name, name, account))) isSettled = false;
     await pace();

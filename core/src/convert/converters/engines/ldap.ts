@@ -7,9 +7,9 @@ import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
 import {
   ACCOUNTS,
   type Account,
+  accountKeyOf,
   getAccount,
   type Loan,
-  placeOf,
   storeAccount,
 } from '../../../backends/engines/ldap/library/accounts.ts';
 import { type Borrowed, borrowerHash } from '../../../backends/engines/ldap/library/loans.ts';
@@ -153,7 +153,11 @@ async function convertSet(item: Item): Promise<void> {
       maxTime: item.takenAt() + maxTtlMs,
       maxTtlMs,
     };
-    putJson(view, ACCOUNTS + placeOf(env, set.name, name), { kind: 'lent', name, loan } satisfies Account);
+    putJson(view, ACCOUNTS + accountKeyOf(env, set.name, name), {
+      kind: 'lent',
+      name,
+      loan,
+    } satisfies Account);
   }
 }
 
@@ -163,7 +167,7 @@ async function convertLoan(
 ): Promise<Borrowed> {
   const { view, env } = item;
   const [set, name] = [internal.text('set_name'), internal.text('service_account_name')];
-  const [place, id] = [placeOf(env, set, name), loanId(item, data['password'])];
+  const [place, id] = [accountKeyOf(env, set, name), loanId(item, data['password'])];
   const account = await getAccount(view, place);
   if (account?.kind === 'lent' && account.loan.id === id) {
     const maxTime = Math.max(expireTime, issueTime + account.loan.maxTtlMs);

@@ -26,7 +26,7 @@ import { namespaceFields } from './method.ts';
 type Call = Context<typeof mfaEnforcement>;
 type List = (typeof LISTS)[number];
 
-/** Each login reads all of them. */
+/** The maximum number of enforcements. Each login reads all of them. */
 const ENFORCEMENTS_MAX = 1024;
 
 /** The lists of an enforcement: their fields, how an item is found, and Vault's text when it is not. */
@@ -73,7 +73,7 @@ export const mfaEnforcementRoute = withSubject(enforcementRoute, async (call: Ca
   return SHARED_SUBJECT;
 });
 
-/** An enforcement that is imported keeps its ID, and may cover what is not here yet. */
+/** Creates or updates an enforcement. An imported one keeps its ID, and may refer to items that do not exist here yet. */
 export async function writeEnforcement(call: Call, importedId?: string): Promise<Response> {
   const { tx, env, request, fields, useFeature } = call;
   const { name } = fields;
@@ -104,7 +104,10 @@ function isOfMounts([property]: List): boolean {
   return property === 'accessors' || property === 'types';
 }
 
-/** What is `stored` may stay although it was deleted since: a client sends back what it has read. */
+/**
+ * Checks that a list's items exist. Those already `stored` may stay even if deleted since, because a client sends back what it
+ * has read.
+ */
 async function checkItems(
   { tx, env, fields }: Call,
   list: List,

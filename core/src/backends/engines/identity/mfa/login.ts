@@ -17,7 +17,7 @@ const NOT_REQUIRED = 'Found MFA header but failed to find MFA Enforcement Config
 
 const NO_ENTITY = 'this login requires MFA, but has no entity that could have a secret';
 
-/** What becomes of the auth method's `response`. Its `warnings` are those to add. */
+/** Applies MFA to the auth method's `response`, and returns what the client gets. Its `warnings` are those to add. */
 export async function admitLogin(
   call: MfaCall,
   login: AdmittedLogin,
@@ -39,7 +39,7 @@ export async function admitLogin(
   return verdict.kind === 'passed' ? { ...response, admitted: login } : { refusal: permissionDenied() };
 }
 
-/** The second request. After a wrong passcode the request ID stays valid. */
+/** Handles the second request of a two-phase login. After a wrong passcode the request ID stays valid. */
 export async function completeLogin(
   call: MfaCall,
   requestId: string | undefined,

@@ -25,9 +25,9 @@ import type { MfaCall } from './passcode.ts';
 
 type Given = Fields<typeof mfaTotpMethods>;
 
-/** A list reads all of them in one transaction. */
+/** The maximum number of methods. A list reads all of them in one transaction. */
 const METHODS_MAX = 1024;
-const TEXT_LETTERS_MAX = 256;
+const TEXT_LENGTH_MAX = 256;
 
 export function namespaceFields({ namespace }: Pick<ReadTx, 'namespace'>): Json {
   return { namespace_id: namespaceId(namespace), namespace_path: namespacePath(namespace) };
@@ -145,8 +145,8 @@ function settingsOf(given: Given): Omit<MfaMethod, 'id' | 'name'> {
   if (given.max_validation_attempts < 0)
     throw badRequest('max_validation_attempts must be greater than zero');
   for (const name of ['issuer', 'method_name'] as const) {
-    if ((given[name] ?? '').length > TEXT_LETTERS_MAX)
-      throw badRequest(`${name} is longer than ${TEXT_LETTERS_MAX} characters`);
+    if ((given[name] ?? '').length > TEXT_LENGTH_MAX)
+      throw badRequest(`${name} is longer than ${TEXT_LENGTH_MAX} characters`);
   }
   return {
     ...{ ...totp, issuer, keyBytes, qrPixels },

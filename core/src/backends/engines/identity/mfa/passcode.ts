@@ -18,13 +18,13 @@ export const USES = `${LOCAL_ROOT}mfa/use/`;
 
 export type MfaCall = { readonly tx: Tx; readonly env: Env };
 
-/** Times are ms since 1970. */
+/** The usage record of one secret. Times are ms since 1970. */
 export type Use = {
-  /** The periods whose passcodes have given a token. */
+  /** The periods whose passcodes have been used for a login. */
   readonly spent: readonly number[];
   /** When the last of those passcodes ceases to be valid. */
   readonly spentUntil: number;
-  /** Wrong passcodes in a row. They count until `failuresUntil`. */
+  /** Consecutive wrong passcodes. They count until `failuresUntil`. */
   readonly failures: number;
   readonly failuresUntil: number;
   readonly expireTime: number;
@@ -54,7 +54,7 @@ export async function checkPasscode(
   const failures =
     now < use.failuresUntil && !isFarFuture(use.failuresUntil - periodMs, now) ? use.failures : 0;
   if (failures >= attemptsMax) {
-    // Vault's text, in which its web interface finds the time to wait.
+    // Vault's message, from which its web UI parses the time to wait.
     const counts = `${failures + 1} exceeded the allowed attempts ${attemptsMax}`;
     const reason = `maximum TOTP validation attempts ${counts}. Please try again in ${secret.periodSeconds}s seconds`;
     return { kind: 'refused', reason };

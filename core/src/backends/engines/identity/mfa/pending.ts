@@ -23,11 +23,11 @@ const PENDING_MS = 300_000;
 
 export type Pending = Pick<LoginIdentity, 'entityId' | 'isNew' | 'groupAliases'> & {
   readonly grant: Grant;
-  /** Of the auth method, for the response that has the token. */
+  /** The auth method's warnings, for the response that carries the token. */
   readonly warnings: readonly string[];
   readonly path: string;
   readonly mountUuid: string;
-  /** Of the enforcements that held the login back. */
+  /** The enforcements that held the login back. */
   readonly enforcementIds: readonly string[];
   /** From self-enrollment. */
   readonly offered: MfaSecrets;
@@ -43,7 +43,7 @@ export type Resumed = {
   readonly constraints: readonly Constraint[];
 };
 
-/** Returns the request ID. */
+/** Stores a pending login, and returns its request ID. */
 export function storePending(
   call: MfaCall,
   { mount, path, identity: { entityId, isNew, groupAliases } }: Resumed['login'],
@@ -57,7 +57,10 @@ export function storePending(
   return id;
 }
 
-/** Refusal 400 when the request, its auth mount or an enforcement is gone, and 403 when its entity is disabled or has lost the alias. */
+/**
+ * Loads a pending login. Throws Refusal 400 if the request, its auth mount or an enforcement no longer exists, and 403 if its
+ * entity is disabled or has lost the alias.
+ */
 export async function resume(call: MfaCall, requestId: string | undefined): Promise<Resumed> {
   const { tx, env } = call;
   if (!requestId) throw badRequest('missing request ID');
@@ -76,7 +79,7 @@ export async function resume(call: MfaCall, requestId: string | undefined): Prom
     throw permissionDenied();
   const identity = { entityId: entity.id, isNew, groupAliases, policies: await policiesOf(tx, entity) };
   const constraints = await constraintsOf(tx, { mount, entityId: entity.id });
-  // Another login may have taken the entity out of an external group, and this grant must not get free of its enforcement so.
+  // Another login may have removed the entity from an external group, which must not free this grant from its enforcement.
   if (!pending.enforcementIds.every((held) => constraints.some(({ id }) => id === held)))
     throw badRequest('invalid request ID');
   return { key, pending, login: { mount, path, identity }, constraints };

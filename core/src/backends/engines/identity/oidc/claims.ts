@@ -1,6 +1,6 @@
 /**
- * Further claims of identity tokens: a JSON text with directives such as {{identity.entity.name}}, each of which becomes
- * a JSON value of its own. Nothing a user may set can break out of its value.
+ * Claim templates of identity tokens: JSON with directives such as {{identity.entity.name}}, each of which becomes a JSON value
+ * of its own. Nothing that a user can set can break out of its value.
  */
 
 import { isObject, messageOf } from '@holdfast/api/values';
@@ -24,20 +24,20 @@ const RESERVED_CLAIMS: readonly string[] = [
   'c_hash',
 ];
 
-export const NOBODY: TemplateIdentity = {
+export const EMPTY_IDENTITY: TemplateIdentity = {
   entity: { id: '', name: '', metadata: {}, aliases: [] },
   groups: [],
 };
 
-/** A template may come as base64. JSON begins with a brace, which base64 does not know. */
+/** Decodes a template that is in base64. JSON begins with a brace, which base64 lacks. */
 export function plainTemplate(template: string): string {
-  // A plain word can look like base64. The check of the template names what is wrong with it.
+  // A plain word can look like base64. The template check then reports what is wrong with it.
   return tryText(fromBase64Lines(template)) ?? template;
 }
 
-/** Refusal 400 when a token could not be made with `template`. */
+/** Throws Refusal 400 if no token could be created with `template`. */
 export function checkClaims(template: string, now: number): void {
-  const claims = parsedClaims(template, NOBODY, now);
+  const claims = parsedClaims(template, EMPTY_IDENTITY, now);
   const reserved = Object.keys(claims).find((name) => RESERVED_CLAIMS.includes(name));
   if (reserved === undefined) return;
   throw badRequest(`top level key "${reserved}" not allowed. Restricted keys: ${RESERVED_CLAIMS.join(', ')}`);
@@ -92,15 +92,15 @@ function directiveValue(directive: string, identity: TemplateIdentity, now: numb
   if (member === 'groups' && more.length === 0 && (selector === 'names' || selector === 'ids')) {
     return identity.groups.map((group) => (selector === 'names' ? group.name : group.id));
   }
-  if (member !== 'aliases') return memberValue(identity.entity, rest);
+  if (member !== 'aliases') return fieldValue(identity.entity, rest);
   if (selector === undefined || more.length === 0) throw wrong('invalid alias selector');
   const alias = identity.entity.aliases.find(({ mountAccessor }) => mountAccessor === selector);
   const shown = alias ?? { id: '', name: '', metadata: {}, customMetadata: {} };
   if (more[0] === 'custom_metadata') return metadataValue(shown.customMetadata, more.slice(1));
-  return memberValue(shown, more);
+  return fieldValue(shown, more);
 }
 
-function memberValue(
+function fieldValue(
   holder: Pick<TemplateIdentity['entity'], 'id' | 'name' | 'metadata'>,
   [name, ...key]: readonly string[],
 ): unknown {
@@ -109,7 +109,7 @@ function memberValue(
   return holder[name];
 }
 
-/** All of it, or the text of one key, which may hold dots; a key that is not there is an empty text. */
+/** Returns all metadata, or the value of one key, which may contain dots. A missing key gives an empty string. */
 function metadataValue(metadata: Readonly<Record<string, string>>, key: readonly string[]): unknown {
   if (key.length === 0) return metadata;
   const name = key.join('.');

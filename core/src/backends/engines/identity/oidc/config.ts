@@ -16,7 +16,7 @@ export type Config = {
   readonly first?: { readonly node: string; readonly address: string };
 };
 
-export type Here = Pick<Context, 'apiAddress' | 'node'>;
+export type NodeContext = Pick<Context, 'apiAddress' | 'node'>;
 
 export const CONFIG_KEY = 'shared/identity/oidc/config';
 /** `first` of a cluster that has been a performance secondary: by default each cluster names its own address. */
@@ -43,16 +43,16 @@ async function firstOf(tx: ReadTx): Promise<Config['first']> {
 }
 
 /**
- * The address of an issuer that nobody has set. Services know it and look for the keys there, so a node that takes over goes on
- * with the address of the one before; a node whose own address was changed goes with it.
+ * Returns the default issuer address. Relying services know it and fetch the keys there, so a node that takes over keeps its
+ * predecessor's address. If a node's own address is changed, the issuer follows.
  */
-export async function clusterAddress(tx: ReadTx, { apiAddress, node }: Here): Promise<string> {
+export async function clusterAddress(tx: ReadTx, { apiAddress, node }: NodeContext): Promise<string> {
   const first = await firstOf(tx);
   return first === undefined || first.node === node ? apiAddress : first.address;
 }
 
-/** Notes that address for the nodes that take over. */
-export async function noteClusterAddress(tx: Tx, here: Here): Promise<void> {
+/** Records that address for the nodes that take over. */
+export async function noteClusterAddress(tx: Tx, here: NodeContext): Promise<void> {
   const address = await clusterAddress(tx, here);
   if (address === '' || (await firstOf(tx))?.address === address) return;
   const first = { node: here.node, address };
@@ -61,12 +61,12 @@ export async function noteClusterAddress(tx: Tx, here: Here): Promise<void> {
   else putJson(tx, CONFIG_KEY, { ...(await sharedConfig(tx)), first } satisfies Config);
 }
 
-export async function identityTokenUrls(tx: ReadTx, here: Here): Promise<OidcUrls> {
+export async function identityTokenUrls(tx: ReadTx, here: NodeContext): Promise<OidcUrls> {
   return oidcUrls((await sharedConfig(tx)).issuer || (await clusterAddress(tx, here)), tx.namespace);
 }
 
-/** Notes whose address an identity token names. */
-export async function noteIssuer(tx: Tx, here: Here): Promise<void> {
+/** Records whose address an identity token names. */
+export async function noteIssuer(tx: Tx, here: NodeContext): Promise<void> {
   if ((await sharedConfig(tx)).issuer === '') await noteClusterAddress(tx, here);
 }
 
@@ -93,7 +93,7 @@ export const oidcConfigRoute = route(identityOidcConfig, {
   update: async ({ tx, fields }) => {
     if (fields.issuer === undefined) return NO_CONTENT;
     const issuer = checkedIssuer(fields.issuer);
-    // Providers go on with the noted address. Only an empty issuer moves it to the current primary.
+    // Providers keep the recorded address. Only an empty issuer moves it to the current primary.
     const kept = issuer === '' ? {} : await sharedConfig(tx);
     putJson(tx, CONFIG_KEY, { ...kept, issuer } satisfies Config);
     return issuer === '' ? NO_CONTENT : { status: 200, warnings: [EXPLICIT_ISSUER] };

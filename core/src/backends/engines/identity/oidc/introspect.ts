@@ -1,4 +1,4 @@
-/** identity/oidc/introspect. The words about what is wrong are those of Vault, whose clients look for them. */
+/** identity/oidc/introspect. The error messages are Vault's, because clients look for them. */
 import { identityOidcIntrospect } from '@holdfast/api/endpoints/identity-oidc';
 import { JSON_STRING_BYTES_MAX } from '../../../../base/limits.ts';
 import { entityOfToken } from '../../../../model/identity/entity.ts';
@@ -10,28 +10,31 @@ import { identityTokenUrls } from './config.ts';
 import { ALGORITHMS, type PublicKey } from './named-key.ts';
 import { publishedKeys } from './published-keys.ts';
 
-/** Allowance for clocks that differ, seconds. */
+/** The allowed clock skew, seconds. */
 const LEEWAY_SECONDS = 60;
 
 type Call = Context<typeof identityOidcIntrospect>;
 
-type Question = {
-  /** Undefined: the text is none. */
+type IntrospectInput = {
+  /** Undefined if the text is not a JWT. */
   readonly jwt: ParsedJwt | undefined;
-  /** Undefined: nobody here signed it, or the key is not published any more. */
+  /** Undefined if no key here signed it, or the key is no longer published. */
   readonly signer: PublicKey | undefined;
 };
-type Finding = { readonly jwt: ParsedJwt | undefined; readonly signed: boolean };
+type SignatureCheck = { readonly jwt: ParsedJwt | undefined; readonly signed: boolean };
 
-async function ask({ tx, env, fields }: Call): Promise<Question> {
-  // A token tells of all groups of its entity, and may be as long as any text of a request.
+async function prepareIntrospect({ tx, env, fields }: Call): Promise<IntrospectInput> {
+  // A token may list all groups of its entity, and be as long as any string in a request.
   const jwt = parseJwt(fields.token ?? '', JSON_STRING_BYTES_MAX);
   const { keys } = await publishedKeys(tx, env.clock.now());
   const { kid, alg } = jwt?.header ?? {};
   return { jwt, signer: keys.find((key) => key.kid === kid && key.alg === alg) };
 }
 
-async function reach({ jwt, signer }: Question, { env }: ExternalContext): Promise<Finding> {
+async function verifySignature(
+  { jwt, signer }: IntrospectInput,
+  { env }: ExternalContext,
+): Promise<SignatureCheck> {
   const { keys } = env.crypto;
   const key = signer === undefined ? undefined : keys.readJwk(signer);
   if (jwt === undefined || signer === undefined || key === undefined) return { jwt, signed: false };
@@ -39,7 +42,10 @@ async function reach({ jwt, signer }: Question, { env }: ExternalContext): Promi
   return { jwt, signed: await keys.verify(key.publicKey, scheme, jwt.signed, jwt.signature) };
 }
 
-async function handle({ tx, env, fields, ...here }: Call, { jwt, signed }: Finding): Promise<Response> {
+async function handle(
+  { tx, env, fields, ...here }: Call,
+  { jwt, signed }: SignatureCheck,
+): Promise<Response> {
   const { token = '', client_id: clientId = '' } = fields;
   if (token.split('.').length !== 3) {
     return inactive('error parsing token: go-jose/go-jose: compact JWS format must have three parts');
@@ -60,7 +66,7 @@ async function handle({ tx, env, fields, ...here }: Call, { jwt, signed }: Findi
 }
 
 export const oidcIntrospectRoute = route(identityOidcIntrospect, {
-  update: withExternalCall({ prepare: ask, call: reach, handle }),
+  update: withExternalCall({ prepare: prepareIntrospect, call: verifySignature, handle }),
 });
 
 function inactive(error: string): Response {

@@ -19,10 +19,10 @@ import {
   checkUnused,
   DEFAULT_KEY_NAME,
   deleteNamedKey,
+  generatePairs,
   getNamedKey,
   KEY_USERS,
   listNamedKeys,
-  makePairs,
   type NamedKey,
   onePair,
   putNamedKey,
@@ -60,7 +60,7 @@ export const oidcKeyRoute = route(
         const { before, settings } = await changeOf(call);
         return { algorithm: settings.algorithm, count: needsPairs(before, settings) ? 2 : 0 };
       },
-      call: makePairs,
+      call: generatePairs,
       handle: async (call, made) => {
         const { before, settings } = await changeOf(call);
         const { tx, env, fields } = call;
@@ -91,7 +91,7 @@ export const oidcKeyRotateRoute = route(identityOidcKeyRotate, {
       const { algorithm, pairs } = await keyToRotate(tx, fields.name);
       return { algorithm, count: pairs === undefined ? 2 : 1 };
     },
-    call: makePairs,
+    call: generatePairs,
     handle: async ({ tx, env, fields }, made) => {
       const key = await keyToRotate(tx, fields.name);
       const { pairs, algorithm } = key;
@@ -142,7 +142,7 @@ async function checkTimes(tx: ReadTx, name: string, settings: Settings): Promise
   }
 }
 
-/** What a write makes of a key. Refusal 400 when it may not be. */
+/** Applies a write to a key's settings. Throws Refusal 400 if they are invalid. */
 async function changeOf({ tx, fields, given }: Context<typeof identityOidcKey>): Promise<{
   readonly before: NamedKey | undefined;
   readonly settings: Settings;
@@ -160,7 +160,10 @@ async function changeOf({ tx, fields, given }: Context<typeof identityOidcKey>):
   return { before, settings };
 }
 
-/** A new key, and one with another algorithm. The key `default` waits for its first role or client. */
+/**
+ * Whether key pairs must be generated: for a new key, or a changed algorithm. The key `default` waits for its first role or
+ * client.
+ */
 function needsPairs(before: NamedKey | undefined, settings: Settings): boolean {
   return before === undefined || (before.pairs !== undefined && before.algorithm !== settings.algorithm);
 }

@@ -5,8 +5,8 @@
  *   oidc/key-role/<key>/<role>       which roles use it: only their keys are published
  *   oidc/key-client/<key>/<client>   the same for the clients of providers
  *
- * A named key holds the pair that signs and the one that signs next. Both are published, so that services which keep the
- * answer for a while know every key before it signs; a replaced one stays published until its tokens have ended.
+ * A named key holds the pair that signs and the one that signs next. Both are published, so that services which cache the key set
+ * know every key before it signs; a replaced one stays published until its tokens have expired.
  */
 
 import { toBase64 } from '../../../../base/bytes.ts';
@@ -33,7 +33,7 @@ export const ALGORITHMS: Readonly<
   EdDSA: { type: 'ed25519', scheme: { kind: 'ed25519' } },
 };
 
-/** As the key set shows it. */
+/** A public key as the key set shows it. */
 export type PublicKey = Jwk & { readonly kid: string; readonly alg: Algorithm; readonly use: 'sig' };
 
 export type KeyPair = {
@@ -58,7 +58,7 @@ const ROOT = 'shared/identity/oidc/';
 export const KEYS = `${ROOT}key/`;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** Of one named key. Rotation by time alone leaves at most ten. */
+/** The limit for one named key. Rotation by time alone leaves at most ten. */
 const REPLACED_KEYS_MAX = 200;
 
 export const DEFAULT_KEY_NAME = 'default';
@@ -72,7 +72,7 @@ const DEFAULT_KEY: NamedKey = {
   nextRotation: 0,
 };
 
-/** The key called `name`, or undefined. `default` is there from the beginning. */
+/** Returns the key called `name`, or undefined. `default` always exists. */
 export async function getNamedKey(tx: ReadTx, name: string): Promise<NamedKey | undefined> {
   const stored = await getFrozenKeys<NamedKey>(tx, `${KEYS}${name}`);
   return stored ?? (name === DEFAULT_KEY_NAME ? DEFAULT_KEY : undefined);
@@ -93,7 +93,7 @@ export async function listNamedKeys(tx: ReadTx): Promise<readonly string[]> {
 export type KeyUser = 'role' | 'client';
 export const KEY_USERS: readonly KeyUser[] = ['role', 'client'];
 
-/** With no name it is the prefix of all such users of the key. */
+/** Returns the index key of a key's user. Without a name, it is the prefix of all such users. */
 function keyUserKey(kind: KeyUser, key: string, name = ''): string {
   return `${ROOT}key-${kind}/${key}/${name}`;
 }
@@ -108,7 +108,7 @@ export function usersOfKey(
   return tx.list(keyUserKey(kind, key), limit === undefined ? {} : { limit });
 }
 
-/** Notes that a role or client uses the key `to` and no more `from`; undefined stands for none. */
+/** Records that a role or client now uses the key `to` instead of `from`; undefined means none. */
 export function moveKeyUser(
   tx: Tx,
   kind: KeyUser,
@@ -129,17 +129,17 @@ export function checkUnused(kind: string, name: string, userKind: string, users:
   );
 }
 
-/** Of a key or a provider. */
+/** Whether a key or a provider allows the client `id`. */
 export function allowsClient({ allowedClientIds }: Pick<NamedKey, 'allowedClientIds'>, id: string): boolean {
   return allowedClientIds.includes('*') || allowedClientIds.includes(id);
 }
 
-type Maker = Pick<ExternalContext, 'env'> & Requester;
+type KeygenContext = Pick<ExternalContext, 'env'> & Requester;
 
-export async function newPair(maker: Maker, algorithm: Algorithm): Promise<KeyPair> {
-  const { env } = maker;
+export async function newPair(context: KeygenContext, algorithm: Algorithm): Promise<KeyPair> {
+  const { env } = context;
   const { keys } = env.crypto;
-  const der = await keys.generate(ALGORITHMS[algorithm].type, maker);
+  const der = await keys.generate(ALGORITHMS[algorithm].type, context);
   const publicHalf = keys.read(der)?.publicKey;
   if (publicHalf === undefined) throw new Fault('a key that was just made could not be read');
   const jwk = keys.toJwk(publicHalf);
@@ -149,37 +149,48 @@ export async function newPair(maker: Maker, algorithm: Algorithm): Promise<KeyPa
   };
 }
 
-/** Pairs that a request will need. Making them takes long, so it is done before the transaction that stores them. */
-export type Wanted = { readonly algorithm: Algorithm; readonly count: number };
-export type Made = { readonly algorithm: Algorithm; readonly pairs: readonly KeyPair[] };
+/** The key pairs that a request will need. Generation is slow, so it happens before the transaction that stores them. */
+export type PairRequest = { readonly algorithm: Algorithm; readonly count: number };
+export type GeneratedPairs = { readonly algorithm: Algorithm; readonly pairs: readonly KeyPair[] };
 
-export async function makePairs({ algorithm, count }: Wanted, maker: Maker): Promise<Made> {
+export async function generatePairs(
+  { algorithm, count }: PairRequest,
+  context: KeygenContext,
+): Promise<GeneratedPairs> {
   const pairs: KeyPair[] = [];
-  while (pairs.length < count) pairs.push(await newPair(maker, algorithm));
+  while (pairs.length < count) pairs.push(await newPair(context, algorithm));
   return { algorithm, pairs };
 }
 
-/** What a new user of `key` has to generate: the key `default` has no pairs before its first one. */
-export function lackingPairs({ algorithm, pairs }: NamedKey): Wanted {
+/** Returns the pairs that a new user of `key` must generate: the key `default` has none before its first user. */
+export function lackingPairs({ algorithm, pairs }: NamedKey): PairRequest {
   return { algorithm, count: pairs === undefined ? 2 : 0 };
 }
 
-/** Stores those pairs, unless the key has some by now. */
-export function ensurePairs(tx: Tx, name: string, key: NamedKey, made: Made, now: number): void {
-  if (key.pairs === undefined) putNamedKey(tx, name, replacePairs(key, bothPairs(made, key.algorithm), now));
+/** Stores the generated pairs, unless the key has some by now. */
+export function ensurePairs(
+  tx: Tx,
+  name: string,
+  key: NamedKey,
+  generated: GeneratedPairs,
+  now: number,
+): void {
+  if (key.pairs === undefined)
+    putNamedKey(tx, name, replacePairs(key, bothPairs(generated, key.algorithm), now));
 }
 
-/** The two pairs of a key that has none of `algorithm`. Refusal 409 when the key was another one while they were made. */
-export function bothPairs(made: Made, algorithm: Algorithm): NonNullable<NamedKey['pairs']> {
-  const [signing, next] = made.pairs;
-  if (made.algorithm !== algorithm || signing === undefined || next === undefined) throw changedMeanwhile();
+/** Returns the two pairs for a key that has none of `algorithm`. Throws Refusal 409 if the key changed while they were generated. */
+export function bothPairs(generated: GeneratedPairs, algorithm: Algorithm): NonNullable<NamedKey['pairs']> {
+  const [signing, next] = generated.pairs;
+  if (generated.algorithm !== algorithm || signing === undefined || next === undefined)
+    throw changedMeanwhile();
   return { signing, next };
 }
 
-/** The same of the one pair that a rotation needs. */
-export function onePair(made: Made, algorithm: Algorithm): KeyPair {
-  const [pair] = made.pairs;
-  if (made.algorithm !== algorithm || pair === undefined) throw changedMeanwhile();
+/** Like `bothPairs`, for the one pair that a rotation needs. */
+export function onePair(generated: GeneratedPairs, algorithm: Algorithm): KeyPair {
+  const [pair] = generated.pairs;
+  if (generated.algorithm !== algorithm || pair === undefined) throw changedMeanwhile();
   return pair;
 }
 
@@ -197,7 +208,7 @@ export function rotated(
   return replacePairs(key, { signing: key.pairs.next, next }, now, verificationTtlMs);
 }
 
-/** `key` with other pairs. The one that signed stays published for as long as its tokens may live. */
+/** Returns `key` with new pairs. The former signing key stays published for as long as its tokens may live. */
 export function replacePairs(
   key: NamedKey,
   pairs: NonNullable<NamedKey['pairs']>,
@@ -215,7 +226,7 @@ export function replacePairs(
   return { ...key, pairs, replaced: live, nextRotation: now + key.rotationPeriodMs };
 }
 
-/** What services may check tokens of `key` with. */
+/** Returns the public keys with which services may verify tokens of `key`. */
 export function publicKeys(key: NamedKey, now: number): readonly PublicKey[] {
   if (key.pairs === undefined) return [];
   const live = key.replaced.filter(({ expireTime }) => expireTime > now);

@@ -1,4 +1,4 @@
-/** Every key that a good identity token may be signed with. */
+/** Every key that a valid identity token may be signed with. */
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import {
   getNamedKey,
@@ -11,7 +11,7 @@ import {
 
 export type Published = {
   readonly keys: readonly PublicKey[];
-  /** How long services may keep them at most, ms; undefined when there are none. */
+  /** The longest time for which services may cache them, ms; undefined if there are none. */
   readonly keptMsMax: number | undefined;
 };
 

@@ -1,4 +1,4 @@
-/** Lost settings, roles and keys of identity tokens. Their storage keys are whole ones. */
+/** Put-back of lost settings, roles and keys of identity tokens. Their storage keys are absolute. */
 
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -69,7 +69,10 @@ function publishedIds(key: NamedKey | undefined, now: number): readonly string[]
   return key === undefined ? [] : publicKeys(key, now).map(({ kid }) => kid);
 }
 
-/** The lost key signs from now on. What this cluster signed with stays published, unless the lost write withdrew it. */
+/**
+ * Plans the put-back of a key. The lost key signs from now on. This cluster's signing key stays published, unless the lost write
+ * withdrew it.
+ */
 async function planKey(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { tx, env, untouched } = at;
   const { name, lost, here } = await keysOf(at, rows);

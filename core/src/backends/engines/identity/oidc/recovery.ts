@@ -1,4 +1,4 @@
-/** Roles, keys and clients of identity tokens from a snapshot. The copy of a role is another audience. */
+/** Recovery of roles, keys and clients of identity tokens from a snapshot. A copy of a role gets a different audience. */
 
 import type { Bytes } from '../../../../base/bytes.ts';
 import type { Env, Signal } from '../../../../base/env.ts';
@@ -15,7 +15,7 @@ import {
   recoverableDocuments,
 } from '../../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
-import { bothPairs, getNamedKey, KEYS, makePairs, type NamedKey, putNamedKey } from './named-key.ts';
+import { bothPairs, generatePairs, getNamedKey, KEYS, type NamedKey, putNamedKey } from './named-key.ts';
 import { CLIENT_IDS, type Client, clients } from './provider/entries.ts';
 import { providerPutBack } from './provider/put-back.ts';
 import { oidcPutBack } from './put-back.ts';
@@ -79,7 +79,7 @@ const CLIENT: Recoverable = {
 
 export const oidcItems: readonly Recoverable[] = [ROLE, KEY, CLIENT];
 
-export const carryClient: RecoverKey = ({ view, later }, key, value) => {
+export const recoverClient: RecoverKey = ({ view, later }, key, value) => {
   if (value === undefined) return;
   const client = withCredentials(value, lastStored(later, key, value));
   putJson(view, key, client);
@@ -93,13 +93,13 @@ function withCredentials(past: Bytes, last: Bytes = past): object & Pick<Client,
   return client.id === id && client.secret === secret ? client : replaced;
 }
 
-/** A recovered key. Under its old pairs the identity tokens of that time would verify again. */
+/** Gives a recovered key new pairs. With its old ones, the identity tokens of that time would verify again. */
 export async function withNewPairs(env: Env, signal: Signal, stored: Bytes): Promise<Bytes> {
   const key = parseJsonEntry<NamedKey>(stored);
   if (key.pairs === undefined) return stored;
   const { algorithm, rotationPeriodMs } = key;
   const pairs = bothPairs(
-    await makePairs({ algorithm, count: 2 }, { env, signal, turn: 'recovery' }),
+    await generatePairs({ algorithm, count: 2 }, { env, signal, turn: 'recovery' }),
     algorithm,
   );
   return jsonEntry({

@@ -9,10 +9,10 @@ import { withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import { checkPlainName } from '../name.ts';
 import { checkClaims, plainTemplate } from './claims.ts';
-import { ensurePairs, getNamedKey, lackingPairs, makePairs, type NamedKey } from './named-key.ts';
+import { ensurePairs, generatePairs, getNamedKey, lackingPairs, type NamedKey } from './named-key.ts';
 import { deleteRole, getRole, listRoles, type OidcRole, putRole } from './role-entry.ts';
 
-const CLIENT_ID_LETTERS = 26;
+const CLIENT_ID_LENGTH = 26;
 
 export const oidcRolesRoute = route(identityOidcRoles, {
   list: async ({ tx }) => ({ data: { keys: await listRoles(tx) } }),
@@ -29,12 +29,12 @@ export const oidcRoleRoute = route(
     },
     update: withExternalCall({
       prepare: async (call) => lackingPairs((await changeOf(call)).key),
-      call: makePairs,
+      call: generatePairs,
       handle: async (call, made) => {
         const { before, role, key } = await changeOf(call);
         const { tx, env, fields } = call;
         ensurePairs(tx, role.key, key, made, env.clock.now());
-        const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LETTERS);
+        const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LENGTH);
         putRole(tx, fields.name, { ...role, clientId }, before);
         return NO_CONTENT;
       },
@@ -50,7 +50,7 @@ export const oidcRoleRoute = route(
 
 type Change = { readonly before: OidcRole | undefined; readonly role: OidcRole; readonly key: NamedKey };
 
-/** What a write makes of a role, and the key that it names. Refusal 400 when it may not be. */
+/** Applies a write to a role, and returns it with the key that it names. Throws Refusal 400 if it is invalid. */
 async function changeOf({ tx, env, fields, given }: Context<typeof identityOidcRole>): Promise<Change> {
   checkPlainName(fields.name);
   const before = await getRole(tx, fields.name);

@@ -1,4 +1,4 @@
-/** Replaces the keys of identity tokens when their time has come. */
+/** Rotates the keys of identity tokens when they are due. */
 
 import type { Env, Signal } from '../../../../base/env.ts';
 import { hasElapsed } from '../../../../base/steady-clock.ts';
@@ -13,7 +13,7 @@ export async function rotateDueKeys(store: Store, env: Env, signal: Signal): Pro
     if (signal.aborted) break;
     const key = await store.read((tx) => getNamedKey(tx, name));
     if (key?.pairs === undefined || !isDue(key, env.clock.now())) continue;
-    // Making it takes long, so no transaction waits for it.
+    // Key generation is slow, so it runs outside the transaction.
     const next = await newPair({ env, signal, turn: TURN }, key.algorithm);
     await store.transact(async (tx) => {
       const now = env.clock.now();

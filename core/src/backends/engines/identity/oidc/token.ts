@@ -13,21 +13,21 @@ import { allowsClient, getNamedKey, type KeyPair } from './named-key.ts';
 import { getRole } from './role-entry.ts';
 import { OTHER_NAMESPACE, signedToken, standardClaims } from './signed-token.ts';
 
-/** What will be signed, and the answer around it. */
-type Question = {
+/** The claims and key for signing, and the other fields of the response. */
+type SigningInput = {
   readonly claims: Json;
   readonly pair: KeyPair;
   readonly clientId: string;
   readonly ttlMs: number;
 };
 
-async function ask({
+async function prepareToken({
   tx,
   env,
   fields,
   caller,
   ...here
-}: Context<typeof identityOidcToken>): Promise<Question> {
+}: Context<typeof identityOidcToken>): Promise<SigningInput> {
   const { name } = fields;
   const role = await getRole(tx, name);
   if (role === undefined) throw badRequest(`role "${name}" not found`);
@@ -58,14 +58,17 @@ async function ask({
   return { claims, pair: key.pairs.signing, clientId, ttlMs };
 }
 
-async function reach({ claims, pair, clientId, ttlMs }: Question, { env }: ExternalContext): Promise<Json> {
+async function signToken(
+  { claims, pair, clientId, ttlMs }: SigningInput,
+  { env }: ExternalContext,
+): Promise<Json> {
   return { client_id: clientId, token: await signedToken(env, pair, claims), ttl: Math.floor(ttlMs / 1000) };
 }
 
 export const oidcTokenRoute = route(identityOidcToken, {
   read: withExternalCall({
-    prepare: ask,
-    call: reach,
+    prepare: prepareToken,
+    call: signToken,
     async handle({ tx, ...here }, data) {
       await noteIssuer(tx, here);
       return { data };

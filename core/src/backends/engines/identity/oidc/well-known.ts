@@ -1,4 +1,4 @@
-/** identity/oidc/.well-known/openid-configuration and keys, which services ask without a token. */
+/** identity/oidc/.well-known/openid-configuration and keys, which services read without a token. */
 import { identityOidcConfiguration, identityOidcPublicKeys } from '@holdfast/api/endpoints/identity-oidc';
 import type { Entropy } from '../../../../base/env.ts';
 import { route } from '../../../../model/logical/context.ts';
@@ -26,13 +26,13 @@ export const oidcPublicKeysRoute = route(identityOidcPublicKeys, {
   read: async ({ tx, env }) => {
     const { keys, keptMsMax } = await publishedKeys(tx, env.clock.now());
     if (keptMsMax === undefined) return { bare: { keys } };
-    const seconds = Math.floor((share(env.entropy) * keptMsMax) / 1000);
+    const seconds = Math.floor((jitter(env.entropy) * keptMsMax) / 1000);
     return { bare: { keys }, headers: { 'cache-control': `max-age=${seconds}` } };
   },
 });
 
-/** From 0 to 1: services that ask at the same time come again at different ones. */
-function share(entropy: Entropy): number {
+/** Returns a jitter factor from 0 to 1, so that services which fetch together do not refetch together. */
+function jitter(entropy: Entropy): number {
   const [high = 0, low = 0] = entropy.bytes(2);
   return (high * 256 + low) / 65_536;
 }

@@ -27,9 +27,9 @@ import { changesOf, displayNameFor } from './templates.ts';
 import { checkUsername, type User, undo } from './user.ts';
 
 type Call = Context<typeof ldapCreds>;
-type Order = Awaited<ReturnType<typeof ask>>;
+type UserRequest = Awaited<ReturnType<typeof prepareUser>>;
 
-async function ask(call: Call) {
+async function prepareUser(call: Call) {
   const { view, env } = call;
   const role = await getRole(view, nameIn(call));
   if (role === undefined) throw notFound();
@@ -62,7 +62,7 @@ async function ask(call: Call) {
   return { root, role, life, user, password, creation, rollback };
 }
 
-async function reach(order: Order, external: ExternalContext): Promise<Order> {
+async function createUser(order: UserRequest, external: ExternalContext): Promise<UserRequest> {
   const { root, user } = order;
   const run = () => asRoot(external, root, (session) => create(order, session, external));
   try {
@@ -77,9 +77,9 @@ async function reach(order: Order, external: ExternalContext): Promise<Order> {
   }
 }
 
-/** Fails as `lost` whenever something may be left. The lease then runs deletion_ldif. */
+/** Creates the user. Fails as `lost` whenever something may have been left behind; the lease then runs deletion_ldif. */
 async function create(
-  { root, user, creation, rollback }: Order,
+  { root, user, creation, rollback }: UserRequest,
   session: DirectorySession,
   external: ExternalContext,
 ): Promise<void> {
@@ -105,7 +105,10 @@ async function create(
   }
 }
 
-async function handle({ view }: Call, { role, life, user, password, creation }: Order): Promise<Response> {
+async function handle(
+  { view }: Call,
+  { role, life, user, password, creation }: UserRequest,
+): Promise<Response> {
   setUserState(view, user, 'leased');
   return {
     data: { username: user.name, password, distinguished_names: creation.map(({ dn }) => dn) },
@@ -115,5 +118,5 @@ async function handle({ view }: Call, { role, life, user, password, creation }: 
 }
 
 export const credsRoute = route(ldapCreds, {
-  read: withExternalCall({ prepare: ask, leaseData: ({ user }) => user, call: reach, handle }),
+  read: withExternalCall({ prepare: prepareUser, leaseData: ({ user }) => user, call: createUser, handle }),
 });

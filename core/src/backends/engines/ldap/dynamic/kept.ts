@@ -16,13 +16,13 @@ export async function getRootOfUsers(view: ReadTx): Promise<Root | undefined> {
   return (await getRoot(view)) ?? getFrozenJson<Root>(view, KEPT);
 }
 
-/** Call it before a user is created, and before the original is deleted. */
+/** Stores the local copy. Call it before a user is created, and before the original is deleted. */
 export async function keepRoot(view: Tx): Promise<void> {
   const root = await getRoot(view);
   if (root !== undefined && !sameJson(root, await getFrozenJson(view, KEPT))) putJson(view, KEPT, root);
 }
 
-/** Follows rotations and other changes, and deletes the copy after the last user. */
+/** Updates the copy after rotations and other changes, and deletes it after the last user. */
 export async function refreshKept({ read, write }: ExternalContext): Promise<void> {
   const isStale = await read(async (view) => {
     const kept = await getFrozenJson(view, KEPT);

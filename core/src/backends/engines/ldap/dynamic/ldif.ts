@@ -18,7 +18,7 @@ export function parseLdif(source: string): readonly Change[] {
   return changes;
 }
 
-/** Without comments and the version, and with folded lines joined. */
+/** Splits the source into records, without comments and the version line, and with folded lines joined. */
 function recordsOf(source: string): readonly (readonly Line[])[] {
   const records: Line[][] = [[]];
   for (const [at, text] of source

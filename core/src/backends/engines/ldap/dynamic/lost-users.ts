@@ -22,11 +22,11 @@ import { asRoot } from '../../../directory/root.ts';
 import { hasRootAccount } from '../../../directory/rotation.ts';
 import { find } from '../../../directory/session.ts';
 import type { Config } from '../config.ts';
-import { getRole, type Home, homeOf, ROLES, type Role, templateOf } from './role.ts';
+import { getRole, ROLES, type Role, templateOf, type UserLocation, userLocationOf } from './role.ts';
 import { isPlainName } from './templates.ts';
 import type { User } from './user.ts';
 
-/** With the roles that create their users there. */
+/** A directory entry, with the roles that create their users in its location. */
 type Listed = { readonly name: string; readonly roles: readonly Role[] };
 
 /** Below the page limits of Active Directory and OpenLDAP. */
@@ -58,10 +58,10 @@ async function listUsers(
   refusals: string[],
 ): Promise<readonly Listed[]> {
   const pace = paceOf(external.env);
-  const homes = new Map<string, Home & { readonly roles: Role[] }>();
+  const homes = new Map<string, UserLocation & { readonly roles: Role[] }>();
   for (const key of await external.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {
     const role = await external.read((view) => getRole(view, key.slice(ROLES.length)));
-    const home = role && homeOf(external.env, role);
+    const home = role && userLocationOf(external.env, role);
     if (role !== undefined && home !== undefined) {
       const id = JSON.stringify(home).toLowerCase();
       homes.set(id, { ...home, roles: [...(homes.get(id)?.roles ?? []), role] });
@@ -83,11 +83,14 @@ async function listUsers(
   return users;
 }
 
-/** By default OpenLDAP returns 500 entries for all pages together. Beyond that, only the names that begin like the templates. */
+/**
+ * Lists the entries in one location. By default OpenLDAP returns 500 across all pages; beyond that, only names with the
+ * templates' prefixes are listed.
+ */
 async function entriesOf(
   session: DirectorySession,
   { connection }: Root,
-  { parent, attribute, before }: Home,
+  { parent, attribute, before }: UserLocation,
   roles: readonly Role[],
   refusals: string[],
 ): Promise<readonly Entry[]> {
@@ -110,7 +113,7 @@ async function entriesOf(
   return found.flat();
 }
 
-/** Among equally likely roles the one with the longest TTL, so that no user ends early. */
+/** Identifies a lost user. Among equally likely roles it picks the one with the longest TTL, so that no user expires early. */
 function identify(
   env: Env,
   limits: TtlLimits,

@@ -13,13 +13,13 @@ export type Role = {
   readonly rollback: string;
   /** '' for Vault's default. */
   readonly usernameTemplate: string;
-  /** 0 leaves it to the mount. */
+  /** 0 uses the mount's. */
   readonly ttlMs: number;
   readonly maxTtlMs: number;
 };
 
 /** Where a role's users are: the entries directly below `parent` whose RDN has the `attribute` with `before`, a name, and `after`. */
-export type Home = {
+export type UserLocation = {
   readonly parent: string;
   readonly attribute: string;
   readonly before: string;
@@ -38,7 +38,10 @@ export function templateOf({ usernameTemplate }: Role): string {
   return usernameTemplate || USERNAME_TEMPLATE;
 }
 
-/** For trying a template. The name is long and has both cases, so a template that shortens or folds it does not keep it. */
+/**
+ * Returns values for testing a template. The name is long and mixed-case, so that a template which shortens or folds it changes
+ * it.
+ */
 export function sampleValues({ clock }: Env, { name: role }: Role): Values {
   const name = 'SampleUserName'.repeat(8);
   return {
@@ -51,8 +54,8 @@ export function sampleValues({ clock }: Env, { name: role }: Role): Values {
   };
 }
 
-/** Undefined when the role adds no entry that is named after its user. */
-export function homeOf(env: Env, role: Role): Home | undefined {
+/** Returns where a role creates its users, or undefined if it adds no entry that is named after its user. */
+export function userLocationOf(env: Env, role: Role): UserLocation | undefined {
   const values = sampleValues(env, role);
   for (const { kind, dn } of changesOf(env, 'creation_ldif', role.creation, values)) {
     const [first] = (kind === 'add' && parseDn(dn)) || [];

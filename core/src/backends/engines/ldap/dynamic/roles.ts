@@ -11,7 +11,7 @@ import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
 import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
-import { getRole, homeOf, ROLES, type Role, sampleValues, templateOf } from './role.ts';
+import { getRole, ROLES, type Role, sampleValues, templateOf, userLocationOf } from './role.ts';
 import { changesOf } from './templates.ts';
 import { checkUsername } from './user.ts';
 
@@ -28,13 +28,16 @@ function decoded(ldif: string | undefined): string | undefined {
   return (bytes && tryText(bytes)) ?? ldif;
 }
 
-/** Refusal 400 for a role that cannot work. Only a new role's name can be at fault, for no write changes it. */
+/**
+ * Validates a role and returns its warnings. Throws Refusal 400 if it cannot work. Only a new role's name is checked, because no
+ * write changes it.
+ */
 function warningsOf(env: Env, role: Role, isNew: boolean): readonly string[] {
   if (role.creation === '') throw badRequest('missing creation_ldif');
   if (role.deletion === '') throw badRequest('missing deletion_ldif');
   checkDuration('default_ttl', role.ttlMs);
   checkDuration('max_ttl', role.maxTtlMs);
-  const home = homeOf(env, role);
+  const home = userLocationOf(env, role);
   changesOf(env, 'deletion_ldif', role.deletion, sampleValues(env, role));
   if (role.rollback !== '') changesOf(env, 'rollback_ldif', role.rollback, sampleValues(env, role));
   const template = templateOf(role);

@@ -1,6 +1,6 @@
 /**
- * Fills the LDIF templates of a role. A template may put a value anywhere, and pass it through functions, so no escape would
- * be sure. Instead, no value has a character that means something in a DN or in LDIF.
+ * Fills the LDIF templates of a role. A template may put a value anywhere, and pass it through functions, so no escaping would be
+ * safe. Instead, no value has a character that means something in a DN or in LDIF.
  */
 
 import { type Bytes, concat, toBase64, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -28,7 +28,7 @@ export type Values = {
 export type TemplateField = 'creation_ldif' | 'deletion_ldif' | 'rollback_ldif';
 
 const LDIF_LENGTH_MAX = 65_536;
-/** Templates compute with texts. A byte is held as a lone surrogate, which no UTF-8 text has. */
+/** Templates operate on strings, so a raw byte is represented as a lone surrogate, which valid UTF-8 never contains. */
 const BYTE = 0xdc00;
 
 const FUNCTIONS: Functions = {
@@ -37,7 +37,7 @@ const FUNCTIONS: Functions = {
   hex: (text) => toHex(bytesOf(text)),
 };
 
-/** A "+" would begin another part of an RDN. */
+/** Sanitizes a display name. A "+" would start another part of an RDN. */
 export function displayNameFor(displayName: string): string {
   return plainDisplayName(displayName).replaceAll('+', '-');
 }

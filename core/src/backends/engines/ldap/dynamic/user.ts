@@ -27,7 +27,7 @@ export type User = UserId &
     readonly kind: 'user';
     /** As the role had it when the user was created. */
     readonly deletion: string;
-    /** Its name carries a mark, so no entry of anybody else has it. */
+    /** Its name carries a mark, so no unrelated entry has it. */
     readonly isUnique: boolean;
   };
 
@@ -38,7 +38,7 @@ export function checkUsername(name: string): void {
     );
 }
 
-/** Tries every change, and then throws what was refused. Whatever is gone already counts as removed. */
+/** Tries every change, and then throws what was refused. Anything that no longer exists counts as removed. */
 export async function undo(session: DirectorySession, root: Root, changes: readonly Change[]): Promise<void> {
   const refusals: string[] = [];
   for (const change of changes) {
@@ -51,7 +51,10 @@ export async function undo(session: DirectorySession, root: Root, changes: reado
   if (refusals.length > 0) throw new DirectoryFailure('refused', refusals.join('; '));
 }
 
-/** Active Directory is "unwilling" to remove a member that a group does not have, so the group has to be asked. */
+/**
+ * Whether a failed change's target no longer exists. Active Directory is "unwilling" to remove a member that a group does not
+ * have, so the group must be queried.
+ */
 async function isGone(
   session: DirectorySession,
   root: Root,

@@ -24,14 +24,14 @@ import { needRoot } from '../config.ts';
 import { accountId } from '../managed.ts';
 
 export type Loan = {
-  /** Tells it from later loans of the account. Its lease has it too. */
+  /** Distinguishes it from later loans of the account. Its lease has it too. */
   readonly id: string;
   /** Either may be empty. */
   readonly entityId: string;
   readonly tokenHash: string;
   /** The hash that Vault showed for the token of a migrated loan. Only the status depends on it. */
   readonly shownHash?: string;
-  /** Of the entity, whose ID is unique only there. Absent in the loans of 0.2.0. */
+  /** The entity's namespace, since its ID is unique only there. Absent in the loans of 0.2.0. */
   readonly namespaceId?: string;
   /** No renewal goes beyond it, ms since 1970. The job ends a loan whose lease was lost then. */
   readonly maxTime: number;
@@ -41,7 +41,7 @@ export type Loan = {
 export type Account = { readonly name: string } & (
   | { readonly kind: 'ready'; readonly password: string; readonly epoch: string }
   | { readonly kind: 'lent'; readonly loan: Loan }
-  /** Stored before the directory is told a password. */
+  /** Stored before a new password is sent to the directory. */
   | { readonly kind: 'rotating' }
   /** It keeps the password that another server or cluster gave it, until its next check-out or a failover. */
   | { readonly kind: 'imported'; readonly epoch: string }
@@ -49,8 +49,8 @@ export type Account = { readonly name: string } & (
 
 export const ACCOUNTS = 'library-account/';
 
-/** `<set>/<hash of the account>`: names its entry, its task and its lock. */
-export function placeOf(env: Env, set: string, name: string): string {
+/** Returns `<set>/<hash of the account>`, the name of an account's entry, task and lock. */
+export function accountKeyOf(env: Env, set: string, name: string): string {
   return `${set}/${accountId(env, name)}`;
 }
 
@@ -58,7 +58,7 @@ export function getAccount(view: ReadTx, place: string): Promise<Account | undef
   return getJson(view, ACCOUNTS + place);
 }
 
-/** Undefined deletes it. The job attends to it when a request has not finished its work. */
+/** Stores an account; undefined deletes it. The job takes over if a request does not finish its work. */
 export async function storeAccount(
   view: Tx,
   { clock }: Env,
@@ -130,7 +130,7 @@ export const lendingDuty: Duty = {
   },
 };
 
-/** Whether it is available, and no check-out can have been lost. */
+/** Whether the account is available, and no check-out can have been lost. */
 function keepsPassword(
   external: ExternalContext,
   account: Account | undefined,
@@ -140,7 +140,10 @@ function keepsPassword(
   return account !== undefined && 'epoch' in account && isLosslessSince(external, account.epoch);
 }
 
-/** After a planned migration or a switchover. It drops a stored password, which every cluster of the former epoch has. */
+/**
+ * Moves an account to the current epoch after a planned migration or a switchover. It drops a stored password, which every
+ * cluster of the former epoch has.
+ */
 function enterEpoch(external: ExternalContext, place: string): Promise<void> {
   return external.write(async (view) => {
     const [account, epoch] = [await getAccount(view, place), currentEpoch(external)];

@@ -29,16 +29,16 @@ import { isManaged } from '../managed.ts';
 import { nameIn } from '../names.ts';
 import {
   type Account,
+  accountKeyOf,
   getAccount,
   isReady,
   type Loan,
   makeReady,
-  placeOf,
   storeAccount,
 } from './accounts.ts';
 import { getSet, type LibrarySet } from './sets.ts';
 
-/** A loan as its lease knows it. */
+/** A loan as its lease records it. `place` is the account's key (`accountKeyOf`). */
 export type Borrowed = {
   readonly kind: 'loan';
   readonly set: string;
@@ -53,8 +53,8 @@ type Call = Context<
 type CheckOut = Context<typeof ldapCheckOut>;
 type CheckIn = Context<typeof ldapCheckIn | typeof ldapManageCheckIn>;
 
-/** `name` is the spelling of the set. */
-type Shelved = { readonly name: string; readonly place: string; readonly account: Account };
+/** An account of a set. `name` is spelled as in the set. */
+type SetAccount = { readonly name: string; readonly place: string; readonly account: Account };
 
 type Returned = { readonly loans: readonly Borrowed[]; readonly warnings: readonly string[] };
 
@@ -68,13 +68,13 @@ async function needSet(view: ReadTx, name: string): Promise<LibrarySet> {
   return set;
 }
 
-async function shelfOf(
+async function accountsOfSet(
   call: Call,
-): Promise<{ readonly set: LibrarySet; readonly shelf: readonly Shelved[] }> {
+): Promise<{ readonly set: LibrarySet; readonly shelf: readonly SetAccount[] }> {
   const set = await needSet(call.view, nameIn(call));
-  const shelf: Shelved[] = [];
+  const shelf: SetAccount[] = [];
   for (const name of set.accounts) {
-    const place = placeOf(call.env, set.name, name);
+    const place = accountKeyOf(call.env, set.name, name);
     const account = await getAccount(call.view, place);
     assert(account !== undefined, 'a set is stored with its accounts');
     shelf.push({ name, place, account });
@@ -82,7 +82,10 @@ async function shelfOf(
   return { set, shelf };
 }
 
-/** Of the text of a batch token, or the stored ID of a service token. That ID is keyed, so a chosen text cannot be guessed. */
+/**
+ * Hashes the text of a batch token, or the stored ID of a service token. That ID is keyed, so a custom token cannot be guessed
+ * from it.
+ */
 export function borrowerHash({ crypto }: Context['env'], token: string): string {
   return toHex(crypto.sha256(utf8(token)).subarray(0, 20));
 }
@@ -95,10 +98,10 @@ function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' 
   return { entityId: token.entityId, tokenHash, namespaceId: namespaceId(token.namespace) };
 }
 
-/** Undefined when an account has to be rotated first. */
+/** Checks out an account. Returns undefined if one has to be rotated first. */
 async function lend(call: CheckOut): Promise<Response | undefined> {
   const { view, env, fields } = call;
-  const { set, shelf } = await shelfOf(call);
+  const { set, shelf } = await accountsOfSet(call);
   const { ttl: asked = 0 } = fields;
   checkDuration('ttl', asked);
   for (const { name, place, account } of shelf) {
@@ -143,14 +146,14 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
   const names = call.fields.service_account_names ?? [];
   if ((await getSet(call.view, nameIn(call))) === undefined && (await mayBeLost(call, names)))
     return { loans: [], warnings: [lostWarning('library set')] };
-  const { set, shelf } = await shelfOf(call);
+  const { set, shelf } = await accountsOfSet(call);
   const { entityId, tokenHash, namespaceId: home } = borrowerOf(call);
   const mayReturn = (loan: Loan) =>
     isForced ||
     set.isCheckInOpen ||
     (entityId !== '' && loan.entityId === entityId && (loan.namespaceId ?? home) === home) ||
     (tokenHash !== '' && loan.tokenHash === tokenHash);
-  const asked = new Map(names.map((name) => [placeOf(call.env, set.name, name), name]));
+  const asked = new Map(names.map((name) => [accountKeyOf(call.env, set.name, name), name]));
   const loans: Borrowed[] = [];
   for (const { name, place, account } of shelf) {
     const isNamed = asked.delete(place);
@@ -185,7 +188,7 @@ function checkingIn(isForced: boolean) {
 }
 
 async function status(call: Call): Promise<Response> {
-  const { shelf } = await shelfOf(call);
+  const { shelf } = await accountsOfSet(call);
   const warnings: string[] = [];
   for (const { name, place } of shelf) {
     const error = (await getPlan(call.view, `lending/${place}`))?.error;
@@ -233,7 +236,9 @@ export const lendingRoutes = [
     update: withExternalCall({
       tryLocal: lend,
       prepare: async (call: CheckOut) =>
-        (await shelfOf(call)).shelf.flatMap(({ place, account }) => (account.kind === 'lent' ? [] : place)),
+        (await accountsOfSet(call)).shelf.flatMap(({ place, account }) =>
+          account.kind === 'lent' ? [] : place,
+        ),
       call: prepareAny,
       async handle(call) {
         const response = await lend(call);

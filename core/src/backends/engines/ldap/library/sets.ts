@@ -19,12 +19,12 @@ import { refuseWith } from '../../../directory/session.ts';
 import { needRoot } from '../config.ts';
 import { accountId, checkAccountName, manage, refuseManaged } from '../managed.ts';
 import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
-import { getAccount, makeReady, placeOf, storeAccount } from './accounts.ts';
+import { accountKeyOf, getAccount, makeReady, storeAccount } from './accounts.ts';
 
 export type LibrarySet = {
   readonly name: string;
   readonly accounts: readonly string[];
-  /** 0 leaves it to the mount. */
+  /** 0 uses the mount's. */
   readonly ttlMs: number;
   readonly maxTtlMs: number;
   readonly isCheckInOpen: boolean;
@@ -32,7 +32,7 @@ export type LibrarySet = {
 
 type Call = Context<typeof ldapLibrary>;
 type NewAccount = { readonly kind: 'rotating' } | { readonly kind: 'imported'; readonly epoch: string };
-type Order = Awaited<ReturnType<typeof ask>>;
+type SetChange = Awaited<ReturnType<typeof prepareWrite>>;
 
 export const SETS = 'library/';
 
@@ -43,19 +43,22 @@ export function getSet(view: ReadTx, name: string): Promise<LibrarySet | undefin
   return getFrozenJson(view, SETS + name);
 }
 
-/** Undefined deletes it. Refusal 400 when it would lose an account that is checked out, or take one that has a keeper. */
+/**
+ * Stores a set; undefined deletes it. Throws Refusal 400 if it would lose a checked-out account, or take one that another role or
+ * set manages.
+ */
 export async function storeSet(
-  place: Pick<Context, 'view' | 'env'>,
+  storage: Pick<Context, 'view' | 'env'>,
   name: string,
   set: LibrarySet | undefined,
   state: NewAccount = { kind: 'rotating' },
 ): Promise<void> {
-  const { view, env } = place;
+  const { view, env } = storage;
   const before = (await getSet(view, name))?.accounts ?? [];
-  const wanted = new Map(set?.accounts.map((account) => [placeOf(env, name, account), account]));
-  await manage(place, SETS + name, before, set?.accounts ?? []);
+  const wanted = new Map(set?.accounts.map((account) => [accountKeyOf(env, name, account), account]));
+  await manage(storage, SETS + name, before, set?.accounts ?? []);
   for (const account of before) {
-    const at = placeOf(env, name, account);
+    const at = accountKeyOf(env, name, account);
     if (wanted.delete(at)) continue;
     if ((await getAccount(view, at))?.kind === 'lent')
       throw badRequest(`${JSON.stringify(account)} can't be deleted because it is currently checked out`);
@@ -66,7 +69,7 @@ export async function storeSet(
   else putJson(view, SETS + name, set);
 }
 
-async function ask(call: Call) {
+async function prepareWrite(call: Call) {
   const { view, fields, given, env } = call;
   const name = nameIn(call);
   // Its check-in would have the path of a forced one.
@@ -115,7 +118,7 @@ function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet, old: LibrarySet | u
 }
 
 /** No password changes until every new account is found, and the set is stored. */
-async function write({ root, old, set, added, state }: Order, external: ExternalContext): Promise<true> {
+async function write({ root, old, set, added, state }: SetChange, external: ExternalContext): Promise<true> {
   const { env } = external;
   const replace = (from: LibrarySet | undefined, to: LibrarySet | undefined) =>
     external.write(async (view) => {
@@ -130,7 +133,7 @@ async function write({ root, old, set, added, state }: Order, external: External
   }
   await replace(old, set);
   for (const [at, account] of added.entries()) {
-    await makeReady(external, placeOf(env, set.name, account)).catch(async (error: unknown) => {
+    await makeReady(external, accountKeyOf(env, set.name, account)).catch(async (error: unknown) => {
       // Once a password has changed, the set stays and the job rotates the rest.
       const isUndone = at === 0 && failedAs(error, 'refused', 'denied', 'unreached');
       if (isUndone) await replace(set, old);
@@ -159,7 +162,7 @@ export const setRoute = route(
   ldapLibrary,
   {
     read,
-    update: withExternalCall({ prepare: ask, call: write, handle: async () => NO_CONTENT }),
+    update: withExternalCall({ prepare: prepareWrite, call: write, handle: async () => NO_CONTENT }),
     async delete(call) {
       await storeSet(call, nameIn(call), undefined);
       return NO_CONTENT;

@@ -42,7 +42,7 @@ async function credentialOf(call: Call) {
   return { data, owner, password, leftMs };
 }
 
-async function atOnce(call: Call): Promise<Response | undefined> {
+async function tryLocal(call: Call): Promise<Response | undefined> {
   const { data, owner, password, leftMs } = await credentialOf(call);
   const warnings = await warningsOfPassword(call, owner, password, leftMs);
   return warnings && { data, warnings };
@@ -61,7 +61,7 @@ async function catchUp(role: StaticRole, external: ExternalContext): Promise<rea
 export const staticCredRoutes = [
   route(ldapStaticCred, {
     read: withExternalCall({
-      tryLocal: atOnce,
+      tryLocal,
       prepare: (call: Call) => roleOf(call),
       call: catchUp,
       handle: async (call, warnings) => ({ data: (await credentialOf(call)).data, warnings }),

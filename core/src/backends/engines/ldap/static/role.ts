@@ -27,15 +27,15 @@ export function getStaticRole(view: ReadTx, name: string): Promise<StaticRole | 
   return getFrozenJson(view, STATIC_ROLES + name);
 }
 
-/** Undefined deletes the role with its password. Refusal 400 when another role or a library set has the account. */
+/** Stores a role; undefined deletes it with its password. Refusal 400 when another role or a library set has the account. */
 export async function storeStaticRole(
-  place: Pick<Context, 'view' | 'env'>,
+  storage: Pick<Context, 'view' | 'env'>,
   name: string,
   role: StaticRole | undefined,
 ): Promise<void> {
-  const { view } = place;
+  const { view } = storage;
   const namesOf = (one?: StaticRole) => [one?.username || [], one?.dn || []].flat();
-  await manage(place, STATIC_ROLES + name, namesOf(await getStaticRole(view, name)), namesOf(role));
+  await manage(storage, STATIC_ROLES + name, namesOf(await getStaticRole(view, name)), namesOf(role));
   if (role !== undefined) return putJson(view, STATIC_ROLES + name, role);
   view.delete(STATIC_ROLES + name);
   deletePassword(view, `static/${name}`);

@@ -41,7 +41,7 @@ async function scheduleOf(call: Call, old?: StaticRole): Promise<StaticRole['sch
   );
 }
 
-/** Undefined for a new role. */
+/** Updates an existing role. Returns undefined for a new one. */
 async function updateExisting(call: Call): Promise<Response | undefined> {
   const { view, fields } = call;
   const old = await getStaticRole(view, nameIn(call));
@@ -81,7 +81,7 @@ async function newRole(call: Call): Promise<StaticRole> {
   };
 }
 
-/** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
+/** Stores the role before the password changes. If the outcome of the change is unknown, the role stays and the job continues. */
 async function create(
   { role, current }: { role: StaticRole; current: string },
   external: ExternalContext,

@@ -10,9 +10,9 @@ import { problem } from './problem.ts';
 import { type Account, accountWithKey, deleteAccount, putAccount } from './records.ts';
 
 const CONTACTS_MAX = 20;
-const CONTACT_LETTERS_MAX = 320;
+const CONTACT_LENGTH_MAX = 320;
 
-function answer(directory: Directory, { id, status, contact }: Account, httpStatus = 200): Response {
+function accountResponse(directory: Directory, { id, status, contact }: Account, httpStatus = 200): Response {
   return {
     status: httpStatus,
     headers: { location: accountUrl(directory, id) },
@@ -25,7 +25,7 @@ function contactsIn(payload: Json | undefined, before: readonly string[]): reado
   if (
     Array.isArray(contacts) &&
     contacts.length <= CONTACTS_MAX &&
-    contacts.every((one) => typeof one === 'string' && one.length <= CONTACT_LETTERS_MAX)
+    contacts.every((one) => typeof one === 'string' && one.length <= CONTACT_LENGTH_MAX)
   )
     return contacts;
   throw problem('invalidContact', `"contact" is a list of at most ${CONTACTS_MAX} URLs`);
@@ -42,7 +42,7 @@ export function newAccount(message: Message): Promise<Response> {
     const known = await accountWithKey(view, { directory: directory.path, thumbprint });
     if (known !== undefined) {
       checkStanding(directory, known);
-      return answer(directory, known);
+      return accountResponse(directory, known);
     }
     if (payload?.['onlyReturnExisting'] === true)
       throw problem('accountDoesNotExist', 'no account has this key');
@@ -57,7 +57,7 @@ export function newAccount(message: Message): Promise<Response> {
       activeTime: external.env.clock.now(),
     };
     putAccount(view, account);
-    return answer(directory, account, 201);
+    return accountResponse(directory, account, 201);
   });
 }
 
@@ -74,7 +74,7 @@ export function changeAccount(message: Message): Promise<Response> {
       }),
     };
     if (payload !== undefined) putAccount(view, account);
-    return answer(directory, account);
+    return accountResponse(directory, account);
   });
 }
 
@@ -95,6 +95,6 @@ export async function changeKey(message: Message): Promise<Response> {
       throw problem('malformed', 'the new key already belongs to an account', 409);
     deleteAccount(view, old);
     putAccount(view, account);
-    return answer(directory, account);
+    return accountResponse(directory, account);
   });
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { certify } from '../../../../base/x509/testing/authority.ts';
 import { type AnyJson, HOUR_MS, pkiWorld } from '../../../../testing/backends/pki.ts';
 import { tidied } from '../../../../testing/backends/pki-tidied.ts';
-import { isOnLoopback } from './proofs.ts';
+import { isOnLoopback } from './validation.ts';
 
 const BASE = 'https://vault.example/v1/pki/';
 const encoded = (value: unknown) =>

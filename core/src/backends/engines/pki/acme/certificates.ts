@@ -21,20 +21,20 @@ import type { Role } from '../role.ts';
 import { getCertificate, getRevocation } from '../stored.ts';
 import { textAt } from './jws.ts';
 import { asAccount, type Message } from './message.ts';
-import { orderAnswer, orderStatus, ownOrder } from './orders.ts';
+import { orderResponse, orderStatus, ownOrder } from './orders.ts';
 import { problem, refusedAs } from './problem.ts';
 import { type Account, type Identifier, type Order, ownerKey, putAccount, putOrder } from './records.ts';
 
 /** RFC 5280, appendix A. */
-const COMMON_NAME_LETTERS_MAX = 64;
+const COMMON_NAME_LENGTH_MAX = 64;
 
 function comparable(name: string): string {
   const address = addressBytes(name);
   return address === undefined ? `dns ${name.toLowerCase()}` : `ip ${toHex(address)}`;
 }
 
-/** The names of the certificate come from the order. The CSR must ask for just these. */
-function wishOf(order: Order, csr: SigningRequest, role: Role): Wish {
+/** Builds the certificate request. The names come from the order, and the CSR must request exactly these. */
+function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): Wish {
   const ordered = order.authorizations.map(({ identifier }) => identifier);
   const { dnsNames, ipAddresses, emailAddresses, uris } = csr.alternativeNames;
   const { commonName } = csr.subjectNames;
@@ -52,7 +52,7 @@ function wishOf(order: Order, csr: SigningRequest, role: Role): Wish {
   const valuesOf = (wanted: Identifier['type']) =>
     ordered.filter(({ type }) => type === wanted).map(({ value }) => value);
   const fitting = valuesOf('dns').filter(
-    (name) => name.length <= COMMON_NAME_LETTERS_MAX && allowsCommonName(role, name),
+    (name) => name.length <= COMMON_NAME_LENGTH_MAX && allowsCommonName(role, name),
   );
   return {
     common_name: fitting.find((name) => name === commonName.toLowerCase()) ?? fitting[0],
@@ -84,7 +84,7 @@ export function finalizeOrder(message: Message): Promise<Response> {
     const make = await planLeaf(place, {
       role,
       authority,
-      wish: wishOf(old, csr, role),
+      wish: certificateRequestOf(old, csr, role),
       key: csr.key,
       isLenient: true,
     }).catch(refusedAs('badCSR'));
@@ -92,7 +92,7 @@ export function finalizeOrder(message: Message): Promise<Response> {
     const order = { ...old, issued: { serial, notAfter, issuerId: directory.issuerId } };
     putOrder(view, order);
     putAccount(view, { ...account, activeTime: Math.max(account.activeTime, notAfter) });
-    return orderAnswer(message, order);
+    return orderResponse(message, order);
   });
 }
 
@@ -108,10 +108,10 @@ export function orderedCertificate(message: Message): Promise<Response> {
   });
 }
 
-/** Those of RFC 5280, 5.3.1 that end a certificate for good. CRLs here name no reason. */
+/** The reason codes of RFC 5280, 5.3.1 that revoke a certificate permanently. CRLs here include no reason. */
 const REASONS: readonly unknown[] = [0, 1, 2, 3, 4, 5, 9, 10];
 
-/** By the account that ordered the certificate, or by its own key. */
+/** Revokes a certificate, authorized by the account that ordered it or by its own key. */
 export function revokeOrdered(message: Message): Promise<Response> {
   const { world: external, payload, key, accountId } = message;
   const revoke = async (view: Tx, account?: Account): Promise<Response> => {

@@ -1,24 +1,24 @@
 /**
- * Authorizations and their challenges (RFC 8555, section 7.5). The server looks for a proof while the client waits, and again
- * when the client polls. No queue is kept, so an order goes on at any node and after a promotion.
+ * Authorizations and their challenges (RFC 8555, section 7.5). The server validates a challenge while the client waits, and again
+ * when the client polls. There is no queue, so an order can continue on any node and after a promotion.
  */
 
 import type { Env } from '../../../../base/env.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
 import { asAccount, type Message } from './message.ts';
-import { orderAnswer, ownOrder } from './orders.ts';
+import { orderResponse, ownOrder } from './orders.ts';
 import { problem, problemDocument } from './problem.ts';
-import { challengesFor, hostIn, missingProof } from './proofs.ts';
 import { type Authorization, type ChallengeType, type Order, putOrder } from './records.ts';
+import { challengesFor, hostIn, validationProblem } from './validation.ts';
 
-/** Vault's number. Together they give a DNS record 20 s to spread. */
+/** As in Vault. Together the attempts give a DNS record 20 s to propagate. */
 const ATTEMPTS_MAX = 5;
 const RETRY_MS = 5000;
 
 type Found = { readonly order: Order; readonly authorization: Authorization };
 
-/** The id of an authorization is `<order>.<place>`. `change` gives undefined to leave it as it is. */
+/** Updates an authorization, whose ID is `<order>.<index>`. `change` returns undefined to leave it unchanged. */
 function changed(
   message: Message,
   id: string,
@@ -44,7 +44,7 @@ function isDue({ clock }: Env, order: Order, { status, attempt }: Authorization)
   );
 }
 
-/** Makes an attempt when one is due. It is counted first, so that requests side by side make one look. */
+/** Makes a validation attempt if one is due. It is counted first, so that concurrent requests make only one. */
 async function attempted(message: Message, id: string, chosen?: string): Promise<Found> {
   const { env } = message.world;
   const begun = await changed(message, id, (old, order) => {
@@ -54,7 +54,7 @@ async function attempted(message: Message, id: string, chosen?: string): Promise
   });
   const { attempt } = begun.authorization;
   if (!begun.isChanged || attempt === undefined) return begun;
-  const wrong = await missingProof(message, begun.authorization, attempt.type);
+  const wrong = await validationProblem(message, begun.authorization, attempt.type);
   return changed(message, id, (old) => {
     if (old.status !== 'pending') return undefined;
     if (wrong === undefined) return { ...old, status: 'valid', attempt };
@@ -98,7 +98,7 @@ function shownChallenge(
   };
 }
 
-export async function answerChallenge(message: Message): Promise<Response> {
+export async function handleChallenge(message: Message): Promise<Response> {
   const {
     directory,
     payload,
@@ -111,7 +111,7 @@ export async function answerChallenge(message: Message): Promise<Response> {
   };
 }
 
-export async function answerAuthorization(message: Message): Promise<Response> {
+export async function handleAuthorization(message: Message): Promise<Response> {
   const {
     world: external,
     payload,
@@ -133,9 +133,9 @@ export async function answerAuthorization(message: Message): Promise<Response> {
   };
 }
 
-/** Some clients poll the order alone. */
-export async function answerOrder(message: Message): Promise<Response> {
+/** Returns an order, after any validation attempt that is due: some clients poll only the order. */
+export async function handleOrder(message: Message): Promise<Response> {
   const order = await asAccount(message, (view, account) => ownOrder(view, account, message.fields.order_id));
   const due = order.authorizations.findIndex((one) => one.attempt && isDue(message.world.env, order, one));
-  return orderAnswer(message, due < 0 ? order : (await attempted(message, `${order.id}.${due}`)).order);
+  return orderResponse(message, due < 0 ? order : (await attempted(message, `${order.id}.${due}`)).order);
 }

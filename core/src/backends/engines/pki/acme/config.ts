@@ -38,7 +38,7 @@ export type DirectoryParameters = {
 };
 
 export type Directory = {
-  /** Below the mount, and whole; both end with `acme/`. */
+  /** The path relative to the mount, and the full URL. Both end with `acme/`. */
   readonly path: string;
   readonly url: string;
   readonly config: Config;

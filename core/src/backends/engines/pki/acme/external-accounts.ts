@@ -1,4 +1,4 @@
-/** Keys that an operator hands out, each of which admits one account (RFC 8555, section 7.3.4). */
+/** External account binding keys, each of which admits one account (RFC 8555, section 7.3.4). */
 
 import { pkiEab, pkiEabs, pkiNewEab } from '@holdfast/api/endpoints/pki-acme';
 import { displayTime, type Migrated } from '../../../../base/as-migrated.ts';
@@ -32,36 +32,36 @@ export type ExternalKey = Migrated & {
 
 const PREFIX = 'acme/eab/';
 
-export function putExternalKey(view: Tx, id: string, external: ExternalKey): void {
-  putJson(view, PREFIX + id, external);
+export function putExternalKey(view: Tx, id: string, bindingKey: ExternalKey): void {
+  putJson(view, PREFIX + id, bindingKey);
 }
 
-function shown(external: ExternalKey): Json {
+function shown(bindingKey: ExternalKey): Json {
   return {
     key_type: 'hs',
-    acme_directory: `${external.directory}directory`,
-    created_on: displayTime(external, 'time')?.replace(/\.\d+/, ''),
+    acme_directory: `${bindingKey.directory}directory`,
+    created_on: displayTime(bindingKey, 'time')?.replace(/\.\d+/, ''),
   };
 }
 
 async function create({ view, env, fields }: Call<typeof pkiNewEab>): Promise<Response> {
   const id = uuid(env.entropy);
   // Vault's prefix is itself base64url, and keeps a command line from taking the key for an option.
-  const external = {
+  const bindingKey = {
     key: `vault-eab-0-${toBase64Url(env.entropy.bytes(32))}`,
     directory: directoryPath(fields),
     time: env.clock.now(),
   };
-  putExternalKey(view, id, external);
-  return { data: { id, key: external.key, ...shown(external) } };
+  putExternalKey(view, id, bindingKey);
+  return { data: { id, key: bindingKey.key, ...shown(bindingKey) } };
 }
 
 async function list({ view, env, fields }: Call<typeof pkiEabs>): Promise<Response> {
   const info: Record<string, Json> = {};
   const pace = paceOf(env);
   for (const id of await view.list(PREFIX, pageOf(fields))) {
-    const external = await getJson<ExternalKey>(view, PREFIX + id);
-    if (external !== undefined) info[id] = shown(external);
+    const bindingKey = await getJson<ExternalKey>(view, PREFIX + id);
+    if (bindingKey !== undefined) info[id] = shown(bindingKey);
     await pace();
   }
   return { data: { keys: Object.keys(info), key_info: info } };
@@ -81,7 +81,7 @@ const MAC_HASHES: ReadonlyMap<unknown, DigestAlgorithm> = new Map<unknown, Diges
   ['HS512', 'sha2-512'],
 ]);
 
-/** Uses up the key of a new account, and gives its id. */
+/** Consumes the binding key of a new account, and returns its ID. */
 export async function spendExternalKey(
   view: Tx,
   { world: { env }, directory, payload, key, url }: Message,
@@ -96,8 +96,8 @@ export async function spendExternalKey(
   if (hash === undefined || clientKey(env, jws.payload).thumbprint !== key.thumbprint)
     throw problem('malformed', 'the binding must be an HMAC of the key of this account');
   const id = lowerUuid(textAt(jws.header, 'kid'));
-  const external = isPlainName(id) ? await getJson<ExternalKey>(view, PREFIX + id) : undefined;
-  const secret = external?.directory === directory.path ? fromBase64(external.key) : undefined;
+  const bindingKey = isPlainName(id) ? await getJson<ExternalKey>(view, PREFIX + id) : undefined;
+  const secret = bindingKey?.directory === directory.path ? fromBase64(bindingKey.key) : undefined;
   const [mac] = secret
     ? await env.crypto.ciphers.run([{ kind: 'hmac', hash, key: secret, message: jws.message }])
     : [];

@@ -21,13 +21,13 @@ export type Jws = {
 
 export type ClientKey = Pick<Key, 'kind' | 'publicKey'> & Pick<Account, 'jwk' | 'thumbprint'>;
 
-/** '' for a member that is no text. */
+/** Returns a string field, or '' if it is not a string. */
 export function textAt(object: Json | undefined, name: string): string {
   const value = object?.[name];
   return typeof value === 'string' ? value : '';
 }
 
-/** Checks its form, and that it was meant for `url`. */
+/** Parses a JWS, and checks its form and that it was meant for `url`. */
 export function readJws(given: unknown, url: string): Jws {
   const [head = '', body = '', signed = ''] = ['protected', 'payload', 'signature'].map((name) =>
     textAt(membersOf(given), name),
@@ -43,11 +43,11 @@ export function readJws(given: unknown, url: string): Jws {
 }
 
 /** In the order of RFC 7638. */
-const PUBLIC_MEMBERS = ['crv', 'e', 'kty', 'n', 'x', 'y'];
+const PUBLIC_FIELDS = ['crv', 'e', 'kty', 'n', 'x', 'y'];
 
 export function clientKey({ crypto }: Env, given: unknown): ClientKey {
   const key = crypto.keys.readJwk(
-    Object.fromEntries(PUBLIC_MEMBERS.map((name) => [name, textAt(membersOf(given), name)])),
+    Object.fromEntries(PUBLIC_FIELDS.map((name) => [name, textAt(membersOf(given), name)])),
   );
   if (key === undefined || (key.kind === 'rsa' && key.bits < RSA_BITS_MIN))
     throw problem(
@@ -55,7 +55,7 @@ export function clientKey({ crypto }: Env, given: unknown): ClientKey {
       `expected a JWK of ECDSA, Ed25519, or RSA with ${RSA_BITS_MIN} bits or more`,
     );
   const jwk = crypto.keys.toJwk(key.publicKey);
-  return { ...key, jwk, thumbprint: toBase64Url(crypto.sha256(utf8(JSON.stringify(jwk, PUBLIC_MEMBERS)))) };
+  return { ...key, jwk, thumbprint: toBase64Url(crypto.sha256(utf8(JSON.stringify(jwk, PUBLIC_FIELDS)))) };
 }
 
 export async function checkSignature({ crypto }: Env, jws: Jws, key: ClientKey): Promise<void> {

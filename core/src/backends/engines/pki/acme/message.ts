@@ -1,4 +1,4 @@
-/** A request of an ACME client whose signature, nonce and URL are right. */
+/** An ACME request whose signature, nonce and URL have been verified. */
 import type { pkiAcmeMessage } from '@holdfast/api/endpoints/pki-acme';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
@@ -17,7 +17,7 @@ export type Exchange = {
   readonly world: ExternalContext;
   readonly times: MountTimes;
   readonly directory: Directory;
-  /** Of this request. */
+  /** The URL of this request. */
   readonly url: string;
 };
 
@@ -25,7 +25,7 @@ export type Message = Exchange & {
   readonly fields: MessageFields;
   readonly payload: Json | undefined;
   readonly key: ClientKey;
-  /** Undefined when the request brought its key along. */
+  /** Undefined if the request carries its own key. */
   readonly accountId: string | undefined;
 };
 
@@ -40,7 +40,7 @@ export async function verifiedMessage(exchange: Exchange, fields: MessageFields)
   if ((kid === '') === !jws.header['jwk'])
     throw problem('malformed', "the header needs either 'jwk' or 'kid'");
   spendNonce(external, textAt(jws.header, 'nonce'));
-  // The id alone counts, so that accounts outlive a new address of the cluster.
+  // Only the ID is compared, so that accounts survive a change of the cluster's address.
   const account =
     kid === ''
       ? undefined

@@ -1,10 +1,10 @@
-/** Nonces live in the memory of the active node. After a failover a client hears badNonce, and sends its request again. */
+/** Nonces live in the memory of the active node. After a failover a client gets badNonce, and sends its request again. */
 import { toBase64Url } from '../../../../base/bytes.ts';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import { pooledCache } from '../../../../model/logical/instance.ts';
 import { problem } from './problem.ts';
 
-/** Of all mounts together: 15 MB. */
+/** The limit for all mounts together: 15 MB. */
 const NONCES_MAX = 65_536;
 const NONCE_MS_MAX: number = 15 * 60_000;
 

@@ -16,7 +16,7 @@ import { problem } from './problem.ts';
 import { type Account, getOrder, type Identifier, ORDER_PREFIX, type Order, putOrder } from './records.ts';
 
 const ORDER_MS: number = 24 * 3_600_000;
-/** As Let's Encrypt. */
+/** The same limit as Let's Encrypt. */
 const IDENTIFIERS_MAX = 100;
 const LISTED_MAX = 1000;
 
@@ -28,7 +28,11 @@ export function orderStatus({ clock }: Env, order: Order): 'pending' | 'ready' |
   return statuses.includes('pending') ? 'pending' : 'ready';
 }
 
-export function orderAnswer({ world: external, directory }: Exchange, order: Order, status = 200): Response {
+export function orderResponse(
+  { world: external, directory }: Exchange,
+  order: Order,
+  status = 200,
+): Response {
   const location = `${directory.url}order/${order.id}`;
   return {
     status,
@@ -55,7 +59,7 @@ function identifierIn(role: Role, given: Json): Identifier {
   const value = textAt(given, 'value').toLowerCase();
   if (type !== 'dns' && type !== 'ip')
     throw problem('unsupportedIdentifier', 'the type of an identifier is "dns" or "ip"');
-  // URLs read 010.0.0.1 as octal and 0x7f.1 as an address: the host that is looked at must be the one that is certified.
+  // URLs read 010.0.0.1 as octal and 0x7f.1 as an address: the host that is validated must be the one that is certified.
   const address = addressBytes(value);
   const isWellFormed =
     type === 'ip'
@@ -93,7 +97,7 @@ export function newOrder(message: Message): Promise<Response> {
       })),
     };
     putOrder(view, order);
-    return orderAnswer(message, order, 201);
+    return orderResponse(message, order, 201);
   });
 }
 

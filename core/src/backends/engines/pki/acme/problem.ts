@@ -33,7 +33,7 @@ export function problem(kind: Kind, detail: string, status: number = STATUSES[ki
   });
 }
 
-/** A refusal from the rest of the engine gets its type by its status. */
+/** Converts a Refusal to a problem document. One from the rest of the engine gets its type from its status. */
 export function problemDocument({ status, message, body }: Refusal): Json {
   return {
     ...(body ?? problem(status < 429 ? 'malformed' : 'serverInternal', message).body),
@@ -42,7 +42,7 @@ export function problemDocument({ status, message, body }: Refusal): Json {
   };
 }
 
-/** Gives a 400 of the rest of the engine this type. */
+/** Returns a `catch` handler that gives a 400 from the rest of the engine this problem type. */
 export function refusedAs(kind: Kind): (failure: unknown) => never {
   return (failure) => {
     throw failure instanceof Refusal && failure.status === 400 ? problem(kind, failure.message) : failure;

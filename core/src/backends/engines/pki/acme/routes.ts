@@ -10,7 +10,7 @@ import { rawAnswer } from '../encoding.ts';
 import type { Call } from '../settings.ts';
 import { changeAccount, changeKey, newAccount } from './accounts.ts';
 import { finalizeOrder, orderedCertificate, revokeOrdered } from './certificates.ts';
-import { answerAuthorization, answerChallenge, answerOrder } from './challenges.ts';
+import { handleAuthorization, handleChallenge, handleOrder } from './challenges.ts';
 import { type Directory, type DirectoryParameters, directoryAt } from './config.ts';
 import { type Exchange, type Message, verifiedMessage } from './message.ts';
 import { newNonce } from './nonces.ts';
@@ -23,11 +23,11 @@ const RESOURCES: Readonly<Record<string, (message: Message) => Promise<Response>
   'key-change': changeKey,
   'new-order': newOrder,
   orders: listOrders,
-  'order/{order_id}': answerOrder,
+  'order/{order_id}': handleOrder,
   'order/{order_id}/finalize': finalizeOrder,
   'order/{order_id}/cert': orderedCertificate,
-  'authorization/{auth_id}': answerAuthorization,
-  'challenge/{auth_id}/{challenge_type}': answerChallenge,
+  'authorization/{auth_id}': handleAuthorization,
+  'challenge/{auth_id}/{challenge_type}': handleChallenge,
   'revoke-cert': revokeOrdered,
 };
 
@@ -83,14 +83,14 @@ function exchanging<E extends AcmeEndpoint>(
   return withExternalCall<E, Context<E>, Response>({
     prepare: async (call) => call,
     async call(call, external) {
-      const response = await answered(call, external).catch(problemAnswer);
+      const response = await answered(call, external).catch(problemResponse);
       return { ...response, headers: { ...response.headers, 'replay-nonce': newNonce(external) } };
     },
     handle: async (_, response) => response,
   });
 }
 
-function problemAnswer(failure: unknown): Response {
+function problemResponse(failure: unknown): Response {
   if (!(failure instanceof Refusal)) throw failure;
   return {
     ...rawAnswer('application/problem+json', JSON.stringify(problemDocument(failure))),

@@ -21,7 +21,7 @@ export function createAccessToken(call: Call, authorization: Authorization, ttlM
   return PREFIX + toBase64Url(call.cipher.seal(utf8(JSON.stringify(content)), associatedData(call)));
 }
 
-/** Undefined when it is none of this mount, or has expired. */
+/** Decrypts an access token. Returns undefined if this mount did not issue it, or it has expired. */
 export function openAccessToken(call: Call, token: string): Authorization | undefined {
   const sealed = token.startsWith(PREFIX) ? fromBase64(token.slice(PREFIX.length)) : undefined;
   const plain = sealed && call.cipher.open(sealed, associatedData(call));
@@ -30,7 +30,7 @@ export function openAccessToken(call: Call, token: string): Authorization | unde
   return call.env.clock.now() < content.expireTime ? content : undefined;
 }
 
-/** The same for one that Vault issued before a migration: a batch token whose inline policy names the provider. */
+/** Like `openAccessToken`, for one that Vault issued before a migration: a batch token whose inline policy names the provider. */
 export async function openImportedAccessToken(
   { tx, env }: Pick<Context, 'tx' | 'env'>,
   token: string,

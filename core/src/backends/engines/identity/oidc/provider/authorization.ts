@@ -1,4 +1,7 @@
-/** What a user's login gave to a client. Codes and access tokens carry it, and every use checks it against current settings. */
+/**
+ * What a user's login granted to a client. Codes and access tokens carry it, and every use checks it against the current
+ * settings.
+ */
 
 import type { StringMap } from '../../../../../model/identity/alias.ts';
 import { entityOfToken, identityOfToken } from '../../../../../model/identity/entity.ts';
@@ -23,7 +26,7 @@ export type Authorization = {
   readonly aliasMetadata: Readonly<Record<string, StringMap>>;
 };
 
-/** Only of the aliases whose metadata a scope names, so that access tokens stay short. */
+/** Returns the metadata of only those aliases that a scope names, so that access tokens stay short. */
 export async function neededAliasMetadata(
   tx: ReadTx,
   scopeNames: readonly string[],
@@ -63,7 +66,7 @@ export async function authorizedClaims(
   return claims;
 }
 
-/** Others are ignored (OpenID Connect Core, 3.1.2.1). */
+/** Returns the requested scopes that the provider supports. Others are ignored (OpenID Connect Core, 3.1.2.1). */
 export function supportedScopes(provider: Provider, names: readonly string[]): readonly string[] {
   const supported = new Set(provider.scopes);
   return [...new Set(names.filter((name) => supported.has(name)))];

@@ -37,7 +37,7 @@ const SCOPES_MAX = 1000;
 /** A native application listens on whatever port is free (RFC 8252, 7.3). */
 const LOOPBACK_PORT = /^([a-z][a-z0-9+.-]*:\/\/(?:localhost|127\.0\.0\.1|\[::1\])):\d{1,5}(?=[/?#]|$)/;
 
-export const authorizeRoute = route(identityOidcAuthorize, { read: answer, update: answer });
+export const authorizeRoute = route(identityOidcAuthorize, { read: respond, update: respond });
 
 export const checkRedirectRoute = route(identityOidcCheckRedirect, {
   read: ({ tx, fields }) =>
@@ -47,7 +47,7 @@ export const checkRedirectRoute = route(identityOidcCheckRedirect, {
     ),
 });
 
-function answer(call: Call): Promise<Response> {
+function respond(call: Call): Promise<Response> {
   const { state = '' } = call.fields;
   return orOAuthError(
     authorize(call).then((code) => ({ bare: { code, state } })),
@@ -99,7 +99,10 @@ async function authorize(call: Call): Promise<string> {
   return code;
 }
 
-/** Nobody may be sent to the redirect URI of a request that fails here, not even with the error (RFC 6749, 4.1.2.1). */
+/**
+ * Validates the client and its redirect URI. A request that fails here must not be redirected, not even with the error (RFC 6749,
+ * 4.1.2.1).
+ */
 async function redirectOf(
   tx: ReadTx,
   fields: Pick<Call['fields'], 'client_id' | 'redirect_uri'>,

@@ -1,4 +1,4 @@
-/** Who calls the token endpoint (RFC 6749, 2.3.1). */
+/** Authenticates the client at the token endpoint (RFC 6749, 2.3.1). */
 import type { identityOidcProviderToken } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { equalConstantTime, fromBase64, text, utf8 } from '../../../../../base/bytes.ts';
 import type { Context } from '../../../../../model/logical/context.ts';

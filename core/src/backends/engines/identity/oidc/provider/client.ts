@@ -10,7 +10,7 @@ import { checkDuration } from '../../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT } from '../../../../../model/logical/request.ts';
 import { noteClusterAddress } from '../config.ts';
-import { ensurePairs, getNamedKey, lackingPairs, makePairs, type NamedKey } from '../named-key.ts';
+import { ensurePairs, generatePairs, getNamedKey, lackingPairs, type NamedKey } from '../named-key.ts';
 import {
   asSet,
   assignments,
@@ -21,7 +21,7 @@ import {
   replaceClient,
 } from './entries.ts';
 
-/** The forms of Vault, whose prefix secret scanners know. */
+/** Vault's formats, whose prefix secret scanners recognize. */
 const ID_LENGTH = 32;
 const SECRET_PREFIX = 'hvo_secret_';
 const SECRET_LENGTH = 64;
@@ -52,13 +52,16 @@ export const clientRoute = route(
   async ({ tx, fields }) => (await clients.get(tx, fields.name)) !== undefined,
 );
 
-/** A handler that checks and stores what `clientOf` makes of a request. The key `default` gets its pairs at its first use. */
+/**
+ * Builds a handler that validates and stores the client that `clientOf` derives from a request. The key `default` gets its pairs
+ * on first use.
+ */
 export function storingClient<E extends Endpoint>(
   clientOf: (call: Context<E>) => Promise<readonly [name: string, client: Client]>,
 ): Handler<E> {
   return withExternalCall({
     prepare: async (call: Context<E>) => lackingPairs(await checkedKey(call, (await clientOf(call))[1])),
-    call: makePairs,
+    call: generatePairs,
     handle: async (call, made) => {
       const { tx, env } = call;
       const [name, client] = await clientOf(call);

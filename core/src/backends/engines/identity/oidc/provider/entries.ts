@@ -42,7 +42,7 @@ export type Assignment = { readonly entityIds: readonly string[]; readonly group
 
 export type Table<T> = {
   readonly prefix: string;
-  /** Undefined also for a text that is no name. */
+  /** Returns the entry, or undefined, also for an invalid name. */
   get(tx: ReadTx, name: string): Promise<T | undefined>;
   /** Sorted. */
   names(tx: ReadTx): Promise<readonly string[]>;
@@ -105,7 +105,7 @@ export async function checkReferences(
   });
 }
 
-/** What `read` gives for each name, without holding up other requests. */
+/** Calls `read` for each name, yielding to other requests in between. */
 export async function readEach<T>(
   env: Env,
   names: readonly string[],

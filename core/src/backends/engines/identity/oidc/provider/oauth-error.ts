@@ -1,5 +1,5 @@
 /**
- * The errors of OAuth 2.0 and OpenID Connect, with Vault's descriptions. They are answers, not refusals: they have their own
+ * The errors of OAuth 2.0 and OpenID Connect, with Vault's descriptions. They are responses, not Refusals: they have their own
  * body and headers, and the transaction commits, so a failed exchange still spends its code.
  */
 import type { Response } from '../../../../../model/logical/request.ts';
@@ -33,15 +33,15 @@ export function required(name: string, value: string | undefined): string {
   return value;
 }
 
-/** The response of `work`, or the one that `answer` makes of its OAuthError. */
+/** Returns the response of `work`, or the one that `toResponse` builds from its OAuthError. */
 export async function orOAuthError(
   work: Promise<Response>,
-  answer: (error: OAuthError) => Response,
+  toResponse: (error: OAuthError) => Response,
 ): Promise<Response> {
   try {
     return await work;
   } catch (failure) {
-    if (failure instanceof OAuthError) return answer(failure);
+    if (failure instanceof OAuthError) return toResponse(failure);
     throw failure;
   }
 }

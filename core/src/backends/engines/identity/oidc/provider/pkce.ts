@@ -17,7 +17,10 @@ export function parseChallenge(value: string, given: string | undefined): Challe
   return { method, value };
 }
 
-/** Throws OAuthError. A verifier without a challenge is an error too: somebody may have stripped that (RFC 9700, 4.8). */
+/**
+ * Checks the verifier, and throws OAuthError if it is wrong. A verifier without a challenge is an error too: an attacker may have
+ * stripped the challenge (RFC 9700, 4.8).
+ */
 export function checkVerifier({ crypto }: Env, challenge: Challenge | undefined, verifier = ''): void {
   if (challenge === undefined) {
     if (verifier !== '') throw invalidRequest('unexpected code_verifier for token exchange');

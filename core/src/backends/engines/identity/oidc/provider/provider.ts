@@ -5,8 +5,8 @@ import { type Context, route } from '../../../../../model/logical/context.ts';
 import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../../../model/logical/request.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../../storage/barrier/store.ts';
-import { NOBODY } from '../claims.ts';
-import { checkedIssuer, clusterAddress, EXPLICIT_ISSUER, type Here, NO_ADDRESS } from '../config.ts';
+import { EMPTY_IDENTITY } from '../claims.ts';
+import { checkedIssuer, clusterAddress, EXPLICIT_ISSUER, NO_ADDRESS, type NodeContext } from '../config.ts';
 import { allowsClient } from '../named-key.ts';
 import { type OidcUrls, oidcUrls } from '../urls.ts';
 import { asSet, checkReferences, DEFAULT_PROVIDER, type Provider, providers, scopes } from './entries.ts';
@@ -52,7 +52,7 @@ export const providerRoute = route(
 /** As in Vault, the issuer of identity/oidc/config does not apply to providers. */
 export async function providerUrls(
   tx: ReadTx,
-  here: Here,
+  here: NodeContext,
   name: string,
   provider: Provider,
 ): Promise<OidcUrls> {
@@ -71,7 +71,7 @@ async function update(call: Context<typeof identityOidcProvider>): Promise<Respo
   await checkReferences(call, 'scope', scopes, provider.scopes);
   putJson(tx, providers.prefix + fields.name, provider);
   const warnings = provider.issuer === '' ? [] : [EXPLICIT_ISSUER];
-  const { conflict } = await scopeClaims(call, scopeNames, NOBODY);
+  const { conflict } = await scopeClaims(call, scopeNames, EMPTY_IDENTITY);
   if (conflict !== undefined) {
     warnings.push(
       `Found scope templates with conflicting top-level keys: conflict ${conflict}. ` +

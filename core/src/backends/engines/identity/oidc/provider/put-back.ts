@@ -1,4 +1,4 @@
-/** Lost providers, clients, scopes and assignments. A client comes back with its ID and secret. */
+/** Put-back of lost providers, clients, scopes and assignments. A client is put back with its ID and secret. */
 
 import {
   copyRows,
@@ -31,8 +31,8 @@ export const providerPutBack: readonly LostRule[] = [
 ];
 
 /**
- * For entries whose lists grant: a lost write restricts unless it only added items. A built-in entry counts as present, so the
- * first change of the provider `default` can restrict too.
+ * Builds the rule for entries whose lists grant access: a lost write restricts unless it only added items. A built-in entry
+ * counts as present, so the first change of the provider `default` can restrict too.
  */
 function listingRows<T extends object>(kind: string, table: Table<T>): PutBack {
   return {

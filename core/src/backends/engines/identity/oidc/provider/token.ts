@@ -85,7 +85,7 @@ async function exchange(call: Call): Promise<Response> {
   };
 }
 
-/** Spends the code, also when it turns out to be of another request: it has leaked then. */
+/** Consumes the code, even if it turns out to belong to another request: it has leaked then. */
 async function spentFor(call: Call, client: Client, code: string): Promise<CodeRequest> {
   const { fields } = call;
   const request = await spendCode(call, code);

@@ -18,9 +18,9 @@ import {
 
 type Call = Context<typeof identityOidcUserinfo>;
 
-export const userinfoRoute = route(identityOidcUserinfo, { read: answer, update: answer });
+export const userinfoRoute = route(identityOidcUserinfo, { read: respond, update: respond });
 
-function answer(call: Call): Promise<Response> {
+function respond(call: Call): Promise<Response> {
   return orOAuthError(userinfo(call), ({ code, message, body }) => {
     if (code === 'access_denied') return { status: 403, bare: body };
     // RFC 6750, 3. A description may name a claim, which can hold any character.

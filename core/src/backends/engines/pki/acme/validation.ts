@@ -1,4 +1,4 @@
-/** Whether a host shows the proof of a challenge: http-01 and dns-01 (RFC 8555, section 8), tls-alpn-01 (RFC 8737). */
+/** Challenge validation: http-01 and dns-01 (RFC 8555, section 8), and tls-alpn-01 (RFC 8737). */
 
 import { type Bytes, equalConstantTime, toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import { element, OCTET_STRING } from '../../../../base/der.ts';
@@ -11,40 +11,44 @@ import type { Message } from './message.ts';
 import { problem } from './problem.ts';
 import type { Authorization, ChallengeType, Identifier } from './records.ts';
 
-/** `token.thumbprint` is the key authorization, `digest` its SHA-256. */
-type Wanted = ClaimedHost & {
+/** What a host must present. `token.thumbprint` is the key authorization, `digest` its SHA-256. */
+type ExpectedResponse = ClaimedHost & {
   readonly token: string;
   readonly authorization: string;
   readonly digest: Bytes;
 };
 
-/** Says what is wrong, or false. */
-type Proof = (look: AcmeValidation, wanted: Wanted, signal: Signal) => Promise<string | false>;
+/** Validates one type of challenge. Returns what is wrong, or false. */
+type Validator = (
+  probe: AcmeValidation,
+  expected: ExpectedResponse,
+  signal: Signal,
+) => Promise<string | false>;
 
 const ACME_IDENTIFIER = '1.3.6.1.5.5.7.1.31';
 
-const PROOFS: { readonly [type in ChallengeType]: Proof } = {
-  async 'http-01'(look, wanted, signal) {
-    const page = await look.page(wanted, `/.well-known/acme-challenge/${wanted.token}`, signal);
-    return page.trim() !== wanted.authorization && 'the page is not the key authorization';
+const VALIDATORS: { readonly [type in ChallengeType]: Validator } = {
+  async 'http-01'(probe, expected, signal) {
+    const page = await probe.page(expected, `/.well-known/acme-challenge/${expected.token}`, signal);
+    return page.trim() !== expected.authorization && 'the page is not the key authorization';
   },
-  async 'dns-01'(look, wanted, signal) {
-    const host = `_acme-challenge.${wanted.host}`;
-    const records = await look.records({ ...wanted, host }, signal);
+  async 'dns-01'(probe, expected, signal) {
+    const host = `_acme-challenge.${expected.host}`;
+    const records = await probe.records({ ...expected, host }, signal);
     return (
-      !records.includes(toBase64Url(wanted.digest)) &&
+      !records.includes(toBase64Url(expected.digest)) &&
       `none of the ${records.length} TXT records of ${host} matches`
     );
   },
-  async 'tls-alpn-01'(look, wanted, signal) {
-    const shown = readCertificate(await look.certificate(wanted, signal));
+  async 'tls-alpn-01'(probe, expected, signal) {
+    const shown = readCertificate(await probe.certificate(expected, signal));
     const isNamed =
-      shown?.alternativeNames.dnsNames[0]?.toLowerCase() === wanted.host &&
+      shown?.alternativeNames.dnsNames[0]?.toLowerCase() === expected.host &&
       sequenceOf(shown.extensions.get(ALTERNATIVE_NAMES)?.value).length === 1;
     if (!isNamed) return 'the certificate must have this name and no other';
     const proof = shown.extensions.get(ACME_IDENTIFIER);
     return (
-      !(proof?.critical && equalConstantTime(proof.value, element(OCTET_STRING, wanted.digest))) &&
+      !(proof?.critical && equalConstantTime(proof.value, element(OCTET_STRING, expected.digest))) &&
       'the certificate lacks the critical acmeIdentifier of this challenge'
     );
   },
@@ -59,13 +63,13 @@ export function hostIn({ value }: Identifier): string {
   return value.replace(/^\*\./, '');
 }
 
-/** Such a directory serves the clients of one machine, whose hosts are there too. */
+/** Whether a directory's URL is on loopback. Such a directory serves the clients of one machine, whose hosts are there too. */
 export function isOnLoopback(url: string): boolean {
   return /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?\//i.test(url);
 }
 
-/** Undefined when the proof is there. */
-export async function missingProof(
+/** Validates a challenge. Returns the problem, or undefined on success. */
+export async function validationProblem(
   { world: external, directory, key }: Message,
   { identifier, token }: Authorization,
   type: ChallengeType,
@@ -74,7 +78,7 @@ export async function missingProof(
   if (validation === undefined)
     return problem('connection', 'outbound connections are disabled on this server');
   const authorization = `${token}.${key.thumbprint}`;
-  const wanted = {
+  const expected = {
     host: hostIn(identifier),
     resolver: directory.config.dns_resolver,
     permitted: directory.config.challenge_permitted_ip_ranges,
@@ -85,7 +89,7 @@ export async function missingProof(
     digest: external.env.crypto.sha256(utf8(authorization)),
   };
   const subject = `${type} for ${identifier.value}`;
-  return PROOFS[type](validation, wanted, external.signal).then(
+  return VALIDATORS[type](validation, expected, external.signal).then(
     (wrong) => (wrong ? problem('incorrectResponse', `${subject}: ${wrong}`) : undefined),
     (failure: Error) => problem(type === 'dns-01' ? 'dns' : 'connection', `${subject}: ${failure.message}`),
   );
