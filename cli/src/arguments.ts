@@ -1,7 +1,7 @@
-/** Checks of how many positional arguments a command got, in Vault's words. */
+/** Checks the number of positional arguments, with Vault's error messages. */
 import { Failure } from './failure.ts';
 
-/** Exactly `count` arguments. Throws Failure 1. */
+/** Returns exactly `count` arguments. Throws Failure 1 for any other number. */
 export function exactly(count: 0, args: readonly string[]): void;
 export function exactly(count: 1, args: readonly string[]): string;
 export function exactly(count: 2, args: readonly string[]): readonly [string, string];
@@ -16,7 +16,7 @@ export function exactly(
   return count === 0 ? undefined : count === 1 ? first : [first, second];
 }
 
-/** None or one argument, trimmed; '' for none. `expected` is how the text of the refusal counts. */
+/** Returns the optional single argument, trimmed; '' for none. `expected` is the count as the error message words it. */
 export function atMostOne(args: readonly string[], expected: string): string {
   if (args.length > 1) throw new Failure(1, `Too many arguments (expected ${expected}, got ${args.length})`);
   return (args[0] ?? '').trim();

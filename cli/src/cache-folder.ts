@@ -7,7 +7,7 @@ export function cachePath({ env, homeDirectory }: Host, name: string): string {
   return join(env['XDG_CACHE_HOME'] || join(homeDirectory, '.cache'), 'holdfast', encodeURIComponent(name));
 }
 
-/** Never creates a home folder. */
+/** Writes a cache file, ignoring failures. Never creates a home folder. */
 export function writeCache({ env, homeDirectory }: Host, file: string, text: string): void {
   if (!env['XDG_CACHE_HOME'] && !existsSync(homeDirectory)) return;
   try {

@@ -1,6 +1,6 @@
 /**
- * What a command is: one record, one file, named `noun/verb.ts` below `commands/`. The registry lists them; the
- * record of a command is loaded only when the command is run or its help is shown.
+ * How a command is declared: one object in one file, named `noun/verb.ts` below `commands/`. The registry lists the commands, and
+ * loads one only when it is run or its help is shown.
  */
 import type { Client } from './client/client.ts';
 import type { Flags, FlagValues } from './flags/flag.ts';
@@ -91,7 +91,7 @@ export function command<const F extends Flags = Record<never, never>>(declared: 
   };
 }
 
-/** A noun: shows what can be done with it. */
+/** Declares a command group. Running it lists its subcommands. */
 export function group(declared: {
   readonly name: string;
   readonly synopsis: string;
@@ -105,7 +105,7 @@ export function takesSharedDrToken({ name, flags, group }: Command): boolean {
   return !group && /^operator (?:dr |performance |raft snapshot save$)/.test(name) && !('dr-token' in flags);
 }
 
-/** Without the flags for HTTP and output. */
+/** The command's flags without those for HTTP and output. */
 export function ownFlags(of: Command): Flags {
   return takesSharedDrToken(of) ? { ...of.flags, ...sharedDrTokenFlag } : of.flags;
 }

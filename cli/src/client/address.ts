@@ -1,9 +1,9 @@
-/** Where requests go, and how the path a person typed becomes a URL. */
+/** Parses server addresses, and turns the path that a user typed into a URL. */
 import { posix } from 'node:path';
 import { Failure } from '../failure.ts';
 
 export type Address = {
-  /** As shown to people; `http://localhost` for a unix socket. */
+  /** As shown to users; `http://localhost` for a unix socket. */
   readonly url: URL;
   readonly socketPath?: string;
 };
@@ -21,12 +21,12 @@ export function parseAddresses(text: string): readonly [Address, ...Address[]] {
   return [first, ...others];
 }
 
-/** As -address takes it. */
+/** Formats an address in the form that -address accepts. */
 export function addressLabel({ url, socketPath }: Address): string {
   return socketPath === undefined ? url.origin + url.pathname.replace(/\/$/, '') : `unix://${socketPath}`;
 }
 
-/** Throws Failure 2. */
+/** Parses one address. Throws Failure 2. */
 export function parseAddress(text: string): Address {
   if (text.startsWith('unix://')) {
     return { url: new URL('http://localhost'), socketPath: text.slice('unix://'.length) };
@@ -42,8 +42,8 @@ export function parseAddress(text: string): Address {
 }
 
 /**
- * The URL of an API path (below `/v1`). Double and trailing slashes go, `..` is resolved, and every character
- * that has a meaning in a URL is escaped, so that a `?` in a secret's name stays part of the name.
+ * The URL of an API path (below `/v1`). Double and trailing slashes are removed, `..` is resolved, and every character that has a
+ * meaning in a URL is escaped, so that a `?` in a secret's name stays part of the name.
  */
 export function requestUrl(address: Address, path: string, query: URLSearchParams): string {
   const base = address.url.pathname;
@@ -64,7 +64,7 @@ function queryText(query: URLSearchParams): string {
   return sorted.toString();
 }
 
-/** Without slashes and blanks at both ends, as Vault's client shows and sends paths. */
+/** Trims slashes and blanks from both ends, as Vault's client does for the paths that it shows and sends. */
 export function sanitizePath(path: string): string {
   return path.trim().replace(/^\/+/, '').trim().replace(/\/+$/, '');
 }

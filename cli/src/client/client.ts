@@ -1,4 +1,4 @@
-/** Vault's API as commands use it. Immutable: `with` gives a client that differs in something. */
+/** The Vault API client that commands use. It is immutable: `with` returns a copy with other settings. */
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import type { WebSocket } from 'ws';
@@ -11,13 +11,13 @@ import { ApiError, Redirected } from './errors.ts';
 import type { AddressList } from './failover/address-list.ts';
 import { NAMESPACE_HEADER, namespacePath } from './namespace.ts';
 import { samplePolicy } from './sample-policy.ts';
-import { parseAnswer, parseSecret, type Secret, saysSomething } from './secret.ts';
+import { hasContent, parseBody, parseSecret, type Secret } from './secret.ts';
 import {
-  type Answer,
-  answerOf,
   type Exchange,
   exchange,
+  type HttpResponse,
   headerWarnings,
+  readResponse,
   type TransportSettings,
   transfer,
   upgrade,
@@ -25,7 +25,7 @@ import {
 
 export type ClientSettings = {
   readonly address: Address;
-  /** Of several addresses, it chooses one in place of `address`. */
+  /** With several addresses, the list chooses one in place of `address`. */
   readonly list?: AddressList | undefined;
   readonly transport: TransportSettings;
   readonly token: string;
@@ -33,7 +33,7 @@ export type ClientSettings = {
   readonly headers: readonly (readonly [string, string])[];
   /** Go duration; '' for no wrapping. */
   readonly wrapTtl: string;
-  /** Generate this instead of sending. */
+  /** Generate a cURL command or a policy instead of sending the request. */
   readonly generate: 'curl' | 'policy' | undefined;
   readonly followRedirects: boolean;
   /** Name to put into generated commands. */
@@ -52,7 +52,7 @@ type Request = {
 
 type Upload = { readonly length: number; open(): Readable };
 
-/** A 404 that does not mean "nothing is there". */
+/** Matches a 404 that does not mean that the item is missing. */
 const EXPLAINED = /not in Holdfast|only available in root namespace|\* namespace not found|\* disabled path/;
 
 export class Client {
@@ -84,39 +84,44 @@ export class Client {
     return new Client({ ...this.settings, ...(change.address && { list: undefined }), ...change });
   }
 
-  /** For the requests a command makes on the way to its own: sent even when the own one is only to be shown. */
+  /** A client for the preliminary requests of a command, which are sent even when the main request is only printed. */
   forPreflight(): Client {
     return this.with({ wrapTtl: '', generate: undefined });
   }
 
-  /** Throws ApiError for every status that is no success, TransportError when there is no answer. */
-  request(method: string, path: string, options: Request = {}): Promise<Answer> {
+  /** Sends a request. Throws ApiError for an error status, and TransportError when there is no response. */
+  request(method: string, path: string, options: Request = {}): Promise<HttpResponse> {
     return this.routed(method, path, (address) => this.requestAt(address, method, path, options));
   }
 
-  private async requestAt(address: Address, method: string, path: string, options: Request): Promise<Answer> {
+  private async requestAt(
+    address: Address,
+    method: string,
+    path: string,
+    options: Request,
+  ): Promise<HttpResponse> {
     const prepared = this.prepare(address, method, path, options);
     if (this.settings.generate !== undefined) throw new Generated(this.generated(prepared, path, options));
     // A list does the retries itself, by stricter rules.
-    let answer = await exchange(this.settings.transport, prepared, this.settings.list && { retries: 0 });
+    let reply = await exchange(this.settings.transport, prepared, this.settings.list && { retries: 0 });
     let url = prepared.url;
     if (
-      [301, 302, 307].includes(answer.status) &&
+      [301, 302, 307].includes(reply.status) &&
       this.settings.followRedirects &&
-      answer.location !== undefined
+      reply.location !== undefined
     ) {
-      url = this.redirected(url, answer.location);
-      answer = await exchange(this.settings.transport, { ...prepared, url });
+      url = this.redirected(url, reply.location);
+      reply = await exchange(this.settings.transport, { ...prepared, url });
     }
-    this.settings.warn?.(answer.warnings);
-    const healthOfStandby = (answer.status === 429 || answer.status === 473) && path === 'sys/health';
-    if ((answer.status >= 200 && answer.status < 400) || healthOfStandby) return answer;
-    throw new ApiError(method, url, answer.status, answer.body, answer.retryAfter, this.namespace);
+    this.settings.warn?.(reply.warnings);
+    const healthOfStandby = (reply.status === 429 || reply.status === 473) && path === 'sys/health';
+    if ((reply.status >= 200 && reply.status < 400) || healthOfStandby) return reply;
+    throw new ApiError(method, url, reply.status, reply.body, reply.retryAfter, this.namespace);
   }
 
-  /** A bare JSON answer (seal status and the like). */
+  /** Returns a plain JSON response without Vault's envelope (seal status and the like). */
   async json(method: string, path: string, options: Request = {}): Promise<TreeMap> {
-    return mapOf(parseAnswer((await this.request(method, path, options)).body));
+    return mapOf(parseBody((await this.request(method, path, options)).body));
   }
 
   /** Undefined when there is nothing at the path. */
@@ -132,7 +137,7 @@ export class Client {
     return this.secretOrNothing(this.request('GET', path, { query: { ...query, scan: 'true' } }));
   }
 
-  /** Undefined when the answer has no body. */
+  /** Undefined when the response has no body. */
   async write(path: string, body: Tree, method: 'PUT' | 'POST' = 'PUT'): Promise<Secret | undefined> {
     return parseSecret((await this.request(method, path, { body })).body);
   }
@@ -146,7 +151,7 @@ export class Client {
     return parseSecret((await this.request('DELETE', path, { query })).body);
   }
 
-  /** Opens a wrapping token: with itself when no other token is at hand, else named in the body. */
+  /** Unwraps a wrapping token. It authenticates the request when the client has no other token, and is sent in the body otherwise. */
   async unwrap(token: string): Promise<Secret | undefined> {
     const own = this.settings.token;
     if (token === '' || token === own) return this.write('sys/wrapping/unwrap', null);
@@ -154,9 +159,7 @@ export class Client {
     return this.write('sys/wrapping/unwrap', { token });
   }
 
-  /**
-   * Sends the file that `open` opens, or receives one: the answer is still to be read. Throws as `request` does.
-   */
+  /** Uploads or downloads a file. The caller must read the response. Throws as `request` does. */
   transfer(method: 'GET' | 'POST', path: string, file?: Upload, query: Query = {}): Promise<IncomingMessage> {
     return this.routed(method, path, (address) => this.transferAt(address, method, path, file, query));
   }
@@ -183,10 +186,10 @@ export class Client {
     this.settings.warn?.(headerWarnings(response));
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
-    throw new ApiError(method, url, status, (await answerOf(response)).body, undefined, this.namespace);
+    throw new ApiError(method, url, status, (await readResponse(response)).body, undefined, this.namespace);
   }
 
-  /** The socket is open and paused. Throws as `request` does. */
+  /** Returns an open WebSocket that is paused. Throws as `request` does. */
   webSocket(path: string, query: Query): Promise<WebSocket> {
     const { transport, followRedirects, generate } = this.settings;
     return this.routed('GET', path, async (address) => {
@@ -220,14 +223,14 @@ export class Client {
     return to.toString();
   }
 
-  private async secretOrNothing(answer: Promise<Answer>): Promise<Secret | undefined> {
+  private async secretOrNothing(reply: Promise<HttpResponse>): Promise<Secret | undefined> {
     try {
-      return parseSecret((await answer).body);
+      return parseSecret((await reply).body);
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
       if (EXPLAINED.test(error.message)) throw error;
       const secret = secretOfError(error);
-      return saysSomething(secret) ? secret : undefined;
+      return hasContent(secret) ? secret : undefined;
     }
   }
 
@@ -271,7 +274,7 @@ export class Client {
   }
 }
 
-/** What an error body holds besides `errors`: warnings or data; undefined when it is no envelope. */
+/** Returns the warnings or data that an error body has besides `errors`; undefined when it is not an envelope. */
 export function secretOfError(error: ApiError): Secret | undefined {
   try {
     return parseSecret(error.body);

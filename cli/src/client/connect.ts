@@ -1,4 +1,4 @@
-/** The client that the flags and the environment of a command describe. */
+/** Builds the client from a command's flags and environment. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pastedText } from '@holdfast/api/text';
@@ -48,7 +48,7 @@ export async function connect(
   }
 }
 
-/** A client that knows at most the token of the environment: for logging in. */
+/** A client for logging in. It has no token unless the environment supplies one. */
 export async function connectWithoutToken(
   host: Host,
   terminal: Terminal,
@@ -72,7 +72,7 @@ export async function connectWithoutToken(
         skipVerify: flags['tls-skip-verify'] || boolean(host, 'SKIP_VERIFY'),
       }),
       // Vault's command line does not retry unless it is told to.
-      maxRetries: whole(host, 'MAX_RETRIES') ?? 0,
+      maxRetries: integerVariable(host, 'MAX_RETRIES') ?? 0,
       timeoutMs: timeout(host),
       proxyEnv: proxies(host),
       pause: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }),
@@ -148,7 +148,7 @@ function boolean(host: Host, name: string): boolean {
   return value;
 }
 
-function whole(host: Host, name: string): number | undefined {
+function integerVariable(host: Host, name: string): number | undefined {
   const text = variable(host.env, name) ?? '';
   if (text === '') return undefined;
   if (!/^\d{1,6}$/.test(text))
@@ -165,7 +165,7 @@ function timeout(host: Host): number {
   return value;
 }
 
-/** Vault's own variable wins over the usual ones, and NO_PROXY does not apply to it. */
+/** Returns the proxy settings. Vault's own variable wins over the usual ones, and NO_PROXY does not apply to it. */
 export function proxies(host: Host): Variables {
   const own = variable(host.env, 'PROXY_ADDR') || variable(host.env, 'HTTP_PROXY');
   return { ...host.env, VAULT_PROXY_ADDR: own };

@@ -24,6 +24,7 @@ export function curlCommand(request: Exchange, tls: TlsNames, program: string): 
   return parts.join(' ');
 }
 
+/** Quotes `text` for the shell. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", `'"'"'`)}'`;
 }

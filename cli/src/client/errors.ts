@@ -1,11 +1,11 @@
-/** An error answer of the server in the words of Vault's client, and failures of the network in Go's. */
+/** Error responses formatted as Vault's client does, and network errors formatted as Go does. */
 
 import { isSealedResponse } from '@holdfast/api/conditions/released';
 import { messageOf } from '@holdfast/api/values';
 import { RequestError } from '../failure.ts';
 import { isMap, parseTree, type Tree, textsOf } from '../output/tree.ts';
 
-/** The server answered with a status that is no success. */
+/** The server responded with an error status. */
 export class ApiError extends RequestError {
   readonly status: number;
   /** The body, for callers that look into a 404. */
@@ -36,12 +36,12 @@ export class ApiError extends RequestError {
 
 type TlsFailure = 'expired' | 'unverified' | 'plain';
 
-/** There was no answer. */
+/** There was no response. */
 export class TransportError extends RequestError {
   /** A second try may succeed (false for certificates and protocol mismatches). */
   readonly retryable: boolean;
   readonly reason: string;
-  /** No connection came about, so the server has not seen the request. */
+  /** No connection was established, so the server has not seen the request. */
   readonly isUnsent: boolean;
   /** Why the TLS handshake has failed, if the server responded to it. */
   readonly tls: TlsFailure | undefined;
@@ -62,7 +62,7 @@ export class TransportError extends RequestError {
   }
 }
 
-/** One of several addresses sent the client elsewhere. */
+/** One of several configured addresses responded with a redirect. */
 export class Redirected extends RequestError {
   constructor(from: string, to: string) {
     super(
@@ -85,7 +85,7 @@ export function decodedErrors(body: string): readonly string[] | undefined {
   }
 }
 
-/** Transit refuses a batch without `errors`: the reasons stand in its items. */
+/** Transit rejects a batch without `errors`: the reasons are in its items. */
 function failedItems(data: Tree | undefined): readonly string[] {
   const items = isMap(data) ? data.get('batch_results') : undefined;
   if (!Array.isArray(items)) return [];
@@ -95,7 +95,7 @@ function failedItems(data: Tree | undefined): readonly string[] {
   });
 }
 
-/** Go's text for a failure that Node names by code, whether trying again makes sense, and its kind if it is one of TLS. */
+/** Returns Go's message for a Node.js error code, whether a retry makes sense, and the kind of TLS failure if it is one. */
 export function transportCause(
   error: unknown,
   host: string,

@@ -2,13 +2,16 @@
 
 export const NAMESPACE_HEADER = 'X-Vault-Namespace';
 
-/** Commands of Vault send the namespace as they do there, so nobody seals the cluster who meant one namespace. */
+/** Vault's own commands send the namespace as they do in Vault, so that a user who meant one namespace cannot seal the cluster. */
 const ROOT_ONLY = /^(?:audit|version-history|operator(?! import$))(?: |$)/;
 
-/** Holdfast's own. They talk to several clusters, and a variable left in the shell must not stop a failover halfway. */
+/** Holdfast's own commands. They talk to several clusters, and a variable left in the shell must not stop a failover halfway. */
 const WITHOUT_NAMESPACE = /^operator (?:dr|performance) /;
 
-/** From the root, with a trailing slash; '' for the root namespace, which also goes by the name "root". */
+/**
+ * Normalizes a namespace to its path from the root, with a trailing slash; '' for the root namespace, which is also called
+ * "root".
+ */
 export function namespacePath(given: string): string {
   const names = given
     .split('/')

@@ -1,4 +1,4 @@
-/** The envelope of answers, as Vault's client understands and prints it. */
+/** The response envelope, as Vault's client parses and prints it. */
 import { RequestError } from '../failure.ts';
 import { goRfc3339 } from '../output/go-format.ts';
 import {
@@ -66,7 +66,7 @@ export const EMPTY_SECRET: Secret = {
  */
 export function parseSecret(body: string): Secret | undefined {
   if (body.trim() === '') return undefined;
-  const tree = parseAnswer(body);
+  const tree = parseBody(body);
   if (!isMap(tree)) return undefined;
   const data = tree.get('data');
   const secret = {
@@ -87,7 +87,7 @@ export function parseSecret(body: string): Secret | undefined {
 }
 
 /** The tree of a body. Throws RequestError, without a word of the body: it may hold a secret. */
-export function parseAnswer(body: string): Tree {
+export function parseBody(body: string): Tree {
   try {
     return parseTree(body);
   } catch {
@@ -168,13 +168,13 @@ export function secretStruct(secret: Secret): Struct {
   };
 }
 
-/** The names of a list answer; undefined when it is none. */
+/** The keys of a list response; undefined for any other response. */
 export function listKeys(secret: Secret | undefined): readonly string[] | undefined {
   const keys = secret?.data?.get('keys');
   return Array.isArray(keys) ? textsOf(keys) : undefined;
 }
 
-/** Whether there is anything in the secret of a 404 that is worth showing. */
-export function saysSomething(secret: Secret | undefined): secret is Secret {
+/** Whether the envelope of a 404 has anything worth showing. */
+export function hasContent(secret: Secret | undefined): secret is Secret {
   return secret !== undefined && (secret.warnings.length > 0 || mapOf(secret.data).size > 0);
 }

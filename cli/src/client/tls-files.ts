@@ -1,4 +1,4 @@
-/** The TLS material a person named by flags or variables, read only when a TLS connection is made. */
+/** The TLS files named by flags or environment variables. They are read only when a TLS connection is opened. */
 import { readFileSync } from 'node:fs';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import { filesBelow } from '@holdfast/server/outside/authorities';
@@ -32,7 +32,7 @@ export function tlsFiles(names: TlsNames): TlsFiles {
   return {
     names,
     trust: () => ({
-      ca: authorities(names),
+      ca: caCertificates(names),
       ...(names.clientCert !== '' && clientPair(names)),
       serverName: names.serverName,
       skipVerify: names.skipVerify,
@@ -40,7 +40,7 @@ export function tlsFiles(names: TlsNames): TlsFiles {
   };
 }
 
-function authorities({ caCert, caCertBytes, caPath, skipVerify }: TlsNames): string | undefined {
+function caCertificates({ caCert, caCertBytes, caPath, skipVerify }: TlsNames): string | undefined {
   if (caCert !== '') return skipVerify ? read(caCert) : certificates(caCert);
   if (caCertBytes !== '') return caCertBytes;
   if (caPath === '') return undefined;
@@ -49,7 +49,7 @@ function authorities({ caCert, caCertBytes, caPath, skipVerify }: TlsNames): str
     .join('');
 }
 
-/** Node passes over what is no PEM, and the error would then blame the server's certificate. */
+/** Node.js silently skips invalid PEM, and the error would then blame the server's certificate. */
 function certificates(path: string): string {
   const pem = certificatesPem(read(path));
   if (pem !== '') return pem;

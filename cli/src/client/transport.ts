@@ -1,6 +1,6 @@
 /**
- * One HTTP exchange over TCP, TLS or a unix socket. Knows nothing of Vault but what its own client does about
- * retries: server errors (not 501), 408, 429 and 412, when the caller asked for retries at all.
+ * One HTTP exchange over TCP, TLS or a unix socket. Only the retry rules are specific to Vault: if the caller asked for retries,
+ * server errors (except 501), 408, 429 and 412 are retried.
  */
 
 import type { Agent, IncomingMessage } from 'node:http';
@@ -15,8 +15,8 @@ import type { WebSocket } from 'ws';
 import { TransportError, transportCause } from './errors.ts';
 import type { TlsFiles } from './tls-files.ts';
 
-/** Most bytes of an answer that are read: above any answer of a server, below what would hurt the terminal. */
-const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
+/** The most bytes of a response that are read: more than any server sends, and less than would overwhelm the terminal. */
+const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Wait before the nth retry, times n and with jitter. Vault's client waits 1 to 1.5 s, too. */
 const RETRY_WAIT_MS = 1_000;
@@ -29,13 +29,13 @@ export type Exchange = {
   readonly body: string | undefined;
 };
 
-export type Answer = {
+export type HttpResponse = {
   readonly status: number;
   readonly location: string | undefined;
   readonly retryAfter: string | undefined;
-  /** The API address of the node that did what was asked, where it says so. */
+  /** The API address of the node that handled the request, if it reports one. */
   readonly node: string | undefined;
-  /** Those of a response without a body. */
+  /** The warnings of a response without a body, from its header. */
   readonly warnings: readonly string[];
   readonly body: string;
 };
@@ -53,12 +53,12 @@ export type TransportSettings = {
   readonly pause: (milliseconds: number, signal?: AbortSignal) => Promise<void>;
 };
 
-/** Sends, and sends again as the settings allow. Throws TransportError. */
+/** Sends a request, with retries as the settings allow. Throws TransportError. */
 export async function exchange(
   settings: TransportSettings,
   request: Exchange,
   { retries = settings.maxRetries, signal = AbortSignal.timeout(settings.timeoutMs) } = {},
-): Promise<Answer> {
+): Promise<HttpResponse> {
   for (let retry = 0; ; retry += 1) {
     const last = retry >= retries;
     try {
@@ -80,13 +80,17 @@ function retryable(status: number): boolean {
   return status === 412 || isTransientStatus(status);
 }
 
-async function once(settings: TransportSettings, request: Exchange, signal: AbortSignal): Promise<Answer> {
+async function once(
+  settings: TransportSettings,
+  request: Exchange,
+  signal: AbortSignal,
+): Promise<HttpResponse> {
   return send(settings, request, { signal }, collect);
 }
 
 /**
- * For files: sends `body` piece by piece and gives the answer as soon as it begins. It takes as long as there is something
- * to transfer. Throws TransportError.
+ * For files: streams `body` and returns the response as soon as it begins. It runs for as long as there is data to transfer.
+ * Throws TransportError.
  */
 export function transfer(
   settings: TransportSettings,
@@ -96,11 +100,14 @@ export function transfer(
   return send(settings, request, { body }, async (response) => response);
 }
 
-/** An open WebSocket, which is paused until its caller listens, or the answer that refuses it. Throws TransportError. */
-export async function upgrade(settings: TransportSettings, request: Exchange): Promise<WebSocket | Answer> {
+/** Returns an open WebSocket, paused until its caller listens, or the response that refused the upgrade. Throws TransportError. */
+export async function upgrade(
+  settings: TransportSettings,
+  request: Exchange,
+): Promise<WebSocket | HttpResponse> {
   const url = new URL(request.url);
   const proxy = proxyOf(settings, request, url);
-  const route = { url, proxy, tls: wayOf(url, proxy, settings).tls, socketPath: request.socketPath };
+  const route = { url, proxy, tls: routeOf(url, proxy, settings).tls, socketPath: request.socketPath };
   // The time limit is that of the handshake alone.
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), settings.timeoutMs);
@@ -124,8 +131,8 @@ export async function upgrade(settings: TransportSettings, request: Exchange): P
   }
 }
 
-/** The whole answer as text. */
-export async function answerOf(response: IncomingMessage): Promise<Answer> {
+/** Reads a whole response as text. */
+export async function readResponse(response: IncomingMessage): Promise<HttpResponse> {
   return collect(response);
 }
 
@@ -138,7 +145,7 @@ async function send<T>(
   const url = new URL(request.url);
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   const proxy = proxyOf(settings, request, url);
-  const { tls, agent } = wayOf(url, proxy, settings);
+  const { tls, agent } = routeOf(url, proxy, settings);
   const sent = openRequest(
     { url, tls, proxy, socketPath: request.socketPath },
     { method: request.method, headers: headerObject(request), signal, agent },
@@ -159,9 +166,9 @@ function transportError(request: Exchange, error: unknown): TransportError {
   return new TransportError(request.method, request.url, cause, again, error instanceof DialError, tls);
 }
 
-type Way = { readonly tls: Trust | undefined; readonly agent: Agent | undefined };
+type Route = { readonly tls: Trust | undefined; readonly agent: Agent | undefined };
 
-const keptWays = new WeakMap<TransportSettings, Map<string, Way>>();
+const cachedRoutes = new WeakMap<TransportSettings, Map<string, Route>>();
 
 function proxyOf({ proxyEnv }: TransportSettings, request: Exchange, url: URL): URL | undefined {
   if (proxyEnv === undefined || request.socketPath !== undefined) return undefined;
@@ -173,14 +180,14 @@ function proxyOf({ proxyEnv }: TransportSettings, request: Exchange, url: URL): 
   }
 }
 
-function wayOf(url: URL, proxy: URL | undefined, settings: TransportSettings): Way {
-  const kept = keptWays.get(settings) ?? new Map<string, Way>();
+function routeOf(url: URL, proxy: URL | undefined, settings: TransportSettings): Route {
+  const kept = cachedRoutes.get(settings) ?? new Map<string, Route>();
   const name = `${url.protocol} ${proxy}`;
   const way = kept.get(name) ?? {
     tls: [url.protocol, proxy?.protocol].includes('https:') ? settings.tls.trust() : undefined,
     agent: settings.keepsAlive && connectionPool(),
   };
-  if (settings.keepsAlive) keptWays.set(settings, kept.set(name, way));
+  if (settings.keepsAlive) cachedRoutes.set(settings, kept.set(name, way));
   return way;
 }
 
@@ -192,13 +199,13 @@ function headerObject(request: Exchange): Record<string, string | string[]> {
   return { ...headers, ...length };
 }
 
-async function collect(response: IncomingMessage): Promise<Answer> {
+async function collect(response: IncomingMessage): Promise<HttpResponse> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response) {
     const bytes = Buffer.from(chunk);
     size += bytes.length;
-    if (size > ANSWER_BYTES_MAX) throw new Error(`response is larger than ${ANSWER_BYTES_MAX} bytes`);
+    if (size > RESPONSE_BYTES_MAX) throw new Error(`response is larger than ${RESPONSE_BYTES_MAX} bytes`);
     chunks.push(bytes);
   }
   return {

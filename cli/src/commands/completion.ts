@@ -1,4 +1,4 @@
-/** `completion SHELL`: what makes a shell complete our command lines. */
+/** `completion SHELL`: prints the completion script for a shell. */
 import { exactly } from '../arguments.ts';
 import { command } from '../command.ts';
 import { completionScript } from '../completion/scripts.ts';

@@ -35,7 +35,7 @@ Usage: {program} list [options] PATH
   },
 });
 
-/** The names, or why there are none; exit code 2 when there are none. */
+/** Prints the keys of a list response, or why there are none, with exit code 2. */
 export function printListed(call: BaseCall, path: string, secret: Secret | undefined): ExitCode {
   if (secret?.wrapInfo !== undefined && secret.wrapInfo.ttl !== 0) return printSecret(call.terminal, secret);
   const keys = listKeys(secret);

@@ -85,11 +85,11 @@ Usage: {program} login [options] [AUTH K=V...]
     const client = type === 'token' ? plain : plain.with({ token: '' });
     const mount = sanitizePath(config.get('mount') || given.path || type);
     const first = await authenticate(method, { call, client, config, mount });
-    const answer = awaitsMfa(first) ? await completeMfa(call, client, first) : first;
-    if (awaitsMfa(answer) && given['token-only'])
+    const response = awaitsMfa(first) ? await completeMfa(call, client, first) : first;
+    if (awaitsMfa(response) && given['token-only'])
       throw new Failure(2, 'There is no token yet: give the passcode with -mfa=METHOD:PASSCODE.');
-    if (awaitsMfa(answer)) return printSecret(call.terminal, answer);
-    return conclude(call, client.with({ wrapTtl: '' }), answer, noStore);
+    if (awaitsMfa(response)) return printSecret(call.terminal, response);
+    return conclude(call, client.with({ wrapTtl: '' }), response, noStore);
   },
 });
 
@@ -121,11 +121,11 @@ async function configuration(call: LoginCall, type: string): Promise<ReadonlyMap
 async function conclude(
   call: LoginCall,
   client: Client,
-  answer: Secret,
+  response: Secret,
   noStore: boolean,
 ): Promise<ExitCode> {
   const tokenOnly = call.flags['token-only'];
-  const secret = await unwrapped(client, answer, !noStore);
+  const secret = await unwrapped(client, response, !noStore);
   if (secret.auth === undefined) {
     return tokenOnly
       ? printSecretField(call.terminal, secret, 'wrapping_token')
@@ -150,17 +150,17 @@ async function conclude(
   return printSecret(call.terminal, secret);
 }
 
-/** The answer that holds a token; a wrapped one stays wrapped when it is not to be opened. Throws Failure 2. */
-async function unwrapped(client: Client, answer: Secret, open: boolean): Promise<Secret> {
-  if (answer.auth !== undefined) return answer;
-  if (answer.wrapInfo === undefined) {
+/** Returns the response that contains the token. A wrapped one stays wrapped unless `open` is set. Throws Failure 2. */
+async function unwrapped(client: Client, response: Secret, open: boolean): Promise<Secret> {
+  if (response.auth !== undefined) return response;
+  if (response.wrapInfo === undefined) {
     throw new Failure(2, 'Error extracting token: no auth or wrapping info in response');
   }
-  if (answer.wrapInfo.wrappedAccessor === '') {
+  if (response.wrapInfo.wrappedAccessor === '') {
     throw new Failure(2, 'Error extracting token: wrapped response does not contain a token');
   }
-  if (!open) return answer;
-  const token = answer.wrapInfo.token;
+  if (!open) return response;
+  const token = response.wrapInfo.token;
   const inner = await orFail('Error extracting token', client.with({ token }).unwrap(''));
   if (inner === undefined) throw new Failure(2, 'Error extracting token: empty response from auth helper');
   return unwrapped(client, inner, open);

@@ -3,7 +3,7 @@
 import { sanitizePath } from '../client/address.ts';
 import { secretOfError } from '../client/client.ts';
 import { ApiError } from '../client/errors.ts';
-import { type Secret, saysSomething } from '../client/secret.ts';
+import { hasContent, type Secret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
@@ -102,7 +102,7 @@ export function printRefused(call: BaseCall, failed: string, error: unknown): Ex
   call.terminal.error(`${failed}: ${error.message}`);
   if (error instanceof ApiError && error.status === 404) {
     const said = secretOfError(error);
-    if (saysSomething(said)) printSecret(call.terminal, said);
+    if (hasContent(said)) printSecret(call.terminal, said);
   }
   return 2;
 }

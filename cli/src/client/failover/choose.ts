@@ -1,4 +1,4 @@
-/** Which of the probed addresses a command may use, or why none. */
+/** Chooses which of the probed addresses a command may use, or explains why none can be used. */
 import { addressLabel } from '../address.ts';
 import { highestOf, isLower, NO_EPOCH, type SeenEpochs } from './epochs.ts';
 import type { OpenNode, Probe } from './probe.ts';

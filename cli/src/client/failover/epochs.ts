@@ -9,16 +9,16 @@ import type { Host } from '../../host.ts';
 
 export type Epoch = { readonly counter: number; readonly id: string };
 
-/** Lower than any other: of a cluster without DR replication, or one that does not tell. */
+/** Lower than any other epoch. Used for a cluster without DR replication, or one that reports none. */
 export const NO_EPOCH: Epoch = { counter: 0, id: '' };
 
-/** Of `<counter>-<id>`. Any other text is NO_EPOCH. */
+/** Parses `<counter>-<id>`. Any other text yields NO_EPOCH. */
 export function parseEpoch(text: string): Epoch {
   const [, counter, id = ''] = /^(\d{1,15})-([\w-]{0,64})$/.exec(text) ?? [];
   return counter === undefined ? NO_EPOCH : { counter: Number(counter), id };
 }
 
-/** The servers' order: the ID decides between two clusters that were promoted from one epoch. */
+/** Orders epochs as the servers do: the ID breaks the tie between two clusters that were promoted from the same epoch. */
 export function isLower(one: Epoch, other: Epoch): boolean {
   return one.counter === other.counter ? one.id < other.id : one.counter < other.counter;
 }
@@ -29,7 +29,7 @@ export function highestOf(epochs: readonly Epoch[]): Epoch {
 
 export class SeenEpochs {
   readonly #host: Host;
-  /** Holds for this command even if nothing can be stored. */
+  /** Applies to this command even if nothing can be stored. */
   readonly #seen = new Map<string, Epoch>();
 
   constructor(host: Host) {

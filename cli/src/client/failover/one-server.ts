@@ -21,13 +21,13 @@ const WRITES = [
   /^sys\/replication\/dr\/(?:failover|switchover|failback|follow|lost-rekey|drill|source|backup\/restore|safety\/suspend)\//,
 ];
 
-/** Throws Failure 1. A DR operation token belongs to one secondary. */
+/** Throws Failure 1 if the command needs a single address. A DR operation token belongs to one secondary. */
 export function checkCommand(addresses: readonly Address[], name: string, given: ReadonlySet<string>): void {
   if (COMMANDS.some((names) => names.test(name))) throw refusal(addresses, `"${name}"`);
   if (given.has('dr-token')) throw refusal(addresses, `"${name} -dr-token"`);
 }
 
-/** Throws Failure 1. */
+/** Throws Failure 1 if a write to `path` needs a single address. */
 export function checkWrite(addresses: readonly Address[], path: string): void {
   const resolved = posix.join('/v1', path, '/').replace(/^\/v1\/(?:root\/)?/, '');
   if (WRITES.some((paths) => paths.test(resolved))) throw refusal(addresses, `A write to ${path}`);

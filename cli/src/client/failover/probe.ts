@@ -1,4 +1,4 @@
-/** Asks one address what it is. No token, namespace or MFA credential is sent, and no redirect is followed. */
+/** Queries one address for its state and role. No token, namespace or MFA credential is sent, and no redirect is followed. */
 import { type Address, requestUrl } from '../address.ts';
 import { DR_STATUS } from '../dr-status.ts';
 import { TransportError } from '../errors.ts';
@@ -16,7 +16,7 @@ export type OpenNode = {
   readonly problem: string | undefined;
   readonly clusterId: string;
   readonly hasDr: boolean;
-  /** Of DR replication; '' when it has none or does not tell. */
+  /** The ID of its DR replication set; '' when it has none or does not report it. */
   readonly setId: string;
   readonly epoch: Epoch;
   /** The epoch that has fenced it. */
@@ -33,10 +33,10 @@ export type ProbeSettings = { readonly transport: TransportSettings; readonly he
 type Fields = Readonly<Record<string, unknown>>;
 type Reply = { readonly status: number; readonly body: Fields };
 
-/** Of sys/health: an active node, a standby node and a performance standby. */
+/** The sys/health status codes of an active node, a standby node and a performance standby node. */
 const HEALTHY: readonly number[] = [200, 429, 473];
 
-/** After `signal` it resolves with what it knows by then. */
+/** Probes `address`. When `signal` aborts, it resolves with what is known so far. */
 export async function probe(settings: ProbeSettings, address: Address, signal: AbortSignal): Promise<Probe> {
   const unavailable = (problem: string): Probe => ({ kind: 'unavailable', address, problem });
   const health = await ask(settings, address, 'sys/health', signal);
@@ -115,7 +115,7 @@ function fieldsOf(value: unknown): Fields {
   return Object(value);
 }
 
-/** It becomes part of a file name and of messages. */
+/** Validates an ID, because it becomes part of a file name and of messages. */
 function idOf(value: unknown): string {
   return typeof value === 'string' && /^[\w-]{1,64}$/.test(value) ? value : '';
 }

@@ -13,7 +13,7 @@ const RIVALS_UNDER_LEASE_MS_MAX = 250;
 const ROUND_PAUSE_MS = 200;
 const ROUNDS_MAX = 15;
 
-/** One probe for each address. `seen` learns their epochs. */
+/** Returns one probe for each address, and records their epochs in `seen`. */
 export function survey(
   addresses: readonly Address[],
   settings: ProbeSettings,

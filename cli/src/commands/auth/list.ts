@@ -1,4 +1,4 @@
-/** `auth list`: ways to log in and where they are mounted. */
+/** `auth list`: lists the enabled auth methods and their paths. */
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { flags } from '../../flags/flag.ts';

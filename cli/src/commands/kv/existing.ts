@@ -1,4 +1,4 @@
-/** A version that another command builds on: the one to patch, the one to roll back to. */
+/** Reads the existing version that `kv patch` or `kv rollback` starts from. */
 import type { Client } from '../../client/client.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { isMap, type Tree, type TreeMap } from '../../output/tree.ts';
@@ -23,7 +23,7 @@ export async function readExisting(
   return { metadata, data: secret.data.get('data') ?? null };
 }
 
-/** Its data, which must not be gone. Throws Failure 2. */
+/** Returns the version's data. Throws Failure 2 if it was deleted or destroyed. */
 export function existingData({ data }: ExistingVersion, path: string, action: string): TreeMap {
   if (data === null) throw new Failure(2, `No data found at ${path}; ${action} only works on existing data`);
   if (!isMap(data)) throw new Failure(2, `Data found at ${path} is not the expected type (JSON object)`);

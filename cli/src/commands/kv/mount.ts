@@ -1,6 +1,6 @@
 /**
- * Where a key of a key-value engine lives: mount and version are asked from the server before the command's own
- * request (`sys/internal/ui/mounts`), because people name keys, not API paths.
+ * Locates a key of a KV engine. Users name keys and not API paths, so the mount and its version are first read from
+ * `sys/internal/ui/mounts`.
  */
 import { posix } from 'node:path';
 import { sanitizePath } from '../../client/address.ts';
@@ -28,7 +28,7 @@ export type KvLocation = {
   path(branch: 'data' | 'metadata' | 'delete' | 'undelete' | 'destroy'): string;
 };
 
-/** `query` may name a loaded snapshot, whose mounts then count. Throws Failure 2. */
+/** Finds the mount and the API paths of a key. `query` may name a loaded snapshot, whose mounts then count. Throws Failure 2. */
 export async function locate(
   client: Client,
   mount: string,

@@ -1,4 +1,4 @@
-/** `kv undelete -versions=N KEY`: takes back a delete. */
+/** `kv undelete -versions=N KEY`: restores deleted versions. */
 import { command } from '../../command.ts';
 import { actOnVersions, versionFlags } from './versions.ts';
 

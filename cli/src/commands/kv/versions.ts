@@ -16,14 +16,14 @@ export const versionsFlag = flags({
 
 export const versionFlags = { ...mountFlag, ...versionsFlag };
 
-/** `3,4` and `3` `4` are the same. */
+/** Parses version numbers. `3,4` and `3` `4` are equivalent. */
 export function versionNumbers(given: readonly string[]): readonly string[] {
   return given
     .flatMap((text) => text.split(',').map((number) => number.trim()))
     .filter((number) => number !== '');
 }
 
-/** Sends the versions to the branch of that name. */
+/** Sends the versions to the `undelete` or `destroy` endpoint. */
 export async function actOnVersions(
   call: Call<typeof versionFlags>,
   branch: 'undelete' | 'destroy',

@@ -1,4 +1,4 @@
-/** `lease lookup ID`: until when a secret lives. */
+/** `lease lookup ID`: shows a lease and when it expires. */
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { printSecret } from '../../output/print.ts';

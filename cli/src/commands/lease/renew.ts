@@ -1,4 +1,4 @@
-/** `lease renew ID`: lengthens the life of a secret. */
+/** `lease renew ID`: extends a lease. */
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';

@@ -1,4 +1,4 @@
-/** `lease revoke ID`: ends a lease, or all below a prefix. */
+/** `lease revoke ID`: revokes a lease, or all leases below a prefix. */
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';

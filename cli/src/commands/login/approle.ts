@@ -1,7 +1,7 @@
 /** Logging in as a machine, with a role id and a secret id. */
 import { pastedText } from '@holdfast/api/text';
 import { RequestError } from '../../failure.ts';
-import { givenOrAsked, logIn } from './answer.ts';
+import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod } from './methods.ts';
 
 export const approleMethod: LoginMethod = {
@@ -27,7 +27,7 @@ Configuration:
     const roleId = pastedText(config.get('role_id') ?? '');
     if (roleId === '') throw new RequestError("'role_id' must be specified");
     const needsNone = config.get('secret_id') === '';
-    const secretId = needsNone ? '' : pastedText(await givenOrAsked(call, config, 'secret_id', 'Secret ID'));
+    const secretId = needsNone ? '' : pastedText(await valueOrPrompt(call, config, 'secret_id', 'Secret ID'));
     const body = { role_id: roleId, ...(secretId !== '' && { secret_id: secretId }) };
     return logIn(client, `auth/${mount}/login`, body);
   },

@@ -4,7 +4,7 @@ import { DEFAULT_STS_REGION, type Digests, signedLogin } from '@holdfast/api/aws
 import { pastedText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { RequestError } from '../../failure.ts';
-import { givenOrAsked, logIn } from './answer.ts';
+import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod, LoginRequest } from './methods.ts';
 
 export const NODE_DIGESTS: Digests = {
@@ -68,7 +68,7 @@ async function keysOf({ call, config }: LoginRequest) {
   const accessKeyId = pastedText(config.get('aws_access_key_id') ?? '');
   if (accessKeyId !== '') {
     const secretAccessKey = pastedText(
-      await givenOrAsked(call, config, 'aws_secret_access_key', 'Secret access key'),
+      await valueOrPrompt(call, config, 'aws_secret_access_key', 'Secret access key'),
     );
     return { accessKeyId, secretAccessKey, sessionToken: pastedText(config.get('aws_security_token') ?? '') };
   }

@@ -1,5 +1,5 @@
-/** Logging in with the certificate that the connection shows. */
-import { logIn } from './answer.ts';
+/** Logging in with a TLS client certificate. */
+import { logIn } from './common.ts';
 import type { LoginMethod } from './methods.ts';
 
 export const certMethod: LoginMethod = {

@@ -1,7 +1,7 @@
 /** Logging in with a personal access token of GitHub. */
 import { pastedText } from '@holdfast/api/text';
 import { variable } from '../../environment.ts';
-import { givenOrAsked, logIn } from './answer.ts';
+import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod } from './methods.ts';
 
 export const githubMethod: LoginMethod = {
@@ -23,7 +23,7 @@ Configuration:
 `,
   async login({ call, client, config, mount }) {
     const given = config.get('token') || (variable(call.host.env, 'AUTH_GITHUB_TOKEN') ?? '');
-    const token = await givenOrAsked(
+    const token = await valueOrPrompt(
       call,
       new Map([['token', given]]),
       'token',

@@ -1,10 +1,10 @@
-/** Logging in with a token of somebody else: of an issuer, or of the service account of a pod. */
+/** Logging in with a JWT from an external issuer, or from a pod's service account. */
 import { pastedText } from '@holdfast/api/text';
 import { readTextFile } from '../../input/text-file.ts';
-import { givenOrAsked, logIn } from './answer.ts';
+import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod } from './methods.ts';
 
-/** Where Kubernetes lays the token of a pod's service account. */
+/** Where Kubernetes mounts the token of a pod's service account. */
 const POD_TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount/token';
 
 export const jwtMethod: LoginMethod = {
@@ -28,7 +28,7 @@ Configuration:
       The role. The default is the default role of the auth method.
 `,
   async login({ call, client, config, mount }) {
-    const jwt = pastedText(await givenOrAsked(call, config, 'jwt', 'JWT'));
+    const jwt = pastedText(await valueOrPrompt(call, config, 'jwt', 'JWT'));
     const access = config.get('distributed_claim_access_token');
     return logIn(client, `auth/${mount}/login`, {
       role: config.get('role') ?? '',
@@ -57,7 +57,7 @@ Configuration:
 `,
   async login({ call, client, config, mount }) {
     const given = config.get('jwt') ?? podToken();
-    const jwt = pastedText(await givenOrAsked(call, new Map([['jwt', given]]), 'jwt', 'JWT'));
+    const jwt = pastedText(await valueOrPrompt(call, new Map([['jwt', given]]), 'jwt', 'JWT'));
     return logIn(client, `auth/${mount}/login`, { role: config.get('role') ?? '', jwt });
   },
 };
@@ -67,7 +67,7 @@ function podToken(): string {
   try {
     return readTextFile(POD_TOKEN);
   } catch {
-    // No such file, or none for us: then the token is asked for.
+    // The file is missing or unreadable, so the user is prompted for the token.
     return '';
   }
 }

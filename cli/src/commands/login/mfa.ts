@@ -15,15 +15,15 @@ export function awaitsMfa(secret: Secret | undefined): boolean {
 }
 
 /**
- * As in Vault, a person at a terminal is asked when there is only one method. Otherwise `answer` comes back, and still awaits
- * MFA. Throws Failure 2 when the server refuses the passcode.
+ * Completes a login that needs MFA. As in Vault, a user at a terminal is prompted when there is only one method. Otherwise
+ * `response` is returned, and still awaits MFA. Throws Failure 2 when the server rejects the passcode.
  */
-export async function completeMfa(call: BaseCall, client: Client, answer: Secret): Promise<Secret> {
-  const requirement = mapOf(answer.auth?.mfaRequirement);
+export async function completeMfa(call: BaseCall, client: Client, response: Secret): Promise<Secret> {
+  const requirement = mapOf(response.auth?.mfaRequirement);
   const method = onlyMethod(requirement);
   if (method === undefined || call.nonInteractive || !call.host.stdin.isTerminal) {
     call.terminal.warn(`${wrap(VALIDATE_IT)}\n`);
-    return answer;
+    return response;
   }
   call.terminal.warn('Initiating Interactive MFA Validation...');
   const [mfa_request_id, id] = [textOf(requirement.get('mfa_request_id')), textOf(method.get('id'))];

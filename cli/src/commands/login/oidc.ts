@@ -1,6 +1,6 @@
 /**
- * Logging in by the browser: the person proves who they are at an issuer, which sends the browser back to a listener of this
- * command. A nonce that only this command knows ties the answer to it, so a code that somebody else saw is worth nothing.
+ * Logging in through the browser: the user authenticates at the provider, which redirects the browser to a listener of this
+ * command. A nonce that only this command knows binds the response to it, so an intercepted code is useless.
  */
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -12,9 +12,9 @@ import { RequestError } from '../../failure.ts';
 import { textOf } from '../../output/tree.ts';
 import type { LoginMethod, LoginRequest } from './methods.ts';
 
-/** So long a person may take, ms. */
+/** How long the user may take to log in, in ms. */
 const LOGIN_MS_MAX = 120_000;
-/** Longest form that an issuer posts, bytes: a few tokens. */
+/** The largest form that a provider may post, in bytes: enough for a few tokens. */
 const FORM_BYTES_MAX = 1024 * 1024;
 
 export const oidcMethod: LoginMethod = {
@@ -104,7 +104,7 @@ function listen(config: ReadonlyMap<string, string>): Promise<Server> {
   });
 }
 
-/** Where the person logs in. */
+/** Returns the provider's URL at which the user logs in. */
 async function loginAddress(
   { client, config, mount }: LoginRequest,
   nonce: string,
@@ -135,7 +135,7 @@ async function launch({ call }: LoginRequest, address: string, abort: boolean): 
   }
 }
 
-/** The answer of the login that the browser ends. */
+/** Waits for the browser's callback, and returns the login response. */
 function callback(listener: Server, client: Client, mount: string, nonce: string): Promise<Secret> {
   return new Promise((resolve, reject) => {
     const late = setTimeout(
@@ -148,8 +148,8 @@ function callback(listener: Server, client: Client, mount: string, nonce: string
       if (url.pathname !== '/oidc/callback') return void response.writeHead(404).end();
       clearTimeout(late);
       try {
-        const secret = await finished(client, mount, nonce, await parametersOf(request, url));
-        await answer(
+        const secret = await finishLogin(client, mount, nonce, await parametersOf(request, url));
+        await sendPage(
           response,
           200,
           'You are logged in',
@@ -158,7 +158,7 @@ function callback(listener: Server, client: Client, mount: string, nonce: string
         resolve(secret);
       } catch (error) {
         const reason = messageOf(error);
-        await answer(response, 400, 'The login failed', reason);
+        await sendPage(response, 400, 'The login failed', reason);
         reject(error);
       }
     });
@@ -178,8 +178,8 @@ async function parametersOf(request: IncomingMessage, url: URL): Promise<Paramet
   return { posted: true, values: new URLSearchParams(form) };
 }
 
-/** A provider that posts its answer has it brought to the server first. */
-async function finished(
+/** Completes the login. A response that the provider has posted is first forwarded to the server. */
+async function finishLogin(
   client: Client,
   mount: string,
   nonce: string,
@@ -201,8 +201,8 @@ async function finished(
 
 const ESCAPES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
 
-/** Resolves when the page is on its way: what follows closes the connection. */
-function answer(response: ServerResponse, status: number, title: string, text: string): Promise<void> {
+/** Sends the result page. Resolves once it is written, because the caller then closes the connection. */
+function sendPage(response: ServerResponse, status: number, title: string, text: string): Promise<void> {
   const plain = (value: string) => value.replaceAll(/[&<>"]/g, (sign) => ESCAPES[sign] ?? sign);
   response.writeHead(status, {
     'content-type': 'text/html; charset=utf-8',

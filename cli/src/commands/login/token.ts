@@ -31,7 +31,7 @@ Configuration:
   async login(request) {
     const lookup = parseBool(request.config.get('lookup') ?? 'true');
     if (lookup === undefined) throw new RequestError('Failed to parse "lookup" as boolean');
-    const token = unnamed(pastedText(request.config.get('token') ?? (await ask(request))));
+    const token = withoutLabel(pastedText(request.config.get('token') ?? (await ask(request))));
     if (token === '')
       throw new RequestError('a token must be passed to auth, please view the help for more information');
     const auth = { ...NO_AUTH, clientToken: token };
@@ -40,8 +40,8 @@ Configuration:
   },
 };
 
-/** Without the name that is printed before a token, as in "Initial Root Token: hvs.…". */
-function unnamed(pasted: string): string {
+/** Strips the label that is printed before a token, as in "Initial Root Token: hvs.…". */
+function withoutLabel(pasted: string): string {
   return pasted.replace(/^[a-z]+(?: [a-z]+)*:\s+/i, '');
 }
 
@@ -69,7 +69,7 @@ async function ask({ call }: LoginRequest): Promise<string> {
   });
 }
 
-/** The answer of a lookup in the shape of a login. */
+/** Looks the token up, and returns the result in the shape of a login response. */
 async function lookedUp({ client }: LoginRequest, token: string): Promise<Secret> {
   let secret: Secret | undefined;
   try {

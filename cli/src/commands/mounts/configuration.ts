@@ -1,4 +1,4 @@
-/** What `secrets` and `auth` let people set on a mount, when enabling it and when tuning it. */
+/** The mount settings that the `enable` and `tune` commands of `secrets` and `auth` accept. */
 import { durationText } from '../../flags/duration.ts';
 import { type FlagValues, flags } from '../../flags/flag.ts';
 import type { Struct, Tree } from '../../output/tree.ts';
@@ -60,7 +60,7 @@ export const enableFlags = flags({
 
 type Configuration = FlagValues<typeof configurationFlags>;
 
-/** Members of `config` that are only sent when they were given. */
+/** The fields of `config` that are sent only when their flag was given. */
 export function givenConfiguration(values: Configuration, given: ReadonlySet<string>): Record<string, Tree> {
   const config: Record<string, Tree> = {};
   for (const name of [
@@ -95,7 +95,7 @@ export function tuneBody(values: Configuration, given: ReadonlySet<string>): Str
   };
 }
 
-/** '' leaves it as it is, "system" takes the server's own. */
+/** Formats a TTL for a tune: '' leaves it unchanged, and "system" selects the server's default. */
 export function tunedTtl(milliseconds: number): string {
   if (milliseconds === 0) return '';
   return milliseconds < 0 ? 'system' : durationText(milliseconds);

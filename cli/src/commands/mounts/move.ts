@@ -1,4 +1,4 @@
-/** Moving a mount: starts the migration and asks about it until it is over. */
+/** Moves a mount: starts the migration and polls its status until it ends. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exactly } from '../../arguments.ts';
 import { withTrailingSlash } from '../../client/address.ts';
@@ -6,7 +6,7 @@ import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { mapOf, textOf } from '../../output/tree.ts';
 
-/** A move takes a moment, or long: asked soon at first, then as seldom as Vault does. */
+/** A move may be instant or slow, so polling starts fast and slows to Vault's interval. */
 const WAITS_MS: readonly number[] = [50, 100, 250, 500, 1_000, 2_000, 5_000];
 const WAIT_MS_MAX = 10_000;
 

@@ -1,4 +1,4 @@
-/** Lists of mounts: secrets engines and auth methods look alike. */
+/** Prints lists of mounts, for secrets engines and auth methods alike. */
 import { parseSecret } from '../../client/secret.ts';
 import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';

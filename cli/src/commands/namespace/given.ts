@@ -23,7 +23,7 @@ export function descendantPath(args: readonly string[]): string {
   return args.length === 0 ? '' : checked(path);
 }
 
-/** A URL would resolve dots, and lead to another endpoint. */
+/** Rejects dot segments, which a URL would resolve to another endpoint. */
 function checked(given: string): string {
   const path = sanitizePath(given);
   if (path.split('/').some((name) => ['', '.', '..'].includes(name)))

@@ -12,8 +12,8 @@ import { Failure, hinting, RequestError } from '../../failure.ts';
 import { shortDuration } from '../../flags/duration.ts';
 import { flags } from '../../flags/flag.ts';
 import { mapOf } from '../../output/tree.ts';
-import { plain } from '../operator/dr/answers.ts';
-import { askData, askDr, watch } from '../operator/dr/long-work.ts';
+import { requestData, requestDrData, watch } from '../operator/dr/long-work.ts';
+import { toPlain } from '../operator/dr/responses.ts';
 import { pointInTime, TIME_USAGE } from './point-in-time.ts';
 
 export const LOADED_PATH = 'sys/storage/raft/snapshot-load';
@@ -80,7 +80,7 @@ export async function loadBackup(
   const order = { ...loadFields(point), name: name || undefined };
   const begun =
     found ??
-    (await askDr<LoadedSnapshotStatus>(root, FAILED, 'backup/load', order).catch(
+    (await requestDrData<LoadedSnapshotStatus>(root, FAILED, 'backup/load', order).catch(
       hinting(
         /permission denied/,
         'Loading needs sudo in the root namespace. Ask an operator to load this time, and pass its ID in -snapshot-id.',
@@ -99,7 +99,7 @@ async function whenReady(
 ): Promise<LoadedSnapshotStatus> {
   let status = begun;
   await watch(call.host, async () => {
-    status = await askData(root, FAILED, `${LOADED_PATH}/${begun.snapshot_id}`);
+    status = await requestData(root, FAILED, `${LOADED_PATH}/${begun.snapshot_id}`);
     return status.status === 'loading' ? `Loading: ${status.percent}%` : undefined;
   });
   if (status.status !== 'ready') throw new Failure(2, `${FAILED}: ${status.error}`);
@@ -129,7 +129,7 @@ async function orCleanUp<T>(work: () => Promise<T>, cleanUp: () => Promise<void>
 async function loadedNow(root: Client): Promise<readonly LoadedSnapshotStatus[]> {
   try {
     const listed = await root.forPreflight().list(LOADED_PATH);
-    return plain([...mapOf(listed?.data?.get('key_info')).values()]);
+    return toPlain([...mapOf(listed?.data?.get('key_info')).values()]);
   } catch (error) {
     // The token may be allowed to load but not to list. The load reports any other cause.
     if (error instanceof RequestError) return [];

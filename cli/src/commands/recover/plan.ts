@@ -13,7 +13,7 @@ import { type ConfirmedCall, confirm, type Question, requireAnswer } from '../..
 import { printMapField, printTree } from '../../output/print.ts';
 import type { Struct } from '../../output/tree.ts';
 import { deletionsOf } from '../operator/dr/deleted.ts';
-import { askData, watch } from '../operator/dr/long-work.ts';
+import { requestData, watch } from '../operator/dr/long-work.ts';
 import { earlierText, outcomeText, paragraphs, regainsText } from './report.ts';
 
 export type Order = {
@@ -102,10 +102,10 @@ async function earlierDeletions(
 
 async function finished(call: BaseCall, client: Client, failed: string, body: Struct): Promise<Recovery> {
   const once = client.with({ transport: { ...client.settings.transport, maxRetries: 0 } });
-  let run = await askData<Recovery>(once, failed, 'sys/recovery/recover', body);
+  let run = await requestData<Recovery>(once, failed, 'sys/recovery/recover', body);
   await watch(call.host, async () => {
     if (run.state !== 'running') return undefined;
-    run = await askData<Recovery>(client, failed, `sys/recovery/status/${run.id}`);
+    run = await requestData<Recovery>(client, failed, `sys/recovery/status/${run.id}`);
     const { done, total } = run.progress;
     return `${run.dry_run ? 'Dry run' : 'Recovering'}: ${done}${total > 0 ? ` of ${total}` : ''}`;
   }).catch(hinting(/./, 'The outcome is unknown. If the active node has changed, run the command again.'));

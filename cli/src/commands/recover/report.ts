@@ -12,7 +12,7 @@ import {
 } from '@holdfast/api/recovery-outcome';
 import { utcOf } from '@holdfast/api/time';
 import { table } from '../../output/table.ts';
-import { hanging } from '../operator/dr/answers.ts';
+import { hangingIndent } from '../operator/dr/responses.ts';
 import { pathArguments } from './arguments.ts';
 
 const MISSING_ONLY =
@@ -36,7 +36,7 @@ export function outcomeText(program: string, run: Recovery, earlier: readonly De
   return paragraphs(
     itemsText(run),
     listText(['Left Out', 'Kind', 'Cause', 'Reason'], left, leftOutCount(run) - left.length),
-    notes.map((note) => hanging('Note: ', note)).join('\n'),
+    notes.map((note) => hangingIndent('Note: ', note)).join('\n'),
     earlierText(program, run, earlier),
     summaryOf(run, earlier),
   );

@@ -1,4 +1,4 @@
-/** `kv metadata put KEY`: settings of a key; makes the key when there is none. */
+/** `kv metadata put KEY`: writes the settings of a key, creating the key if necessary. */
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { printWritten } from '../../write.ts';

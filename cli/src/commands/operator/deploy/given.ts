@@ -23,7 +23,7 @@ export async function givenDeployment(
   return { description: await orRefused(() => readDescription(file)), folder: deploymentFolder(file, out) };
 }
 
-/** Ends the command with exit code 1 if `work` finds mistakes in the description or its files. */
+/** Ends the command with exit code 1 if `work` finds errors in the description or its files. */
 export async function orRefused<T>(work: () => T | Promise<T>): Promise<T> {
   const { ConfigError } = await import('@holdfast/server/config/findings');
   try {

@@ -6,7 +6,7 @@ import { RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
 import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { askDr } from './answers.ts';
+import { requestDr } from './responses.ts';
 import { NEEDS_WITHOUT_WITNESS } from './without-witness.ts';
 
 const WORKFLOWS: readonly Workflow[] = ['failover', 'switchover', 'follow', 'failback'];
@@ -62,7 +62,10 @@ function legend({ commands = [] }: ReportedStatus, serves: boolean): readonly st
 async function workflowRow(client: Client, workflow: Workflow): Promise<readonly string[]> {
   const transport = { ...client.settings.transport, timeoutMs: PLAN_MS_MAX, maxRetries: 0 };
   try {
-    const { possible, summary, obstacles, needs } = await askDr<Plan>(client.with({ transport }), workflow);
+    const { possible, summary, obstacles, needs } = await requestDr<Plan>(
+      client.with({ transport }),
+      workflow,
+    );
     if (possible === 'no' || possible === 'done') return [workflow, 'no', summary];
     if (needs.includes('without_witness')) return [workflow, 'no', NEEDS_WITHOUT_WITNESS];
     return possible === 'yes' ? [workflow, 'yes', '-'] : [workflow, 'with force', obstacles.join(' ')];
@@ -90,7 +93,7 @@ function commandRow(row: Reported<CommandStatus>): readonly string[] {
   return [textOf(row.command), shown, allowed ? '-' : textOf(row.reason)];
 }
 
-/** A longer text stands once below the table: it would be told again and again, or make the table too wide. */
+/** A longer reason is printed once below the table, because it would be repetitive or make the table too wide. */
 const REPEATED_LENGTH_MAX = 60;
 const SINGLE_LENGTH_MAX = 100;
 

@@ -7,7 +7,10 @@ import { Failure } from '../../../failure.ts';
 import { askKeyShare, askShown } from '../../../input/hidden.ts';
 import { LINE } from './secret-flag.ts';
 
-/** '' if nobody answers. The line of a pipe is not shown, because it may be a key share. Throws Unanswered after `firstKeyMs`. */
+/**
+ * Prompts for the cluster's name; '' without a reply. A piped line is not echoed, because it may be a key share. Throws
+ * Unanswered after `firstKeyMs`.
+ */
 export async function askName(
   { host, nonInteractive }: BaseCall,
   { cluster }: Plan,

@@ -6,7 +6,7 @@ import type { Client, Query } from '../../../client/client.ts';
 import { command } from '../../../command.ts';
 import { printTree } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
-import { askData } from './long-work.ts';
+import { requestData } from './long-work.ts';
 
 export const drDeleted = command({
   name: 'operator dr deleted',
@@ -47,5 +47,5 @@ export function deletionsTable(deleted: readonly Deletion[]): string {
 }
 
 export function deletionsOf(client: Client, query: Query = {}): Promise<Deletions> {
-  return askData(client, 'Error reading the recent deletions', 'sys/recovery/deleted', undefined, query);
+  return requestData(client, 'Error reading the recent deletions', 'sys/recovery/deleted', undefined, query);
 }

@@ -8,9 +8,9 @@ import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { askDr } from './answers.ts';
 import { askName, checkName } from './cluster-name.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
+import { requestDr } from './responses.ts';
 import { WORKFLOW_FLAGS } from './workflow.ts';
 
 export const drDemote = command({
@@ -44,7 +44,7 @@ Usage: {program} operator dr demote [options]
     const reader = client.forPreflight();
     const [status, plan] = await orFail(
       'Error reading replication status',
-      Promise.all([askDr<ReportedStatus>(reader, 'status'), askDr<Plan>(reader, 'follow')]),
+      Promise.all([requestDr<ReportedStatus>(reader, 'status'), requestDr<Plan>(reader, 'follow')]),
     );
     const { cluster } = plan;
     const name = cluster.cluster_name || cluster.cluster_id;
@@ -88,7 +88,7 @@ Usage: {program} operator dr demote [options]
 async function rivalsOf(client: Client, status: ReportedStatus): Promise<readonly ObservedCluster[]> {
   const found = await Promise.all([
     writersSeenFromHere(client, status),
-    askDr<WhoServes>(client, 'serving').then(
+    requestDr<WhoServes>(client, 'serving').then(
       ({ clusters }) => writersIn(clusters),
       () => [],
     ),

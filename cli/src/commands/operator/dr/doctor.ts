@@ -14,10 +14,10 @@ import { flags } from '../../../flags/flag.ts';
 import { keyValues } from '../../../input/key-values.ts';
 import { mapOf, parseTree, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
 import { givenDeployment, orRefused, outFlag } from '../deploy/given.ts';
-import { plain } from './answers.ts';
 import { checkDeployment } from './doctor/deployment.ts';
 import { deploymentText } from './doctor/print.ts';
-import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+import { toPlain } from './responses.ts';
+import { printResponse, rowsOf, rowsTable } from './rows.ts';
 import { DR_TOKEN_FLAG, drTokenOf, secretOf } from './secret-flag.ts';
 
 const FIELDS: readonly string[] = [
@@ -114,12 +114,12 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
     const token = await drTokenOf(call);
     const onCallToken = await secretOf(call, call.flags['on-call-token'], 'On-call token');
     const client = (await call.connect()).with(token === '' ? {} : { token });
-    const answer =
+    const response =
       fields.size > 0
         ? client.write(DOCTOR, fields)
         : diagnoseAll(call, client, { addresses, onCallToken, generated });
-    const explained = answer.catch((error: unknown) => explainDenial(client, call.program, error));
-    const report = await printAnswer(call, FAILURE, explained, wholeText);
+    const explained = response.catch((error: unknown) => explainDenial(client, call.program, error));
+    const report = await printResponse(call, FAILURE, explained, wholeText);
     const [verdict, state] = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
     if (call.flags.strict) return verdict === 'go' && state === 'go' ? 0 : 2;
     if (verdict === 'stop') return 2;
@@ -142,8 +142,11 @@ export async function doctorFields(call: BaseCall): Promise<TreeMap> {
   return fields;
 }
 
-export async function printDiagnosis(call: BaseCall, answer: Promise<Secret | undefined>): Promise<ExitCode> {
-  const report = await printAnswer(call, FAILURE, answer, reportText);
+export async function printDiagnosis(
+  call: BaseCall,
+  response: Promise<Secret | undefined>,
+): Promise<ExitCode> {
+  const report = await printResponse(call, FAILURE, response, reportText);
   return report.get('verdict') === 'stop' ? 2 : 0;
 }
 
@@ -216,7 +219,7 @@ function wholeText(report: TreeMap): readonly string[] {
     ...(rowsOf(report.get('hops')).length > 0
       ? ['== Connection', ...reportText(connection), '== Deployment']
       : []),
-    ...deploymentText(plain(deployment)),
+    ...deploymentText(toPlain(deployment)),
   ];
 }
 

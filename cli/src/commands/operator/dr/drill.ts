@@ -9,13 +9,13 @@ import { flags } from '../../../flags/flag.ts';
 import { fileCause } from '../../../input/file-cause.ts';
 import { printTree } from '../../../output/print.ts';
 import { isList, parseTree, type Tree } from '../../../output/tree.ts';
-import { drillStatus, explained, operationTokenFlag, withOperationToken } from './drill/client.ts';
+import { drillStatus, operationTokenFlag, withOperationToken, withTokenHint } from './drill/client.ts';
 import { readJsonFile } from './drill/json-file.ts';
 import { recordText } from './drill/print.ts';
 import { type Programs, runPrograms } from './drill/programs.ts';
-import { askDr, watch } from './long-work.ts';
+import { requestDrData, watch } from './long-work.ts';
 
-/** The standby holds the copy this much longer than the programs may run. */
+/** The DR secondary holds the copy this much longer than the programs may run. */
 const REPORT_MS_MAX = 30_000;
 
 export const drill = command({
@@ -78,12 +78,12 @@ Usage: {program} operator dr drill [options]
       ...(checks.length > 0 && { checks, token }),
       ...(commands.length > 0 && { hold: `${timeout + REPORT_MS_MAX}ms` }),
     };
-    const { id } = await explained(
+    const { id } = await withTokenHint(
       client,
-      askDr<{ id: string }>(client, 'Error starting the drill', 'drill/start', order),
+      requestDrData<{ id: string }>(client, 'Error starting the drill', 'drill/start', order),
     );
-    await accompany(call, client, { id, commands, token }, timeout);
-    const signed = await askDr<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`);
+    await superviseDrill(call, client, { id, commands, token }, timeout);
+    const signed = await requestDrData<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`);
     if (call.terminal.format === 'table') call.terminal.output(recordText(signed.record));
     else printTree(call.terminal, signed);
     if (call.flags.record !== '') await save(call.flags.record, signed);
@@ -98,7 +98,7 @@ async function checksIn(call: BaseCall, path: string): Promise<readonly Tree[]> 
 }
 
 /** Waits for the end of the drill, and runs the programs while it holds the copy. Ctrl-C cancels it. */
-async function accompany(
+async function superviseDrill(
   call: BaseCall,
   client: Client,
   programs: Omit<Programs, 'signal'>,
@@ -122,7 +122,7 @@ async function accompany(
     const signal = AbortSignal.any([interruption.signal, AbortSignal.timeout(Math.ceil(timeoutMs))]);
     const results = await runPrograms(call.host, client, { ...programs, signal });
     if ((await running()) === undefined) return;
-    await askDr(
+    await requestDrData(
       client,
       'Error ending the drill',
       'drill/finish',
@@ -135,7 +135,7 @@ async function accompany(
 
 async function cancel(call: BaseCall, client: Client): Promise<ExitCode> {
   const id = (await drillStatus(client)).running?.id ?? null;
-  if (id !== null) await askDr(client, 'Error cancelling the drill', 'drill/finish', { id });
+  if (id !== null) await requestDrData(client, 'Error cancelling the drill', 'drill/finish', { id });
   if (call.terminal.format !== 'table') return printTree(call.terminal, { cancelled: id });
   call.terminal.output(id === null ? 'No drill is running.' : `Success! Cancelled the drill ${id}.`);
   return 0;

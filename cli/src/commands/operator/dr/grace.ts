@@ -4,7 +4,7 @@ import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { flags } from '../../../flags/flag.ts';
 import { type TreeMap, textOf } from '../../../output/tree.ts';
-import { awaited, printAnswer, rowsOf, rowsTable } from './rows.ts';
+import { awaitWithProgress, printResponse, rowsOf, rowsTable } from './rows.ts';
 
 const GRACE = 'sys/replication/dr/grace';
 
@@ -29,8 +29,8 @@ Usage: {program} operator dr grace [options]
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
-    if (call.flags.end) await awaited(call, 'Error ending the grace period', client.delete(GRACE));
-    await printAnswer(call, 'Error reading the grace period', client.read(GRACE), graceText);
+    if (call.flags.end) await awaitWithProgress(call, 'Error ending the grace period', client.delete(GRACE));
+    await printResponse(call, 'Error reading the grace period', client.read(GRACE), graceText);
     return 0;
   },
 });

@@ -1,4 +1,4 @@
-/** `operator dr events`, `lag` and `topology`: what a cluster has seen of its set. None needs a token. */
+/** `operator dr events`, `lag` and `topology`: a cluster's view of its replication set. None needs a token. */
 import type { Topology } from '@holdfast/api/history';
 import { exactly } from '../../../arguments.ts';
 import type { Client, Query } from '../../../client/client.ts';
@@ -10,8 +10,8 @@ import { printSecret } from '../../../output/print.ts';
 import { columns, table } from '../../../output/table.ts';
 import { isList, mapOf, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
 import type { Terminal } from '../../../terminal.ts';
-import { plain } from './answers.ts';
 import { autoFailoverRows } from './auto-failover/print.ts';
+import { toPlain } from './responses.ts';
 
 export const drEvents = command({
   name: 'operator dr events',
@@ -109,7 +109,7 @@ Usage: {program} operator dr topology [options]
               .join(', '),
           ]),
         empty: 'This cluster is not part of a replication set.',
-        footer: (data) => columns(autoFailoverRows(plain<Topology>(data).auto_failover)),
+        footer: (data) => columns(autoFailoverRows(toPlain<Topology>(data).auto_failover)),
       },
     ),
 });

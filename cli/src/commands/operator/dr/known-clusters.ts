@@ -1,6 +1,6 @@
 /**
- * Who serves when the server that was asked is dead or sealed. A dead one says nothing, so the CLI keeps the names and addresses
- * that each server has told it, and asks those. No token goes to them.
+ * Finds the serving cluster when the queried server is down or sealed. The CLI caches the cluster names and addresses that each
+ * server has reported, and queries those. No token is sent to them.
  */
 
 import { readFileSync } from 'node:fs';
@@ -23,24 +23,24 @@ import { ApiError, isSealedError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
-import { askDr } from './answers.ts';
 import { anonymousAt } from './other-nodes.ts';
+import { requestDr } from './responses.ts';
 
 /** As long as the server waits for its peers, so that a failover waits for both at once. */
-const ANSWER_MS_MAX = 2000;
+const RESPONSE_MS_MAX = 2000;
 
-/** Adds to what is kept for the address of `client`. */
-export function remember(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
+/** Adds `clusters` to the cache for the address of `client`. */
+export function cacheClusters(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
   const named = clusters.filter(({ cluster_name, api_address }) => cluster_name !== '' && api_address !== '');
   if (named.length === 0) return;
-  const all = new Map(recall(call, client).map((known) => [known.cluster_name, known]));
+  const all = new Map(cachedSites(call, client).map((known) => [known.cluster_name, known]));
   for (const cluster of named)
     all.set(cluster.cluster_name, { ...all.get(cluster.cluster_name), ...clusterOf(cluster) });
   writeCache(call.host, fileOf(call, client.addressText), JSON.stringify([...all.values()]));
 }
 
-/** Also under the address of each node, because the next command may ask another one. */
-export function rememberSites(call: BaseCall, client: Client, sites: readonly Site[]): void {
+/** Caches the sites, also under the address of each node, because the next command may query another one. */
+export function cacheSites(call: BaseCall, client: Client, sites: readonly Site[]): void {
   if (sites.some(({ cluster_id }) => cluster_id === '')) return;
   const known = sites.map((site) => ({
     ...clusterOf(site),
@@ -50,25 +50,30 @@ export function rememberSites(call: BaseCall, client: Client, sites: readonly Si
     writeCache(call.host, fileOf(call, address), JSON.stringify(known));
 }
 
-/** What the server finds, and what this machine finds where the server gets no answer. Throws when neither knows. */
+/**
+ * Combines what the server observes with what this machine observes of the clusters that the server cannot reach. Throws when
+ * neither knows.
+ */
 export async function findWhoServes(call: BaseCall, client: Client): Promise<WhoServes> {
   try {
-    const { clusters } = await askDr<WhoServes>(client, 'serving');
-    remember(call, client, clusters);
+    const { clusters } = await requestDr<WhoServes>(client, 'serving');
+    cacheClusters(call, client, clusters);
     return whoServes(
-      await Promise.all(clusters.map((seen) => (seen.state === 'unreachable' ? sight(client, seen) : seen))),
+      await Promise.all(
+        clusters.map((seen) => (seen.state === 'unreachable' ? observe(client, seen) : seen)),
+      ),
     );
   } catch (error) {
     const found =
-      error instanceof RequestError && !isStatusClosed(error) ? await askKnown(call, client) : undefined;
+      error instanceof RequestError && !isStatusClosed(error) ? await queryKnown(call, client) : undefined;
     if (found === undefined) throw error;
     return found;
   }
 }
 
 /**
- * The other clusters of the set that serve, as this machine finds them. When the sites are cut off from each other, an operator
- * often still reaches both. `status` is that of the secondary.
+ * The other clusters of the replication set that serve, as this machine finds them. When the sites are cut off from each other,
+ * an operator often still reaches both. `status` is that of the secondary.
  */
 export async function writersSeenFromHere(
   client: Client,
@@ -77,7 +82,7 @@ export async function writersSeenFromHere(
   const { peers, serving, cluster_id } = status;
   // Version 0.1.0 names only its primary.
   const others = peers ?? (serving && !serving.this_cluster ? [serving] : []);
-  return writersIn(await Promise.all(others.map((peer) => sight(client, clusterOf(peer), cluster_id))));
+  return writersIn(await Promise.all(others.map((peer) => observe(client, clusterOf(peer), cluster_id))));
 }
 
 export function clusterOf({
@@ -88,7 +93,7 @@ export function clusterOf({
   return { cluster_name, cluster_id, api_address };
 }
 
-/** As `orFail`. The failure of a dead or sealed server also says who serves. */
+/** Like `orFail`, but the error of a dead or sealed server also says which cluster serves. */
 export async function orSayWhoServes<T>(
   call: BaseCall,
   client: Client,
@@ -103,12 +108,12 @@ export async function orSayWhoServes<T>(
   }
 }
 
-/** What follows the message of `error`; '' when no other cluster is known. */
+/** The hint that follows the message of `error`; '' when no other cluster is known. */
 export async function whoServesHint(call: BaseCall, client: Client, error: RequestError): Promise<string> {
   if (isStatusClosed(error)) return '';
   const found = await (isSealedError(error)
     ? findWhoServes(call, client).catch(() => undefined)
-    : askKnown(call, client));
+    : queryKnown(call, client));
   return found === undefined || found.clusters.length === 0 ? '' : `\n\n${servingText(found)}`;
 }
 
@@ -126,28 +131,28 @@ export function servingText({ summary, clusters }: WhoServes): string {
   return rows.length === 0 ? summary : `${summary}\n\n${table([header, ...rows])}`;
 }
 
-async function askKnown(call: BaseCall, client: Client): Promise<WhoServes | undefined> {
-  const known = recall(call, client);
+async function queryKnown(call: BaseCall, client: Client): Promise<WhoServes | undefined> {
+  const known = cachedSites(call, client);
   return known.length === 0
     ? undefined
-    : whoServes(await Promise.all(known.map((site) => sightAnyNode(client, site))));
+    : whoServes(await Promise.all(known.map((site) => observeAnyNode(client, site))));
 }
 
 /** The saved address is that of the node that was active then. Another node may have taken over since. */
-async function sightAnyNode(client: Client, site: KnownSite): Promise<ObservedCluster> {
+async function observeAnyNode(client: Client, site: KnownSite): Promise<ObservedCluster> {
   const others = (site.nodes ?? []).filter((address) => address !== site.api_address);
   const all = await Promise.all([
-    sight(client, site),
-    ...others.map((api_address) => sight(client, { ...site, api_address })),
+    observe(client, site),
+    ...others.map((api_address) => observe(client, { ...site, api_address })),
   ]);
   return all.find(({ state }) => state !== 'unreachable' && state !== 'sealed') ?? all[0];
 }
 
-async function sight(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
-  // The answer only chooses among addresses that a trusted server named.
+async function observe(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
+  // The response only chooses among addresses that a trusted server named.
   if (!/^https?:\/\//i.test(cluster.api_address)) return observedClusterOf(cluster, undefined);
   try {
-    const other = anonymousAt(client, cluster.api_address, ANSWER_MS_MAX);
+    const other = anonymousAt(client, cluster.api_address, RESPONSE_MS_MAX);
     return observedClusterOf(cluster, await publicStatus(other, cluster), setId);
   } catch (error) {
     return observedClusterOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
@@ -156,7 +161,7 @@ async function sight(client: Client, cluster: Cluster, setId = ''): Promise<Obse
 
 async function publicStatus(client: Client, cluster: Cluster): Promise<StatusResponse | 'sealed'> {
   try {
-    return { data: await askDr<ReportedStatus>(client, 'status') };
+    return { data: await requestDr<ReportedStatus>(client, 'status') };
   } catch (error) {
     if (!isStatusClosed(error)) throw error;
     const { status, body } = await client.request('GET', 'sys/health').catch((refusal: unknown) => {
@@ -167,7 +172,8 @@ async function publicStatus(client: Client, cluster: Cluster): Promise<StatusRes
   }
 }
 
-export function recall(call: BaseCall, client: Client): readonly KnownSite[] {
+/** Returns the cached sites for the address of `client`. */
+export function cachedSites(call: BaseCall, client: Client): readonly KnownSite[] {
   try {
     const kept: readonly KnownSite[] = JSON.parse(readFileSync(fileOf(call, client.addressText), 'utf8'));
     return kept.filter(({ cluster_name }) => typeof cluster_name === 'string');

@@ -1,21 +1,24 @@
-/** What the commands for backups and drills share: typed answers, and the wait for work that the server does. */
+/** Helpers for the backup and drill commands: typed responses, and polling for long-running work on the server. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, Query } from '../../../client/client.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import type { Host } from '../../../host.ts';
 import type { Tree } from '../../../output/tree.ts';
 
-/** Each look is a line in the audit log, so the pauses grow. */
+/** Each poll writes a line to the audit log, so the pauses grow. */
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 2000;
 
-/** The `data` of a path below sys/replication/dr/. With a body it is a POST. `what` begins the text of a Failure. */
-export function askDr<T>(client: Client, what: string, path: string, body?: Tree): Promise<T> {
-  return askData(client, what, `sys/replication/dr/${path}`, body);
+/**
+ * Returns the `data` of a path below sys/replication/dr/. With a body, the request is a POST. `what` prefixes the message of a
+ * Failure.
+ */
+export function requestDrData<T>(client: Client, what: string, path: string, body?: Tree): Promise<T> {
+  return requestData(client, what, `sys/replication/dr/${path}`, body);
 }
 
 /** The same for any path. */
-export async function askData<T>(
+export async function requestData<T>(
   client: Client,
   what: string,
   path: string,
@@ -31,11 +34,11 @@ export async function askData<T>(
   }
 }
 
-/** Asks `look` until it gives undefined. Meanwhile a terminal shows what it gives. */
-export async function watch(host: Host, look: () => Promise<string | undefined>): Promise<void> {
+/** Calls `poll` until it returns undefined. Meanwhile a terminal shows the progress text that it returns. */
+export async function watch(host: Host, poll: () => Promise<string | undefined>): Promise<void> {
   try {
     for (let ms = PAUSE_MS_MIN; ; ms = Math.min(PAUSE_MS_MAX, 1.3 * ms)) {
-      const line = await look();
+      const line = await poll();
       if (line === undefined) return;
       showProgress(host, line);
       await pause(ms);

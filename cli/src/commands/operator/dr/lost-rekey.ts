@@ -5,7 +5,7 @@ import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
-import { askDr } from './answers.ts';
+import { requestDr } from './responses.ts';
 import { secretOf } from './secret-flag.ts';
 
 export const drLostRekey = command({
@@ -45,11 +45,11 @@ Usage: {program} operator dr lost-rekey [options] [KEY]
     const client = await call.connect();
     let state = await orFail(
       'Error reading the lost rekey',
-      askDr<LostRekey>(client.forPreflight(), 'lost-rekey'),
+      requestDr<LostRekey>(client.forPreflight(), 'lost-rekey'),
     );
     if (carries) {
       const token = (await secretOf(call, given, 'Token of the primary')) || client.settings.token;
-      const carrying = askDr<LostRekey>(client, 'lost-rekey/carry-over', { primary_token: token });
+      const carrying = requestDr<LostRekey>(client, 'lost-rekey/carry-over', { primary_token: token });
       state = await orFail('Error carrying the rekey over', carrying);
     } else if (confirm) {
       state = await confirmShares(call, client, state, key);
@@ -76,7 +76,10 @@ async function confirmShares(
   if (before.state !== 'open') throw new Failure(2, before.summary);
   for (let state = before; ; call.terminal.warn(`${progressOf(state)}.`)) {
     const share = await secretOf(call, key || '-', `Key share of ${state.primary}`);
-    state = await orFail('Error confirming', askDr<LostRekey>(client, 'lost-rekey/confirm', { key: share }));
+    state = await orFail(
+      'Error confirming',
+      requestDr<LostRekey>(client, 'lost-rekey/confirm', { key: share }),
+    );
     if (key !== '' || state.state !== 'open') return state;
   }
 }

@@ -6,7 +6,7 @@ import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
 import { tlsFiles } from '../../../client/tls-files.ts';
 
-/** Sends no secret, and does not verify TLS, because another site may have another CA. */
+/** Returns a client for `address` that sends no secret. It does not verify TLS, because another site may have another CA. */
 export function anonymousAt(client: Client, address: string, timeoutMs: number): Client {
   const { transport } = client.settings;
   const tls = tlsFiles({ ...transport.tls.names, serverName: '', skipVerify: true });
@@ -31,7 +31,7 @@ export function mayCarryToken(client: Client, address: string, given: readonly s
     : own.url.protocol === 'http:' && isLocal(own.url) && isLocal(url);
 }
 
-/** Throws RequestError without a response. */
+/** Reads a node's health. Throws RequestError without a response. */
 export async function healthOf(client: Client, address: string): Promise<NodeHealth> {
   const { status, body } = await client
     .request('GET', 'sys/health', { query: { faults: 'true' } })

@@ -1,7 +1,6 @@
 /**
- * `operator dr promote`: the failover in one command. Collects the key shares, makes the DR operation token of
- * them, promotes with it and waits until this cluster is the primary. The token is never shown: nothing has to be
- * copied or decoded in the middle of a disaster.
+ * `operator dr promote`: a failover in one command. It collects the key shares, generates the DR operation token, promotes, and
+ * waits until this cluster is the primary. The token is never shown, so nothing has to be copied or decoded during a disaster.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,18 +21,18 @@ import { printWarnings } from '../../../output/print.ts';
 import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { PROMOTION } from '../../replacements.ts';
-import { askDr, checksText, plain } from './answers.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
+import { checksText, requestDr, toPlain } from './responses.ts';
 import { RoleChangeToken } from './role-change-token.ts';
 import { failingChecks } from './status.ts';
 import { NEEDS_WITHOUT_WITNESS, WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 
 const SECONDARY = 'sys/replication/dr/secondary';
 
-/** The lines on the loss have told of these checks, and it is too late for a drill. */
-const ALREADY_SAID: readonly string[] = ['link', 'epoch', 'lag', 'drill'];
+/** Checks that are not repeated: the lines about data loss cover them, and it is too late for a drill. */
+const ALREADY_REPORTED: readonly string[] = ['link', 'epoch', 'lag', 'drill'];
 
-/** How long to wait for the new primary: its "brief period" is seconds, and this is far beyond. */
+/** How long to wait for the new primary. The role change takes seconds, and this allows far more. */
 const WAIT_MS = 250;
 const WAITS_MAX = 240;
 
@@ -89,16 +88,16 @@ Usage: {program} operator dr promote [options]
     );
     try {
       const status = await orFail('Error reading replication status', token.read(readStatus));
-      sayVerdict(call, status);
+      printReadiness(call, status);
       refuseUnlessAllowed(status, call.flags.force);
       if (!call.flags['without-witness']) await refuseWithoutWitness(token.reader, status);
-      sayWhatIsKnown(call, status);
-      sayWhatFails(call, status);
+      printImpact(call, status);
+      printFailedChecks(call, status);
       const danger = primaryRuns(status)
         ? warningOf(status, call.program)
         : await splitBrainWarning(token.reader, status);
       const isConfirmed = danger !== '' && (await warnOfPrimary(call, danger, call.flags.yes));
-      // Key shares show the intent, and the caller's own token has its question in RoleChangeToken.
+      // Entering key shares shows intent, and RoleChangeToken asks for confirmation before it uses the caller's own token.
       if (!isConfirmed && flag !== '')
         await confirm(call, client.with({ token: await token.prepared() }), PROMOTION);
       const address = call.flags['primary-cluster-addr'];
@@ -132,11 +131,11 @@ async function readRole(client: Client): Promise<ReportedStatus> {
   } catch (error) {
     if (!isStatusClosed(error)) throw error;
     const health = await client.json('GET', 'sys/health');
-    return plain({ mode: health.get('replication_dr_mode'), epoch: health.get('replication_dr_epoch') });
+    return toPlain({ mode: health.get('replication_dr_mode'), epoch: health.get('replication_dr_epoch') });
   }
 }
 
-/** Throws Failure 2 when the server would refuse, before anybody gives a key. */
+/** Throws Failure 2 if the server would refuse, before anybody enters a key share. */
 function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
   // A cluster without replication names no commands.
   if (status.mode === 'disabled') throw new Failure(2, 'Error promoting: Not a DR secondary.');
@@ -153,7 +152,7 @@ function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
 /** The same for a witness that the promotion needs and cannot reach. */
 async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedStatus): Promise<void> {
   if (auto_failover === undefined || auto_failover.witness?.state === 'reachable') return;
-  const { needs } = await orFail('Error promoting', askDr<Plan>(client.forPreflight(), 'failover'));
+  const { needs } = await orFail('Error promoting', requestDr<Plan>(client.forPreflight(), 'failover'));
   if (needs.includes('without_witness'))
     throw new Failure(2, wrap(`Error promoting: ${NEEDS_WITHOUT_WITNESS}`));
 }
@@ -163,8 +162,8 @@ function isForcible(promote: Reported<CommandStatus>, status: ReportedStatus): b
   return promote.forcible === true || ['syncing', 'replaced'].includes(String(status.role));
 }
 
-/** The verdict, and which of its checks only force goes past. An earlier release has none. */
-function sayVerdict(call: BaseCall, status: ReportedStatus): void {
+/** Prints the readiness, and which of its checks only force overrides. An earlier release reports none. */
+function printReadiness(call: BaseCall, status: ReportedStatus): void {
   const { verdict } = status;
   if (verdict === undefined || status.mode !== 'secondary') return;
   const skipped = (verdict.checks ?? []).filter(
@@ -174,8 +173,8 @@ function sayVerdict(call: BaseCall, status: ReportedStatus): void {
   if (skipped.length > 0) call.terminal.warn(`\n-force skips these checks:\n${checksText(skipped)}\n`);
 }
 
-/** Tells which cluster stops, and what a failover now would lose. */
-function sayWhatIsKnown(call: BaseCall, status: ReportedStatus): void {
+/** Prints which cluster would stop, and what a failover now would lose. */
+function printImpact(call: BaseCall, status: ReportedStatus): void {
   const summary = textOf(status.if_promoted?.summary);
   if (summary !== '') {
     call.terminal.warn(wrap(summary));
@@ -190,9 +189,9 @@ function sayWhatIsKnown(call: BaseCall, status: ReportedStatus): void {
   call.terminal.warn(wrap(`${lag} Last contact with the primary: ${contact}.`));
 }
 
-/** What the server tried on its host and will not have once it is the primary. */
-function sayWhatFails(call: BaseCall, status: ReportedStatus): void {
-  for (const check of failingChecks(status).filter((one) => !ALREADY_SAID.includes(textOf(one.name)))) {
+/** Prints the host checks that failed, which name what the server will lack as the primary. */
+function printFailedChecks(call: BaseCall, status: ReportedStatus): void {
+  for (const check of failingChecks(status).filter((one) => !ALREADY_REPORTED.includes(textOf(one.name)))) {
     const subject = textOf(check.subject);
     const what = `${textOf(check.name)}${subject === '' ? '' : ` ${subject}`}`;
     const text = `${what}: ${textOf(check.reason)} ${textOf(check.remedy)}`;
@@ -210,7 +209,7 @@ function primaryRuns(status: ReportedStatus): boolean {
   return connected || status.role === 'replaced';
 }
 
-/** What goes wrong when two serve, and how to do without. */
+/** Returns the warning about a split brain, and how to avoid one. */
 function warningOf(status: ReportedStatus, program: string): string {
   if (status.source !== undefined)
     return wrap(
@@ -233,13 +232,13 @@ function warningOf(status: ReportedStatus, program: string): string {
   return `${wrap(`WARNING! ${danger}`)}\n\n${advice}`;
 }
 
-/** '' when no cluster serves that this one has no link to. */
+/** Warns of a serving cluster to which this one has no link; '' when there is none. */
 async function splitBrainWarning(client: Client, status: ReportedStatus): Promise<string> {
   const writers = status.peers ? await writersSeenFromHere(client, status) : [];
   return writers.map((writer) => wrap(`WARNING! ${splitBrainText(writer)}`)).join('\n');
 }
 
-/** Whether a person was asked. Throws Failure 1 when they do not agree. */
+/** Returns whether the user was prompted. Throws Failure 1 if they decline. */
 async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): Promise<boolean> {
   call.terminal.warn(`\n${warning}\n`);
   if (agreed || call.nonInteractive || !call.host.stdin.isTerminal) return false;
@@ -253,7 +252,7 @@ async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): 
   return true;
 }
 
-/** The server is away for a moment while it changes its role. Throws Failure 2 when it does not become primary. */
+/** The server is briefly unavailable while it changes its role. Throws Failure 2 if it does not become primary. */
 async function waitForPrimary(client: Client): Promise<ReportedStatus> {
   for (let waits = 0; waits < WAITS_MAX; waits += 1) {
     try {

@@ -6,7 +6,7 @@ import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { confirm, yesFlag } from '../../../input/confirmation.ts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
-import { awaited, printAnswer, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
+import { awaitWithProgress, printResponse, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
 
 const SETS_FAILED = 'Error reading stranded sets';
 const OVERWRITE = 'To overwrite a conflict, specify its path and pass its listed value in -cas.';
@@ -79,11 +79,11 @@ export async function runPutBack(
   const act = all || call.args.length > 0 ? putBack : list;
   const client = await call.connect();
   if (id !== '') return act(call, client, sets, id);
-  const answer = await awaited(call, SETS_FAILED, client.read(sets));
+  const answer = await awaitWithProgress(call, SETS_FAILED, client.read(sets));
   const [only, another] = rowsOf(answer?.data?.get('sets'));
   if (only !== undefined && another === undefined) return act(call, client, sets, textOf(only.get('id')));
   if (act === putBack) throw new Failure(2, setsText(mapOf(answer?.data)).filter(Boolean).join('\n\n'));
-  await printAnswer(call, SETS_FAILED, Promise.resolve(answer), setsText);
+  await printResponse(call, SETS_FAILED, Promise.resolve(answer), setsText);
   return 0;
 }
 
@@ -123,7 +123,7 @@ async function list(
 ): Promise<ExitCode> {
   const { prefix } = call.flags;
   const answer = client.read(`${sets}/${id}`, prefix === '' ? {} : { prefix });
-  await printAnswer(call, `Error reading the stranded set ${id}`, answer, (data) => {
+  await printResponse(call, `Error reading the stranded set ${id}`, answer, (data) => {
     const writes = rowsOf(data.get('writes'));
     const count = (state: string) => writes.filter((write) => write.get('state') === state).length;
     const has = (field: string) => writes.some((write) => write.get(field));
@@ -196,7 +196,7 @@ async function putBack(
     effect: `This puts back ${chosen} of the stranded set ${id}, replacing the current values. ${conflicts}${to && ` Every token that can read ${to} gets them, wherever they were written.`}`,
   });
   const answer = client.write(`${sets}/${id}`, body);
-  const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [
+  const done = await printResponse(call, 'Error putting writes back', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
     `Writes put back: ${numberOf(data.get('put_back'))}.`,
     results(data, 'conflict').some(canOverwrite) && OVERWRITE,

@@ -1,10 +1,10 @@
-/** `operator dr readiness`: can this cluster take over, and why. */
+/** `operator dr readiness`: whether this cluster can take over, with the result of each check. */
 import type { Readiness } from '@holdfast/api/failover';
 import { exactly } from '../../../arguments.ts';
 import { type Command, command } from '../../../command.ts';
 import { printData } from '../../../output/print.ts';
-import { askDr, checksText } from './answers.ts';
 import { orSayWhoServes } from './known-clusters.ts';
+import { checksText, requestDr } from './responses.ts';
 
 export const drReadiness = command({
   name: 'operator dr readiness',
@@ -30,7 +30,7 @@ Usage: {program} operator dr readiness [options]
       client,
       'Error reading the readiness',
       // Every release serves this name of the path.
-      askDr<Readiness>(client, 'verdict'),
+      requestDr<Readiness>(client, 'verdict'),
     );
     if (call.terminal.format === 'table')
       call.terminal.output(`${readiness.summary}\n\n${checksText(readiness.checks)}`);

@@ -1,4 +1,4 @@
-/** The commands with which a primary that was replaced comes back as a secondary. */
+/** The commands that rejoin a replaced primary as a secondary. */
 import type { TlsNames } from '../../../client/tls-files.ts';
 
 /** `tls`: what this command needed to trust the API; the server needs the same for that of the new primary. */

@@ -7,8 +7,8 @@ import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
-import { askDr } from './answers.ts';
 import { watch } from './long-work.ts';
+import { requestDr } from './responses.ts';
 
 const HOOKS_WAIT_MS_MAX = 3000;
 
@@ -37,11 +37,11 @@ Usage: {program} operator dr report [options] [NUMBER]
     if (!call.flags.list)
       return printReport(
         call,
-        await orFail('Error reading the report', askDr<Report>(client, `reports/${id}`)),
+        await orFail('Error reading the report', requestDr<Report>(client, `reports/${id}`)),
       );
     const { reports } = await orFail(
       'Error listing the reports',
-      askDr<{ reports: Report[] }>(client, 'reports'),
+      requestDr<{ reports: Report[] }>(client, 'reports'),
     );
     if (call.terminal.format !== 'table') return printData(call.terminal, reports);
     const rows = reports.map((report) => [
@@ -71,7 +71,7 @@ export async function afterHooks({ host }: BaseCall, client: Client, done: Repor
   const deadline = performance.now() + HOOKS_WAIT_MS_MAX;
   let report = done;
   await watch(host, async () => {
-    const read = await askDr<Report>(client, `reports/${done.id}`).catch(() => undefined);
+    const read = await requestDr<Report>(client, `reports/${done.id}`).catch(() => undefined);
     // A hook may have pointed this address at another cluster.
     if (read?.cluster.cluster_id !== done.cluster.cluster_id) return undefined;
     report = read;

@@ -5,7 +5,7 @@ import { flags } from '../../../flags/flag.ts';
 import { confirm, yesFlag } from '../../../input/confirmation.ts';
 import { numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { CHOSEN_REVOCATION } from '../../replacements.ts';
-import { printAnswer, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
+import { printResponse, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
 
 const COLUMNS = { id: 'ID', kind: 'Kind', name: 'Name', path: 'Path', action: 'Action' };
 
@@ -49,7 +49,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
   if (ids.length > 0 && !call.flags.revoke) throw new Failure(1, 'IDs require -revoke before them');
   const client = await call.connect();
   if (!call.flags.revoke) {
-    await printAnswer(call, 'Error listing revived credentials', client.read(path), (data) => {
+    await printResponse(call, 'Error listing revived credentials', client.read(path), (data) => {
       const credentials = rowsOf(data.get('credentials'));
       const lostLeases = credentials.filter((row) => row.get('kind') === 'lost-lease').length;
       const verb = lostLeases > 0 ? 'revoke' : 'repeat';
@@ -75,7 +75,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
   }
   if (ids.length > 0) await confirm(call, client, CHOSEN_REVOCATION);
   const answer = client.write(`${path}/revoke`, { ids, all: ids.length === 0 });
-  const done = await printAnswer(call, 'Error revoking revived credentials', answer, (data) => [
+  const done = await printResponse(call, 'Error revoking revived credentials', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { ...COLUMNS, result: 'Result', reason: 'Reason' }),
     `Credentials revoked: ${numberOf(data.get('revoked'))}.`,
     rowsOf(data.get('results')).some((row) => row.get('kind') === 'paths-filter') &&

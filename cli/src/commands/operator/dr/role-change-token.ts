@@ -11,9 +11,9 @@ import { ApiError, TransportError } from '../../../client/errors.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { Unanswered } from '../../../host.ts';
 import { firstKeyMsOf } from '../../../input/confirmation.ts';
-import { askDr } from './answers.ts';
 import { askName, checkName, isNameOf } from './cluster-name.ts';
-import { ATTEMPT, makeToken } from './make-token.ts';
+import { ATTEMPT, generateOperationToken } from './generate-token.ts';
+import { requestDr } from './responses.ts';
 import { type DrTokenCall, isBatchToken } from './secret-flag.ts';
 
 type RoleChangeCall = DrTokenCall & {
@@ -65,7 +65,7 @@ export class RoleChangeToken {
     }
   }
 
-  /** '' when key shares are needed. */
+  /** Returns a token that is available without key shares; '' when they are needed. */
   prepared(): Promise<string> {
     this.#prepared ??= this.#readFlag().then((given) => given || this.#ownToken());
     return this.#prepared;
@@ -114,7 +114,7 @@ export class RoleChangeToken {
   }
 
   async #generate(first?: string): Promise<string> {
-    this.#generated ??= await makeToken(this.#call, this.#reader, {
+    this.#generated ??= await generateOperationToken(this.#call, this.#reader, {
       byLink: this.#call.flags['key-link'],
       first,
     });
@@ -125,7 +125,7 @@ export class RoleChangeToken {
     const { token } = this.#reader.settings;
     if (!isBatchToken(token) || this.#call.flags['key-link']) return '';
     try {
-      this.#ownPlan = await askDr<Plan>(this.#reader, this.#workflow, { dry_run: true });
+      this.#ownPlan = await requestDr<Plan>(this.#reader, this.#workflow, { dry_run: true });
       return token;
     } catch (error) {
       // Only a refusal, or a release without workflows, leads to key shares. Any other failure says nothing about the token.

@@ -1,4 +1,4 @@
-/** Answers that are lists of rows: as a table for people, and as they came for programs. */
+/** Prints responses that are lists of rows: as a table for users, and unchanged for programs. */
 
 import { utcOf } from '@holdfast/api/time';
 import { ApiError } from '../../../client/errors.ts';
@@ -13,16 +13,16 @@ import { isList, isMap, mapOf, type Tree, type TreeMap } from '../../../output/t
 /** As in the names of commands and in API paths. */
 export type ReplicationType = 'dr' | 'performance';
 
-/** Of a table of keys and values. */
+/** The rows of a key-value table. */
 export type Rows = readonly (readonly [string, string])[];
 
 const PROGRESS_MS = 5000;
 
-/** The answer of the cluster that serves. A long wait shows on stderr. */
-export async function awaited<T>(
+/** Awaits a response from the serving cluster. A long wait is reported on stderr. */
+export async function awaitWithProgress<T>(
   { terminal, program }: BaseCall,
   failure: string,
-  answer: Promise<T>,
+  response: Promise<T>,
 ): Promise<T> {
   let waitedMs = 0;
   const progress = setInterval(() => {
@@ -31,7 +31,7 @@ export async function awaited<T>(
       `The server is still working (${waitedMs / 1000}s). It is safe to interrupt and repeat this command.`,
     );
   }, PROGRESS_MS);
-  const explained = answer.catch((error: unknown) => {
+  const explained = response.catch((error: unknown) => {
     if (!(error instanceof ApiError) || !error.message.includes('DR secondary mode')) throw error;
     throw new Failure(
       2,
@@ -41,15 +41,15 @@ export async function awaited<T>(
   return orFail(failure, explained).finally(() => clearInterval(progress));
 }
 
-/** Prints an answer in the format that was asked for, and gives its data. Empty paragraphs are left out. */
-export async function printAnswer(
+/** Prints a response in the requested format, and returns its data. Empty paragraphs are left out. */
+export async function printResponse(
   call: BaseCall,
   failure: string,
-  answer: Promise<Secret | undefined>,
+  response: Promise<Secret | undefined>,
   paragraphs: (data: TreeMap) => readonly (string | false)[],
 ): Promise<TreeMap> {
   const { terminal } = call;
-  const secret = await awaited(call, failure, answer);
+  const secret = await awaitWithProgress(call, failure, response);
   if (secret?.data === undefined) throw new Failure(2, `${failure}: not found`);
   const data = mapOf(secret.data);
   if (terminal.format === 'table') terminal.output(paragraphs(data).filter(Boolean).join('\n\n'));
@@ -67,11 +67,11 @@ export function rowsTable(rows: readonly TreeMap[], titles: Readonly<Record<stri
   return rows.length === 0 ? '' : table([Object.values(titles), ...cells]);
 }
 
-/** A row only when there is a value. */
-export function given(title: string, value: string | number | null | undefined): Rows {
+/** Returns one row if there is a value, and none otherwise. */
+export function optionalRow(title: string, value: string | number | null | undefined): Rows {
   return value === undefined || value === null ? [] : [[title, String(value)]];
 }
 
-export function givenTime(title: string, value: string | number | null | undefined): Rows {
+export function optionalTimeRow(title: string, value: string | number | null | undefined): Rows {
   return typeof value === 'string' ? [[title, utcOf(value)]] : [];
 }

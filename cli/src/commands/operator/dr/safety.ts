@@ -15,8 +15,8 @@ import { durationText } from '../../../flags/duration.ts';
 import { flags } from '../../../flags/flag.ts';
 import { columns } from '../../../output/table.ts';
 import { numberOf, textOf, textsOf } from '../../../output/tree.ts';
-import { plain } from './answers.ts';
-import { printAnswer, rowsOf, rowsTable } from './rows.ts';
+import { toPlain } from './responses.ts';
+import { printResponse, rowsOf, rowsTable } from './rows.ts';
 
 const SAFETY = 'sys/replication/dr/safety';
 
@@ -57,8 +57,8 @@ Usage: {program} operator dr safety [options] [MOUNT...]
             call.args.length > 0 ? { mounts: call.args } : null,
           )
         : client.read(SAFETY);
-    await printAnswer(call, 'Error with the write lease and synchronous mode', answer, (data) => [
-      columns(safetyRows(plain<ReportedStatus>(data))) ||
+    await printResponse(call, 'Error with the write lease and synchronous mode', answer, (data) => [
+      columns(safetyRows(toPlain<ReportedStatus>(data))) ||
         'Neither a write lease nor synchronous mode is enabled.',
       textsOf(data.get('suspended_mounts')).length > 0 &&
         `The suspension covers only ${textsOf(data.get('suspended_mounts')).join(', ')}`,

@@ -22,7 +22,7 @@ export async function secretOf(call: Pick<BaseCall, 'host'>, flag: string, name:
 
 export type DrTokenCall = BaseCall & { readonly flags: { readonly 'dr-token': string } };
 
-/** '' without the flag. */
+/** Returns the value of -dr-token; '' without the flag. */
 export function drTokenOf(call: DrTokenCall): Promise<string> {
   return secretOf(call, call.flags['dr-token'], 'DR operation token');
 }

@@ -1,4 +1,4 @@
-/** `operator dr status`: the state of this cluster, then the summary of the deployment, which so stays on the screen. */
+/** `operator dr status`: the state of this cluster, then the deployment summary, which comes last so that it stays on the screen. */
 
 import { walEntries } from '@holdfast/api/counted';
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
@@ -21,11 +21,11 @@ import { table } from '../../../output/table.ts';
 import { isList, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { commandsText } from './allowed-commands.ts';
-import { checksText } from './answers.ts';
 import { autoFailoverRows } from './auto-failover/print.ts';
-import { clusterOf, remember, whoServesHint } from './known-clusters.ts';
+import { cacheClusters, clusterOf, whoServesHint } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
-import { given, givenTime, type Rows } from './rows.ts';
+import { checksText } from './responses.ts';
+import { optionalRow, optionalTimeRow, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
 import { readDeployment } from './status/deployment.ts';
@@ -67,7 +67,7 @@ Usage: {program} operator dr status [options]
     const secret = await readStatus(call, client);
     if (secret?.data === undefined) throw new Failure(2, `${FAILED}: data from server response is empty`);
     const data = drStatusIn(secret);
-    remember(call, client, clustersIn(data));
+    cacheClusters(call, client, clustersIn(data));
     const [found, tables] = await Promise.all([
       readDeployment(call, client, data).then(summarize),
       terminal.format === 'table' && !call.flags.brief && tablesText(client, data, program),
@@ -143,7 +143,10 @@ async function withInterimSummary<T>(call: StatusCall, client: Client, response:
 
 async function tablesText(client: Client, data: ReportedStatus, program: string): Promise<string> {
   if (data.source !== undefined) return warmStandbyText(data, data.source);
-  const rows = [...clusterRows(data), ...(data.mode === 'disabled' ? await leftBehind(client) : [])];
+  const rows = [
+    ...clusterRows(data),
+    ...(data.mode === 'disabled' ? await remainingStrandedRows(client) : []),
+  ];
   const secondaries = data.secondaries ?? [];
   const checks = failingChecks(data);
   return [
@@ -157,8 +160,8 @@ async function tablesText(client: Client, data: ReportedStatus, program: string)
     .join('\n\n');
 }
 
-/** Stranded sets outlive replication. Only a token with sudo may ask for them, and the status needs none. */
-async function leftBehind(client: Client): Promise<Rows> {
+/** Rows for stranded sets, which outlive replication. Listing them needs a token with sudo, although the status needs none. */
+async function remainingStrandedRows(client: Client): Promise<Rows> {
   try {
     const sets = (await client.read('sys/replication/dr/stranded'))?.data?.get('sets');
     return isList(sets) && sets.length > 0 ? [['Stranded Sets', String(sets.length)]] : [];
@@ -172,13 +175,13 @@ async function leftBehind(client: Client): Promise<Rows> {
 function warmStandbyText(data: ReportedStatus, source: Reported<SourceStatus>): string {
   const rows: Rows = [
     ['Key', 'Value'],
-    ...given('Cluster', data.cluster_name),
-    ...given('Verdict', data.verdict?.summary),
+    ...optionalRow('Cluster', data.cluster_name),
+    ...optionalRow('Verdict', data.verdict?.summary),
     ['Mode', `${data.mode} (warm standby)`],
-    ...given('Build', data.build),
+    ...optionalRow('Build', data.build),
     ...sourceRows(source),
-    ...given('Lag in Seconds', data.lag_seconds),
-    ...givenTime('Last Contact', data.last_contact),
+    ...optionalRow('Lag in Seconds', data.lag_seconds),
+    ...optionalTimeRow('Last Contact', data.last_contact),
   ];
   const checks = checksText(failingChecks(data));
   const { summary: loss, reason } = data.if_promoted ?? {};
@@ -199,10 +202,10 @@ function clusterRows(data: ReportedStatus): Rows {
   const mode = textOf(data.mode);
   if (mode === 'disabled') return [['Mode', mode]];
   return [
-    ...given('Cluster', data.cluster_name),
-    ...given('Verdict', data.verdict?.summary),
+    ...optionalRow('Cluster', data.cluster_name),
+    ...optionalRow('Verdict', data.verdict?.summary),
     ['Mode', mode],
-    ...given('Build', data.build),
+    ...optionalRow('Build', data.build),
     ['State', textOf(data.state)],
     ...servingRows(data),
     ['Replication Set', textOf(data.cluster_id)],
@@ -212,7 +215,7 @@ function clusterRows(data: ReportedStatus): Rows {
     ...initialCopyRows(data),
     ...strandedRows(data),
     ...fenceRows(data),
-    ...given('Last Error', data.last_error),
+    ...optionalRow('Last Error', data.last_error),
   ];
 }
 
@@ -231,12 +234,12 @@ function servingRows(data: ReportedStatus): Rows {
   if (serving.silent === true)
     return [
       ['Serves Now', `unknown: the link to ${place} is down`],
-      ...givenTime('Last Heard', serving.last_heard),
+      ...optionalTimeRow('Last Heard', serving.last_heard),
     ];
   return [
     ['Serves Now', place],
-    ...givenTime('Serves Since', serving.since),
-    ...givenTime('Last Heard', serving.last_heard),
+    ...optionalTimeRow('Serves Since', serving.since),
+    ...optionalTimeRow('Last Heard', serving.last_heard),
   ];
 }
 
@@ -245,7 +248,7 @@ function primaryRows(data: ReportedStatus): Rows {
   const isProtected = protection.protected === true ? 'yes' : 'NO';
   const shown: Rows =
     data.protection === undefined ? [] : [['Protected', `${isProtected}: ${textOf(protection.reason)}`]];
-  // Scripts wait for the first title, which means that a set can be read.
+  // Scripts wait for the first title, which means that a stranded set can be read.
   const title = keptOnSecondaries(data).length > 0 ? 'Stranded Writes' : 'Lost Writes';
   return [
     ...shown,
@@ -260,11 +263,14 @@ function promotionRows(promotion: ReportedStatus['last_promotion']): Rows {
   if (!promotion) return [];
   if (promotion.source)
     return [['Last Promotion', `${utcOf(textOf(promotion.time))}. ${promotion.source.summary}`]];
-  return [['Last Promotion', `${utcOf(textOf(promotion.time))}, ${costOf(promotion)}`]];
+  return [['Last Promotion', `${utcOf(textOf(promotion.time))}, ${lossText(promotion)}`]];
 }
 
-/** What the old primary had not announced only it can tell, so a count of 0 means little before it is back. */
-function costOf(promotion: Reported<PromotionStatus>): string {
+/**
+ * Describes what a promotion lost. Only the former primary knows the writes that it had not announced, so a count of 0 means
+ * little before it rejoins.
+ */
+function lossText(promotion: Reported<PromotionStatus>): string {
   if (promotion.planned === true) return 'no data loss';
   const stranded = promotion.stranded_records ?? null;
   if (stranded !== null) {
@@ -279,9 +285,9 @@ function costOf(promotion: Reported<PromotionStatus>): string {
   return lost === null || lost === 0 ? unknown : `${unknown}, at least ${walEntries(lost)}`;
 }
 
-/** Where secondaries keep writes that their primary lacks, as its status `data` knows. */
+/** Lists the secondaries that keep writes which their primary lacks, according to its status `data`. */
 export function strandedElsewhere(data: ReportedStatus): readonly string[] {
-  // A primary that was replaced hears of them no more.
+  // A replaced primary no longer learns of them.
   if (data.role === 'fenced') return [];
   const lost = data.lost_writes ?? {};
   const kept = keptOnSecondaries(data);
@@ -318,21 +324,24 @@ function secondaryRows(data: ReportedStatus): Rows {
     ['Secondary ID', textOf(data.secondary_id)],
     ['Connection', textOf(data.connection_state)],
     ['Primary', textOf(data.primary_cluster_addr)],
-    // Of several standbys the one with the highest number has the most.
-    ...given('Last WAL', data.last_wal),
+    // Among several DR secondaries, the one with the highest number has the most data.
+    ...optionalRow('Last WAL', data.last_wal),
     ['Last Remote WAL', String(data.last_remote_wal ?? 0)],
     ...inboxRows(data),
     ...lagRows(data),
-    ...givenTime('Last Contact', data.last_contact),
+    ...optionalTimeRow('Last Contact', data.last_contact),
     ...synchronized,
-    ...given('Copied Bytes', data.sync_total_bytes && `${data.sync_bytes ?? 0}/${data.sync_total_bytes}`),
-    ...given('If Promoted', data.if_promoted?.summary),
+    ...optionalRow(
+      'Copied Bytes',
+      data.sync_total_bytes && `${data.sync_bytes ?? 0}/${data.sync_total_bytes}`,
+    ),
+    ...optionalRow('If Promoted', data.if_promoted?.summary),
     ...checksRow(data),
     ...withoutPrimaryRows(data),
   ];
 }
 
-/** Of this cluster, and of each of its secondaries. */
+/** The initial sync of this cluster, and of each of its secondaries. */
 function initialCopyRows({ initial_copy: own, secondaries = [] }: ReportedStatus): Rows {
   const checked = own?.total_keys ? ` (${own.verified_keys ?? 0}/${own.total_keys} keys checked)` : '';
   const states = [
@@ -349,26 +358,29 @@ function inboxRows({ last_durable_wal: durable, unapplied_records: unapplied }: 
 }
 
 function lagRows(data: ReportedStatus): Rows {
-  // Version 0.1.0 goes on telling the last lag that it knew.
+  // Version 0.1.0 keeps reporting the last lag that it knew.
   const lost = data.connection_state !== 'ready' && data.primary_sealed !== true;
   const since = textOf(data.lag_unknown_since ?? (lost ? data.last_contact : null));
   const seconds = data.lag_seconds ?? null;
   if (since !== '')
     return [
       ['Lag in Records', unknownSince(since)],
-      ...given('Lag in Seconds', seconds === null ? null : `up to ${String(seconds)}`),
+      ...optionalRow('Lag in Seconds', seconds === null ? null : `up to ${String(seconds)}`),
     ];
-  return [...given('Lag in Records', data.lag_records), ...given('Lag in Seconds', data.lag_seconds)];
+  return [
+    ...optionalRow('Lag in Records', data.lag_records),
+    ...optionalRow('Lag in Seconds', data.lag_seconds),
+  ];
 }
 
 function unknownSince(time: string): string {
   return `unknown since ${utcOf(time, Date.now())}`;
 }
 
-/** On a DR secondary nobody can log in: there the sets are shown to a DR operation token. */
+/** Nobody can log in on a DR secondary, so its stranded sets need a DR operation token. */
 function strandedRows(data: ReportedStatus): Rows {
   const sets = data.stranded_sets ?? null;
-  if (sets === null || sets === 0) return given('Stranded Sets', sets);
+  if (sets === null || sets === 0) return optionalRow('Stranded Sets', sets);
   const shown = data.role === 'primary' ? 'operator dr stranded' : STRANDED_WITH_TOKEN;
   return [['Stranded Sets', `${String(sets)}, with unreplicated writes: run "${shown}"`]];
 }
@@ -414,7 +426,7 @@ function secondaryRow(row: Reported<SecondaryLink>): readonly string[] {
   ];
 }
 
-/** Absent from an earlier release, and on a cluster that is no standby. */
+/** Absent from an earlier release, and on a cluster that is not a DR secondary. */
 function checksRow(data: ReportedStatus): Rows {
   if (data.checks === undefined) return [];
   const all = checksOf({ status: data }).length;
@@ -430,7 +442,7 @@ function checkRow(row: Reported<Check>): readonly string[] {
   return [textOf(row.name), textOf(row.subject) || '-', textOf(row.state), result.join(' ')];
 }
 
-/** The checks that say warn or stop. */
+/** The checks that warn or fail. */
 export function failingChecks(status: ReportedStatus): readonly Reported<Check>[] {
   return checksOf({ status }).filter((check) => check.state !== 'go');
 }

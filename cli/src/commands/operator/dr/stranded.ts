@@ -58,7 +58,7 @@ Usage: {program} operator dr stranded [options] [ID]
     const id = atMostOne(call.args, '0-1');
     if (call.flags.drop && id === '')
       throw new Failure(1, 'Not enough arguments with -drop (expected 1, got 0)');
-    const { client, base, explained } = await strandedClient(call);
+    const { client, base, withTokenHint: explained } = await strandedClient(call);
     const path = id === '' ? base : `${base}/${id}`;
     if (call.flags.drop) {
       await confirm(call, client, dropQuestion(id));
@@ -89,7 +89,7 @@ function nothingToDrop(id: string): Failure {
   );
 }
 
-/** A set is kept where the writes were made, which is seldom where one looks first: on the new primary. */
+/** A stranded set is kept where the writes were made, and not on the new primary, where operators look first. */
 async function noSets(client: Client): Promise<string> {
   const status = await client.read(DR_STATUS).catch(() => undefined);
   const elsewhere = strandedElsewhere(drStatusIn(status));

@@ -1,9 +1,9 @@
-/** `operator dr token`: a DR operation token of a quorum of key shares, in one command. */
+/** `operator dr token`: generates a DR operation token from a quorum of key shares, in one command. */
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
-import { makeToken } from './make-token.ts';
+import { generateOperationToken } from './generate-token.ts';
 
 export const drToken = command({
   name: 'operator dr token',
@@ -33,7 +33,7 @@ Usage: {program} operator dr token [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const token = await makeToken(call, await call.connect());
+    const token = await generateOperationToken(call, await call.connect());
     if (call.terminal.format !== 'table') return printData(call.terminal, new Map([['token', token]]));
     call.terminal.output(token);
     return 0;

@@ -15,10 +15,10 @@ import { type FlagValues, flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { askDr, checksText, hanging } from './answers.ts';
 import { askName, checkName } from './cluster-name.ts';
 import { findWhoServes, orSayWhoServes, servingText, writersSeenFromHere } from './known-clusters.ts';
 import { afterHooks, printReport } from './report.ts';
+import { checksText, hangingIndent, requestDr } from './responses.ts';
 import { RoleChangeToken } from './role-change-token.ts';
 import { drTokenOf, isBatchToken, secretOf } from './secret-flag.ts';
 import { tokenHint } from './token-hint.ts';
@@ -95,7 +95,7 @@ async function planAndRun(
 ): Promise<ExitCode> {
   const planning = token.read(async (reader) => {
     const writers = workflow === 'failover' ? otherPrimaries(reader) : [];
-    return withWriters(await askDr<Plan>(reader, workflow), await writers);
+    return withWriters(await requestDr<Plan>(reader, workflow), await writers);
   });
   const plan = await orSayWhoServes(call, token.reader, `Error planning the ${workflow}`, planning);
   const quiet = token.reader;
@@ -114,7 +114,7 @@ async function planAndRun(
   if (plan.possible === 'done')
     return printReport(
       call,
-      await orFail('Error reading the report', askDr<Report>(quiet, 'reports/latest')),
+      await orFail('Error reading the report', requestDr<Report>(quiet, 'reports/latest')),
     );
   if (isInteractive(call)) checkName(plan, await askName(call, plan));
   return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
@@ -122,7 +122,7 @@ async function planAndRun(
 
 /** If the server returns no status, the plan reports why. */
 function otherPrimaries(client: Client): Promise<readonly ObservedCluster[]> {
-  return askDr<ReportedStatus>(client, 'status').then(
+  return requestDr<ReportedStatus>(client, 'status').then(
     (status) => writersSeenFromHere(client, status),
     () => [],
   );
@@ -159,14 +159,14 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
     [
       `Plan: ${plan.summary}${plan.resumes === null ? '' : ` Resuming run ${plan.resumes}.`}`,
       ...steps.map(({ text, state }, at) =>
-        hanging(`  ${at + 1}. `, state === 'done' ? `${text} (done)` : text),
+        hangingIndent(`  ${at + 1}. `, state === 'done' ? `${text} (done)` : text),
       ),
     ].join('\n'),
-    hanging('Loss: ', plan.loss),
+    hangingIndent('Loss: ', plan.loss),
     obstacles.length === 0
       ? ''
-      : ['Blockers that require -force:', ...obstacles.map((text) => hanging('  - ', text))].join('\n'),
-    lacksOverride(call, plan) ? hanging('Blocker: ', NEEDS_WITHOUT_WITNESS) : '',
+      : ['Blockers that require -force:', ...obstacles.map((text) => hangingIndent('  - ', text))].join('\n'),
+    lacksOverride(call, plan) ? hangingIndent('Blocker: ', NEEDS_WITHOUT_WITNESS) : '',
     who === undefined ? '' : warningsText(who, plan),
   ];
   return parts.filter((part) => part !== '').join('\n\n');
@@ -208,7 +208,7 @@ function warningsText({ clusters }: WhoServes, plan: Plan): string {
         ? `${clusterWithAddress(other)} has newer data than this cluster. Fail over there to lose less data.`
         : [];
     })
-    .map((text) => hanging('Warning: ', text))
+    .map((text) => hangingIndent('Warning: ', text))
     .join('\n');
 }
 
@@ -241,16 +241,17 @@ async function execute(
 
 async function untilDone(call: WorkflowCall, client: Client, plan: Plan, body: Struct): Promise<Report> {
   for (;;) {
-    const report = await orFail(`Error in the ${plan.verb}`, askDr<Report>(client, plan.verb, body)).catch(
-      hinting(OWN_DENIAL, tokenHint(call.program)),
-    );
+    const report = await orFail(
+      `Error in the ${plan.verb}`,
+      requestDr<Report>(client, plan.verb, body),
+    ).catch(hinting(OWN_DENIAL, tokenHint(call.program)));
     if (report.state !== 'waiting') return report;
     call.terminal.warn(report.summary);
   }
 }
 
 function isFenced(client: Client): Promise<boolean> {
-  return askDr<{ role?: string }>(client.forPreflight(), 'status').then(
+  return requestDr<{ role?: string }>(client.forPreflight(), 'status').then(
     ({ role }) => role === 'fenced',
     () => false,
   );

@@ -1,5 +1,5 @@
 /** The storage of one mount of the old server, by its sys/raw. It has what the usual paths keep to themselves. */
-import { parseAnswer } from '../../../client/secret.ts';
+import { parseBody } from '../../../client/secret.ts';
 import { mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { ItemFailure, type Server } from './server.ts';
 
@@ -32,7 +32,7 @@ export class RawStorage {
   async json(key: string): Promise<TreeMap> {
     const text = (await this.bytes(key, true)).toString();
     try {
-      return mapOf(parseAnswer(text));
+      return mapOf(parseBody(text));
     } catch {
       throw new ItemFailure('its entry in sys/raw on the source server is not JSON');
     }

@@ -1,14 +1,14 @@
 import type { Secret } from '../../../client/secret.ts';
 import type { BaseCall } from '../../../command.ts';
-import { plain } from '../dr/answers.ts';
-import { printAnswer } from '../dr/rows.ts';
+import { toPlain } from '../dr/responses.ts';
+import { printResponse } from '../dr/rows.ts';
 
-/** As `printAnswer`, for a response whose type `T` the API declares. */
+/** As `printResponse`, for a response whose type `T` the API declares. */
 export async function printTyped<T>(
   call: BaseCall,
   failure: string,
   answer: Promise<Secret | undefined>,
   paragraphs: (data: T) => readonly (string | false)[],
 ): Promise<T> {
-  return plain<T>(await printAnswer(call, failure, answer, (data) => paragraphs(plain<T>(data))));
+  return toPlain<T>(await printResponse(call, failure, answer, (data) => paragraphs(toPlain<T>(data))));
 }

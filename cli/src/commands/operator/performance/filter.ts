@@ -14,7 +14,7 @@ import { flags } from '../../../flags/flag.ts';
 import { type ConfirmedCall, confirm, isScript, yesFlag } from '../../../input/confirmation.ts';
 import { table } from '../../../output/table.ts';
 import type { Struct } from '../../../output/tree.ts';
-import { askData } from '../dr/long-work.ts';
+import { requestData } from '../dr/long-work.ts';
 import { printTyped } from './answer.ts';
 
 const FILTERS = 'sys/replication/performance/primary/paths-filter';
@@ -149,7 +149,10 @@ async function confirmRemovals(
 ): Promise<void> {
   if (await isScript(call, client)) return;
   const failure = `Error changing the filter of ${id}`;
-  const { removed } = await askData<FilterDryRun>(client, failure, pathOf(id), { ...wanted, dry_run: true });
+  const { removed } = await requestData<FilterDryRun>(client, failure, pathOf(id), {
+    ...wanted,
+    dry_run: true,
+  });
   if (removed.length === 0) return;
   const mounts = removed.map(({ path }) => path).join(', ');
   await confirm(call, client, {

@@ -2,7 +2,7 @@ import type { PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { checksText } from '../dr/answers.ts';
+import { checksText } from '../dr/responses.ts';
 import { printTyped } from './answer.ts';
 
 export const performanceReadiness = command({

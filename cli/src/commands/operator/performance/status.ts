@@ -12,7 +12,7 @@ import { exactly } from '../../../arguments.ts';
 import { lagText, PERFORMANCE_STATUS } from '../../../client/performance-status.ts';
 import { command } from '../../../command.ts';
 import { table } from '../../../output/table.ts';
-import { given, givenTime, type Rows } from '../dr/rows.ts';
+import { optionalRow, optionalTimeRow, type Rows } from '../dr/rows.ts';
 import { printTyped } from './answer.ts';
 
 export const performanceStatus = command({
@@ -56,8 +56,8 @@ function summary(status: PerformanceStatus): Rows {
     ...(status.retained ?? []).map(
       ({ kind, path }) => ['Retained', `${path}: ${RETAINED_TEXT[kind]}`] as const,
     ),
-    ...given('Retained Details', status.retained ? 'read sys/replication/performance/retained' : null),
-    ...given('Last Error', status.problem),
+    ...optionalRow('Retained Details', status.retained ? 'read sys/replication/performance/retained' : null),
+    ...optionalRow('Last Error', status.problem),
   ];
 }
 
@@ -66,8 +66,8 @@ function primaryRows(status: PerformancePrimaryStatus): Rows {
   return [
     ['Last Performance WAL', String(status.last_performance_wal)],
     ['Known Secondaries', status.known_secondaries.join(', ')],
-    ...given('Last Promotion', status.last_promotion?.summary),
-    ...given('Local Data Migration', migration && `running, ${migration.moved_entries} entries moved`),
+    ...optionalRow('Last Promotion', status.last_promotion?.summary),
+    ...optionalRow('Local Data Migration', migration && `running, ${migration.moved_entries} entries moved`),
   ];
 }
 
@@ -78,8 +78,8 @@ function linkRows(status: Extract<PerformanceStatus, { readonly secondary_id: st
     ['Secondary ID', status.secondary_id],
     ['Connection', status.connection_state],
     ['Primary', [primary?.cluster_name, primary?.cluster_address].filter(Boolean).join(' at ') || 'none'],
-    ...givenTime('Last Heartbeat', primary?.last_heartbeat),
-    ...given('Synchronized Keys', total === undefined ? undefined : `${done}/${total}`),
+    ...optionalTimeRow('Last Heartbeat', primary?.last_heartbeat),
+    ...optionalRow('Synchronized Keys', total === undefined ? undefined : `${done}/${total}`),
   ];
 }
 
@@ -91,7 +91,10 @@ function secondaryRows(status: PerformanceSecondaryStatus): Rows {
     ['Lag', lagText(status.lag_seconds, isConnected)],
     ['Shared Reads', status.partial ? 'not served from here during the resync' : 'served'],
     ['Shared Writes', isConnected ? whenConnected : 'refused: not connected to a primary'],
-    ...given(status.fenced ? 'Fenced' : 'Newer Primary', (status.fenced ?? status.newer_primary)?.reason),
+    ...optionalRow(
+      status.fenced ? 'Fenced' : 'Newer Primary',
+      (status.fenced ?? status.newer_primary)?.reason,
+    ),
   ];
 }
 
@@ -101,14 +104,14 @@ function memberRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatu
   return [
     ['Epoch', String(status.epoch ?? 'unknown')],
     ['Merkle Root', status.merkle_root],
-    ...given('Reindex', status.reindex_stage),
-    ...given('Stranded Sets', status.stranded_sets === 0 ? undefined : stranded),
-    ...given('Paused Secondaries', status.paused_secondaries?.join(', ')),
-    ...given(
+    ...optionalRow('Reindex', status.reindex_stage),
+    ...optionalRow('Stranded Sets', status.stranded_sets === 0 ? undefined : stranded),
+    ...optionalRow('Paused Secondaries', status.paused_secondaries?.join(', ')),
+    ...optionalRow(
       'Undecided Filters',
       undecided && `${undecided.join(', ')}: run "operator performance filter show" on the primary`,
     ),
-    ...given('Filtered Data', status.filter_purge && FILTER_PURGE_TEXT[status.filter_purge]),
+    ...optionalRow('Filtered Data', status.filter_purge && FILTER_PURGE_TEXT[status.filter_purge]),
   ];
 }
 

@@ -12,7 +12,7 @@ import { planOf } from './plan.ts';
 import { authorize } from './rebuild/credentials.ts';
 import { rebuildPlanOf } from './rebuild/plan.ts';
 import { survey } from './rebuild/survey.ts';
-import { nextSteps, rebuilt, reportFinished } from './report.ts';
+import { nextSteps, rebuildSummary, reportFinished } from './report.ts';
 import { Run, type UpOptions } from './run.ts';
 import { readState } from './state.ts';
 import type { Step } from './steps.ts';
@@ -46,7 +46,7 @@ export async function bringUp(options: UpOptions): Promise<ExitCode> {
   const clusters = [new Cluster(run, 0), new Cluster(run, 1)] as const;
   const steps = await orRefused(() => planOf(...clusters));
   await orFail(CHECKING, checkDeployment(run, clusters));
-  return carryOut(run, steps, nextSteps);
+  return runPlan(run, steps, nextSteps);
 }
 
 async function rebuild(run: Run): Promise<ExitCode> {
@@ -59,13 +59,13 @@ async function rebuild(run: Run): Promise<ExitCode> {
       CHECKING,
       orRefused(() => rebuildPlanOf(primary, secondary, plan)),
     );
-    return await carryOut(run, steps, () => rebuilt(run, plan));
+    return await runPlan(run, steps, () => rebuildSummary(run, plan));
   } finally {
     await logOut?.();
   }
 }
 
-async function carryOut(
+async function runPlan(
   run: Run,
   steps: readonly Step[],
   conclusion: (run: Run) => string,
@@ -97,7 +97,7 @@ function isDone({ state }: Run, { once }: Step): boolean {
   return once !== undefined && state.done[once.name] === once.fingerprint;
 }
 
-/** Never rejects. After a failure, no further step begins. */
+/** Runs one step. Never rejects. After a failure, no further step begins. */
 async function perform(run: Run, step: Step): Promise<void> {
   if (isDone(run, step)) return;
   const { once } = step;

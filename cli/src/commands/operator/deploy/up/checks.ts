@@ -1,4 +1,4 @@
-/** What must hold before a run changes anything, and before the second site gives up its data. */
+/** Preconditions that are checked before a run changes anything, and before the second site's data is replaced. */
 
 import { existsSync } from 'node:fs';
 import type { Site } from '@holdfast/server/deploy/description';
@@ -9,7 +9,7 @@ import { addressesOf, healthAt } from './nodes.ts';
 import { allOf, allowing, DR, hasStatus } from './requests.ts';
 import type { Run } from './run.ts';
 
-/** Servers that were started just before have so long to open their listeners. */
+/** How long servers that were just started may take to open their listeners. */
 const START_MS_MAX = 10_000;
 
 /** What a new cluster has at each path. Those with a final slash are listed. */
@@ -36,7 +36,7 @@ const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'identity/oidc/assignment/': ['allow_all'],
 };
 
-/** Every node answers, and has the described storage and seal. */
+/** Checks that every node responds, and has the described storage and seal. */
 export async function checkNodes(run: Run): Promise<void> {
   const problems = await allOf(
     run.options.description.sites.flatMap((site) =>
@@ -50,7 +50,7 @@ export async function checkNodes(run: Run): Promise<void> {
     );
 }
 
-/** Changes nothing. */
+/** Checks the clusters against the saved state. Changes nothing. */
 export async function checkDeployment(run: Run, clusters: readonly Cluster[]): Promise<void> {
   await checkNodes(run);
   await allOf(clusters.map((cluster) => run.until(() => checkState(cluster))));
@@ -124,8 +124,7 @@ async function checkState(cluster: Cluster): Promise<void> {
   if (state.clusterId === undefined && !addressesOf(site).includes(address))
     throw new Failure(1, `${path} belongs to another deployment, which has the node ${address}.`);
   if (state.clusterId !== undefined && !nodes.some(({ initialized }) => initialized)) {
-    if (run.state.rebuild && !(cluster.isPrimary && 'secondary' in run.state.done))
-      return beginAgain(cluster);
+    if (run.state.rebuild && !(cluster.isPrimary && 'secondary' in run.state.done)) return resetSite(cluster);
     throw new Failure(
       2,
       `${path} belongs to a cluster that no node of ${site.name} has. Move that file elsewhere, and keep it. Then -rebuild restores the lost site, or both. For a new deployment without the data, empty the data directories of both sites.`,
@@ -139,8 +138,8 @@ async function checkState(cluster: Cluster): Promise<void> {
     );
 }
 
-/** A site that was emptied during a rebuild. Every step runs again but those that have formed the other site. */
-function beginAgain({ run: { state: all }, site, state, isPrimary }: Cluster): void {
+/** Resets the state of a site that was emptied during a rebuild. Every step runs again, except those that formed the other site. */
+function resetSite({ run: { state: all }, site, state, isPrimary }: Cluster): void {
   const other = all.sites.find(({ name }) => name !== site.name)?.name;
   const kept = [`init ${other}`, `voters ${other}`, ...(isPrimary ? [] : ['restore', 'backup'])];
   for (const name of Object.keys(all.done)) if (!kept.includes(name)) delete all.done[name];

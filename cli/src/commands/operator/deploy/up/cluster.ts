@@ -14,7 +14,7 @@ export class Cluster {
   readonly site: Site;
   readonly state: SiteState;
   readonly isPrimary: boolean;
-  /** From before this rebuild, so the run has no keys of it. */
+  /** It holds data from before this rebuild, so the run has no keys for it. */
   readonly holdsData: boolean;
 
   constructor(run: Run, index: 0 | 1) {
@@ -44,7 +44,7 @@ export class Cluster {
     return (await this.send<{ data: T }>(path, undefined, token)).data;
   }
 
-  /** Changes nothing. */
+  /** Returns the health of each node. Changes nothing. */
   async nodes(): Promise<readonly NodeHealth[]> {
     const nodes = await nodesOf(this.run.options.send, this.site);
     const { keys, clusterId } = this.state;
@@ -56,7 +56,7 @@ export class Cluster {
     return nodes;
   }
 
-  /** Unseals the cluster if it has none. */
+  /** Finds the active node, and unseals the cluster if there is none. */
   async activeNode(): Promise<NodeHealth> {
     const nodes = await this.nodes();
     const active = nodes.find(({ sealed, standby }) => !sealed && !standby);
@@ -68,7 +68,7 @@ export class Cluster {
     return active;
   }
 
-  /** Throws Pending unless all were unsealed already. */
+  /** Unseals the nodes. Throws Pending unless all were unsealed already. */
   async unseal(nodes: readonly NodeHealth[]): Promise<void> {
     const reasons = await allOf(
       nodes
@@ -94,7 +94,7 @@ export class Cluster {
     );
   }
 
-  /** Gives the node's refusal, if any. */
+  /** Returns the node's error, if any. */
   async #unsealNode({ address, initialized }: NodeHealth): Promise<string | undefined> {
     const submit = (body: Tree) => this.run.options.send({ address, path: 'sys/unseal', body });
     if (this.site.sealType !== 'shamir') {
@@ -117,7 +117,7 @@ export class Cluster {
     return refusal;
   }
 
-  /** That of the data which it may have received, and its own. */
+  /** The sets of key shares to try: that of the data which it may have received, and its own. */
   #quorums(): readonly (readonly string[])[] {
     const { state, keyShares } = this.run;
     const quorumOf = ({ keys }: SiteState) => keys?.shares.slice(0, keys.threshold);

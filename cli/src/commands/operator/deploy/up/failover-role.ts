@@ -15,14 +15,14 @@ type Login = { readonly auth?: { readonly client_token?: string } | null };
 
 export const FAILOVER_ROLE_PATH: string = `auth/token/roles/${ON_CALL_FAILOVER}`;
 
-/** A directory that 0.4.0 has generated lacks the file. */
+/** Returns the text of the policy. A directory that 0.4.0 has generated lacks the file. */
 export function failoverPolicy(folder: string): string {
   return readOptional(folder, LAYOUT.policy(ON_CALL_FAILOVER)) ?? ON_CALL_FAILOVER_POLICY;
 }
 
 /**
  * Adds them at the primary's active node, as the first administrator whose password is still in the directory. A refused login is
- * not repeated by later runs, which would lock that user out. Gives whether it has written anything; a failure is a warning.
+ * not repeated by later runs, which would lock that user out. Returns whether it has written anything; a failure is a warning.
  */
 export async function addFailoverRole(run: Run, address: string): Promise<boolean> {
   const { folder, description, send, call, isDryRun } = run.options;

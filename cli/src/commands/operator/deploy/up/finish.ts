@@ -3,7 +3,7 @@ import { revokeRootToken } from './access.ts';
 import type { Cluster } from './cluster.ts';
 import { writeKeyShares } from './key-shares.ts';
 import { awaitReplication } from './replication.ts';
-import { finished, writeState } from './state.ts';
+import { finishedState, writeState } from './state.ts';
 
 export async function finish(primary: Cluster, secondary: Cluster): Promise<void> {
   const { run } = primary;
@@ -16,5 +16,5 @@ export async function finish(primary: Cluster, secondary: Cluster): Promise<void
   }
   // The state is about to forget the shares, so it first replaces any file that was lost meanwhile.
   if (run.state.rebuild === undefined) await writeKeyShares(primary, 'missing');
-  writeState(run.options.folder, finished(run.state));
+  writeState(run.options.folder, finishedState(run.state));
 }

@@ -1,4 +1,4 @@
-/** From empty nodes to a Raft cluster. */
+/** Initializes empty nodes and forms a Raft cluster. */
 
 import assert from 'node:assert/strict';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -37,7 +37,7 @@ export async function peersOf(cluster: Cluster, token?: string): Promise<Peers> 
   return (await cluster.read<{ servers: Peers }>('sys/storage/raft/autopilot/state', token)).servers;
 }
 
-/** The peers `former` do not count. */
+/** Waits until the site's nodes are voters. The peers in `former` do not count. */
 export async function awaitVoters(
   cluster: Cluster,
   token?: string,

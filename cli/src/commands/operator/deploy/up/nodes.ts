@@ -1,4 +1,4 @@
-/** What the nodes of a site say about themselves, without a token. */
+/** Reads the health of a site's nodes, without a token. */
 import type { DrMode } from '@holdfast/api/dr-status';
 import { apiAddr, type Site } from '@holdfast/server/deploy/description';
 import { ApiError } from '../../../../client/errors.ts';
@@ -20,7 +20,7 @@ export type NodeHealth = {
   readonly replication_performance_mode: string;
 };
 
-/** A site on Kubernetes has one: its service, which selects the active pod. */
+/** Returns a site's API addresses. A site on Kubernetes has one: its service, which selects the active pod. */
 export function addressesOf(site: Site): readonly string[] {
   return site.hosts.map((host) => apiAddr(site, host));
 }

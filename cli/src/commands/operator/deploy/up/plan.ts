@@ -13,7 +13,10 @@ import { checkSharedBackup, runDrill, scheduleBackup } from './rehearsals.ts';
 import { awaitSecondary, checkReadiness, enablePrimary, enableSecondary, useWitness } from './replication.ts';
 import { type Step, Steps } from './steps.ts';
 
-/** Reads all inputs, so that a missing one stops the run before its first change. Throws Failure or ConfigError. */
+/**
+ * Builds the steps of a first run. Reads all inputs, so that a missing one stops the run before its first change. Throws Failure
+ * or ConfigError.
+ */
 export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   const { run } = primary;
   const { description, folder, call } = run.options;

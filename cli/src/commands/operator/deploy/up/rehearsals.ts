@@ -18,7 +18,7 @@ export function destinationIn(fields: Backup['fields']): Backup['fields'] {
   );
 }
 
-/** Restored data keeps its schedules and their retention, which administrators may have changed. */
+/** Schedules the backup. Restored data keeps its schedules and their retention, which administrators may have changed. */
 export async function scheduleBackup(primary: Cluster, fields: Backup['fields']): Promise<void> {
   const { backups } = await primary.read<BackupStatus>(`${DR}/backup/status`);
   const names = backups.map(({ name }) => name);
@@ -48,7 +48,10 @@ async function verifyBackup(primary: Cluster, name: string): Promise<void> {
   if (!proof.passed) throw new Failure(2, `The restore test failed: ${proof.error}`);
 }
 
-/** Otherwise the first election or failover would empty the recovery window. A node reports a change within seconds. */
+/**
+ * Checks that every node can read the backup, or the first election or failover would empty the recovery window. A node reports a
+ * change within seconds.
+ */
 export async function checkSharedBackup(primary: Cluster, secondary: Cluster): Promise<void> {
   const { run } = primary;
   // A sealed node reports nothing, and mounting the directory may take a restart.
@@ -68,7 +71,7 @@ export async function checkSharedBackup(primary: Cluster, secondary: Cluster): P
   if (lacking.length > 0) throw new Pending(`all nodes must share ${url}, but ${lacking.join(', and ')}`);
 }
 
-/** The on-call token starts it, and `administrators` log in to the promoted copy. */
+/** Runs a drill with the on-call token, in which `administrators` log in to the promoted copy. */
 export async function runDrill(secondary: Cluster, administrators: readonly string[]): Promise<void> {
   const { run } = secondary;
   const token = onCallToken(run);

@@ -12,7 +12,7 @@ import { awaitVoters } from './initialize.ts';
 import { allowing, DR, hasStatus, Pending, reasonOf } from './requests.ts';
 import type { Rebuild } from './state.ts';
 
-/** Of the primary's cluster port, as during an election. */
+/** The error when the primary's cluster port is unreachable, as during an election. */
 const CONNECTION_FAILED = 'code = Unavailable';
 
 export async function enablePrimary(primary: Cluster): Promise<void> {
@@ -55,7 +55,7 @@ export async function enableSecondary(primary: Cluster, secondary: Cluster, caPe
   }
 }
 
-/** Until the secondary has every write that the primary has now. */
+/** Waits until the secondary has every write that the primary has now. */
 export async function awaitReplication(primary: Cluster, secondary: Cluster): Promise<void> {
   const { name } = secondary.site;
   const setId = (await primary.activeNode()).replication_dr_set_id;
@@ -87,7 +87,10 @@ export async function awaitSecondary(primary: Cluster, secondary: Cluster): Prom
   });
 }
 
-/** A mode that somebody has set stays, and by default it observes. `former` is what a rebuild has turned off. */
+/**
+ * Configures automatic failover. A mode that an operator has set is kept, and the default is `observe`. `former` is the setting
+ * that a rebuild has turned off.
+ */
 export async function useWitness(
   primary: Cluster,
   secondary: Cluster,

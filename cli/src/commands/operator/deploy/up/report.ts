@@ -1,4 +1,4 @@
-/** What `up` says at its end, and when it runs again afterwards. */
+/** What `up` prints when it ends, and when it is run again afterwards. */
 
 import { dirname, resolve } from 'node:path';
 import { ON_CALL_FAILOVER } from '@holdfast/api/operator-policies';
@@ -42,7 +42,7 @@ export function nextSteps(run: Run): string {
   return lines.filter(Boolean).join('\n');
 }
 
-export function rebuilt(run: Run, { kind, primary, restoredTo, failover }: Rebuild): string {
+export function rebuildSummary(run: Run, { kind, primary, restoredTo, failover }: Rebuild): string {
   const { description, call } = run.options;
   const [a, b] = (primary === 0 ? description.sites : description.sites.toReversed()).map(({ name }) => name);
   const lines = [
@@ -62,7 +62,10 @@ export function rebuilt(run: Run, { kind, primary, restoredTo, failover }: Rebui
   return lines.filter(Boolean).join('\n');
 }
 
-/** Either site may be the primary by now. It asks without a token, so it knows only the health of each node. */
+/**
+ * Reports on a deployment that is already up. Either site may be the primary by now. It uses no token, so it knows only the
+ * health of each node.
+ */
 export async function reportFinished(run: Run): Promise<ExitCode> {
   const { description, send, call } = run.options;
   const nodes = await allOf(

@@ -24,7 +24,7 @@ export type NodeRequest = {
   readonly timeoutMs?: number;
 };
 
-/** Gives the JSON of the response. Throws RequestError. */
+/** Sends a request and returns the JSON of the response. Throws RequestError. */
 export type Send = <T>(request: NodeRequest) => Promise<T>;
 
 /** What a step waits for has not happened yet. */
@@ -93,14 +93,14 @@ export function hasStatus(error: unknown, ...statuses: readonly number[]): error
   return error instanceof ApiError && statuses.includes(error.status);
 }
 
-/** For `catch`: gives undefined for these statuses. */
+/** A `catch` handler that returns undefined for these statuses, and rethrows other errors. */
 export function allowing(...statuses: readonly number[]): (error: unknown) => undefined {
   return (error) => {
     if (!hasStatus(error, ...statuses)) throw error;
   };
 }
 
-/** On one line. */
+/** Returns an error's message on one line. */
 export function reasonOf(error: RequestError): string {
   if (!(error instanceof ApiError)) return error.message;
   return `status ${error.status}: ${(decodedErrors(error.body) ?? []).join('; ').replace(/\s+/g, ' ').trim()}`;

@@ -27,7 +27,7 @@ export type UpOptions = {
 
 const PAUSE_MS_MIN = 40;
 const PAUSE_MS_MAX = 1000;
-/** A longer wait says what it waits for. */
+/** A wait longer than this prints what it is waiting for. */
 const SILENT_MS_MAX = 10_000;
 
 export class Run {
@@ -38,7 +38,7 @@ export class Run {
   /** The first step that fails ends the waits of the others. */
   readonly failed = new AbortController();
 
-  /** In a rebuild: those of the data. */
+  /** In a rebuild: the key shares of the existing data. */
   keyShares: readonly string[] | undefined;
   /** In a rebuild whose primary holds data. */
   tokens: { readonly primary: string; readonly onCall: string } | undefined;

@@ -1,6 +1,6 @@
 /**
- * What a run leaves for the next one. A secret is stored here before any server depends on it, so no interruption loses one.
- * The finished state holds no secret.
+ * The state that a run saves for the next one. A secret is stored here before any server depends on it, so no interruption loses
+ * one. The finished state holds no secret.
  */
 
 import { hash } from 'node:crypto';
@@ -26,7 +26,7 @@ export type SiteState = {
 /** A rebuild of `hosts` is never stored: each run derives it from the nodes. */
 export type Rebuild = {
   readonly kind: 'restore' | 'site' | 'hosts';
-  /** Of `sites`. */
+  /** An index into `sites`. */
   readonly primary: 0 | 1;
   /** '' for the latest backup. */
   time: string;
@@ -92,7 +92,8 @@ export function writeState(folder: string, state: State): void {
   );
 }
 
-export function finished({ sites: [first, second], pgpKeys, hasFailoverRole }: State): State {
+/** Returns the state to save after a completed run, without secrets. */
+export function finishedState({ sites: [first, second], pgpKeys, hasFailoverRole }: State): State {
   const withoutKeys = ({ keys: _, ...site }: SiteState) => site;
   return {
     sites: [withoutKeys(first), withoutKeys(second)],

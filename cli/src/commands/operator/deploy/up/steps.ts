@@ -1,4 +1,4 @@
-/** A step may be interrupted anywhere, and then starts again. */
+/** The steps of a run and their dependencies. A step may be interrupted anywhere, and then starts again. */
 import { fingerprint } from './state.ts';
 
 export type Step = {
@@ -23,7 +23,7 @@ export class Steps {
     return step;
   }
 
-  /** So far. */
+  /** The steps added so far. */
   all(): readonly Step[] {
     return [...this.#steps];
   }

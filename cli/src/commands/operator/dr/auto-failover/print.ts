@@ -8,30 +8,32 @@ import { Failure } from '../../../../failure.ts';
 import { durationText } from '../../../../flags/duration.ts';
 import { printSecret, printSecretField, printWarnings } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
-import { hanging, plain } from '../answers.ts';
-import { awaited, given, type Rows } from '../rows.ts';
+import { hangingIndent, toPlain } from '../responses.ts';
+import { awaitWithProgress, optionalRow, type Rows } from '../rows.ts';
 
 export const AUTO_FAILOVER = 'sys/replication/dr/auto-failover';
 
 export async function printAutoFailover(
   call: BaseCall,
   failure: string,
-  answer: Promise<Secret | undefined>,
+  response: Promise<Secret | undefined>,
 ): Promise<ExitCode> {
   const { terminal, field } = call;
-  const secret = await awaited(call, failure, answer);
+  const secret = await awaitWithProgress(call, failure, response);
   if (secret?.data === undefined) throw new Failure(2, `${failure}: this server does not support it`);
   if (field !== '') return printSecretField(terminal, secret, field);
   if (terminal.format !== 'table') return printSecret(terminal, secret);
   printWarnings(terminal, secret);
-  const status = plain<AutoFailoverStatus>(secret.data);
+  const status = toPlain<AutoFailoverStatus>(secret.data);
   terminal.output(table([['Key', 'Value'], ...settingRows(status), ...factRows(status)]));
-  const observed = status.observations.map(({ time, summary }) => hanging(`  ${utcOf(time)}  `, summary));
+  const observed = status.observations.map(({ time, summary }) =>
+    hangingIndent(`  ${utcOf(time)}  `, summary),
+  );
   if (observed.length > 0) terminal.output(['\nObservations, newest first:', ...observed].join('\n'));
   return 0;
 }
 
-/** None on a cluster that does not use it. */
+/** The status rows for automatic failover; none on a cluster that does not use it. */
 export function autoFailoverRows(status: Reported<AutoFailoverStatus> | undefined): Rows {
   if (status === undefined) return [];
   const { mode, armed, reason, secondary, delay = 0 } = status;
@@ -43,7 +45,7 @@ function settingRows(status: AutoFailoverStatus): Rows {
   return [
     ['Mode', status.mode],
     ['Armed', String(status.armed)],
-    ...given('Reason', status.reason || null),
+    ...optionalRow('Reason', status.reason || null),
     ['Paused', String(status.paused)],
     ['Secondary', status.secondary],
     ['Delay', seconds(status.delay)],
@@ -58,14 +60,14 @@ function settingRows(status: AutoFailoverStatus): Rows {
 function factRows({ witness, last_failover: last, rejoin }: Reported<AutoFailoverStatus>): Rows {
   return [
     ['Witness', witness ? `${witness.type} at ${witness.location}` : 'not configured on this node'],
-    ...given('Witness Link', witness && linkText(witness)),
-    ...given('Witness Error on Secondary', witness?.secondary_error),
-    ...given(
+    ...optionalRow('Witness Link', witness && linkText(witness)),
+    ...optionalRow('Witness Error on Secondary', witness?.secondary_error),
+    ...optionalRow(
       'Last Automatic Failover',
       last &&
         `${utcOf(last.time ?? '')}, from ${last.from} to ${last.to} (epoch ${last.epoch}, report ${last.report} on ${last.to})`,
     ),
-    ...given('Automatic Rejoin', rejoin && [rejoin.state, rejoin.reason].filter(Boolean).join(': ')),
+    ...optionalRow('Automatic Rejoin', rejoin && [rejoin.state, rejoin.reason].filter(Boolean).join(': ')),
   ];
 }
 

@@ -9,7 +9,7 @@ import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import { compareBytes } from '../../../../output/tree.ts';
 import { sourceFlags, sourceOf, withSnapshot } from '../../../recover/loaded.ts';
-import { askData, showProgress } from '../long-work.ts';
+import { requestData, showProgress } from '../long-work.ts';
 
 export const backupChanges = command({
   name: 'operator dr backup changes',
@@ -64,7 +64,7 @@ export function changesTable(changes: readonly RecoveryChange[]): string {
   return table([['Path', 'Kind', 'Change', 'Recoverable', 'Deleted'], ...rows]);
 }
 
-/** Stops at the first page that exceeds `limit`. */
+/** Reads the pages of changes, stopping at the first one that exceeds `limit`. */
 export async function changesOf(
   { host, terminal }: BaseCall,
   client: Client,
@@ -75,7 +75,7 @@ export async function changesOf(
   let cursor = '';
   do {
     showProgress(host, `Comparing: ${found.length} found`);
-    const page: RecoveryChanges = await askData<RecoveryChanges>(
+    const page: RecoveryChanges = await requestData<RecoveryChanges>(
       client,
       'Error listing the changes',
       'sys/recovery/changes',

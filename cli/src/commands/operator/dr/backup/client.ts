@@ -8,7 +8,7 @@ import { flags } from '../../../../flags/flag.ts';
 import { keyValues } from '../../../../input/key-values.ts';
 import type { Struct } from '../../../../output/tree.ts';
 import { pointInTime, TIME_USAGE } from '../../../recover/point-in-time.ts';
-import { askDr, watch } from '../long-work.ts';
+import { requestDrData, watch } from '../long-work.ts';
 
 export const fromFlag = flags({
   from: { kind: 'string', usage: 'A directory on the server, or s3://BUCKET/PREFIX, instead of NAME.' },
@@ -41,13 +41,18 @@ export function timeField(text: string): string {
 }
 
 export function statusOf(client: Client): Promise<BackupStatus> {
-  return askDr<BackupStatus>(client, 'Error reading the backups', 'backup/status').catch(
+  return requestDrData<BackupStatus>(client, 'Error reading the backups', 'backup/status').catch(
     hinting(/permission denied/, ON_A_SECONDARY),
   );
 }
 
 /** The name in `args`, or that of the only backup, or of one that covers `time`. */
-export async function nameIn(call: BaseCall, client: Client, time = '', args = call.args): Promise<string> {
+export async function backupNameIn(
+  call: BaseCall,
+  client: Client,
+  time = '',
+  args = call.args,
+): Promise<string> {
   const given = atMostOne(args, '0-1');
   if (given !== '') return given;
   const { backups } = await statusOf(client.forPreflight());
@@ -62,8 +67,8 @@ export function noBackups({ program }: BaseCall): string {
   return `No backup is configured. Create one with "${program} operator dr backup configure".\nOn a new server, use -from with "list" and "restore".`;
 }
 
-/** Parts the arguments into names and K=V settings, and adds the fields of the destination `url`. */
-export async function parted(
+/** Splits the arguments into names and K=V settings, and adds the fields of the destination `url`. */
+export async function splitArguments(
   call: BaseCall,
   url: string,
 ): Promise<{ names: readonly string[]; fields: Struct }> {
@@ -81,14 +86,14 @@ export async function parted(
   return { names: call.args.filter((arg) => !isSetting(arg)), fields };
 }
 
-/** The fields that say which files are meant. */
+/** Returns the request fields that select a backup or a destination. */
 export async function sourceIn(call: BaseCall, client: Client, from: string, time = ''): Promise<Struct> {
-  const { names, fields } = await parted(call, from);
+  const { names, fields } = await splitArguments(call, from);
   if (names.length === 0 && (fields['path_prefix'] || fields['aws_s3_bucket'])) return fields;
-  return { name: await nameIn(call, client, time, names), ...fields };
+  return { name: await backupNameIn(call, client, time, names), ...fields };
 }
 
-/** The row of a backup once none of `tasks` is left. */
+/** Waits until none of `tasks` is left, and returns the backup's status row. */
 export async function whenDone(
   call: BaseCall,
   client: Client,
@@ -127,7 +132,10 @@ function nameCovering({ terminal }: BaseCall, backups: readonly BackupRow[], tim
   return chosen.name;
 }
 
-/** The keys of a bucket come from the variables of the AWS command line, so that they stand in no argument. */
+/**
+ * Returns the fields of a destination. A bucket's keys come from the AWS CLI's environment variables, so that they appear in no
+ * argument.
+ */
 function destinationOf({ host: { env } }: BaseCall, url: string): Struct {
   if (url === '') return {};
   const [, bucket, prefix] = /^s3:\/\/([^/]*)\/?(.*)$/i.exec(url) ?? [];

@@ -4,7 +4,7 @@ import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printSecret } from '../../../../output/print.ts';
-import { parted } from './client.ts';
+import { splitArguments } from './client.ts';
 
 export const backupConfigure = command({
   name: 'operator dr backup configure',
@@ -37,7 +37,7 @@ Usage: {program} operator dr backup configure [options] NAME [K=V...]
   flags: flags({ to: { kind: 'string', usage: 'A directory on the server, or s3://BUCKET/PREFIX.' } }),
   output: ['format'],
   async run(call) {
-    const { names, fields } = await parted(call, call.flags.to);
+    const { names, fields } = await splitArguments(call, call.flags.to);
     const path = `sys/replication/dr/backup/config/${exactly(1, names)}`;
     const client = await call.connect();
     if (Object.keys(fields).length > 0) {

@@ -1,4 +1,4 @@
-/** `operator dr backup delete`: ends a scheduled backup. */
+/** `operator dr backup delete`: deletes a backup schedule. */
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { orFail } from '../../../../failure.ts';

@@ -7,7 +7,7 @@ import { flags } from '../../../../flags/flag.ts';
 import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
-import { askDr } from '../long-work.ts';
+import { requestDrData } from '../long-work.ts';
 import { fromFlag, sourceIn } from './client.ts';
 
 export const backupList = command({
@@ -26,7 +26,12 @@ Usage: {program} operator dr backup list [options] [NAME] [K=V...]
   async run(call) {
     const client = await call.connect();
     const source = await sourceIn(call, client, call.flags.from);
-    const found = await askDr<BackupFiles>(client, 'Error listing the backup', 'backup/files', source);
+    const found = await requestDrData<BackupFiles>(
+      client,
+      'Error listing the backup',
+      'backup/files',
+      source,
+    );
     if (call.terminal.format !== 'table') return printTree(call.terminal, found);
     const { url, files, windows, gaps = [] } = found;
     if (files.length === 0) throw new Failure(2, `${url} contains no backup with this file_prefix.`);

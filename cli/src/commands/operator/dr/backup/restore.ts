@@ -1,4 +1,4 @@
-/** `operator dr backup restore`: brings the cluster to a moment of a backup. */
+/** `operator dr backup restore`: restores the cluster to a point in time from a backup. */
 
 import type { BackupRestored } from '@holdfast/api/backup';
 import { OVERRIDES } from '@holdfast/api/overrides';
@@ -10,7 +10,7 @@ import { printTree } from '../../../../output/print.ts';
 import { restoreQuestion } from '../../../replacements.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
-import { askDr, watch } from '../long-work.ts';
+import { requestDrData, watch } from '../long-work.ts';
 import { fromFlag, sourceIn, statusOf, timeField, timeFlag } from './client.ts';
 
 const RESTORE_MS_MAX = 24 * 3_600_000;
@@ -85,7 +85,12 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     const patient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },
     });
-    const answer = askDr<BackupRestored>(patient, 'Error restoring the backup', 'backup/restore', order);
+    const answer = requestDrData<BackupRestored>(
+      patient,
+      'Error restoring the backup',
+      'backup/restore',
+      order,
+    );
     if (call.host.stderr.isTerminal) await showProgress(call, client, answer);
     const restored = await answer;
     if (call.terminal.format !== 'table') return printTree(call.terminal, restored);

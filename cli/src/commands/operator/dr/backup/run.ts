@@ -6,8 +6,8 @@ import { command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printTree } from '../../../../output/print.ts';
-import { askDr } from '../long-work.ts';
-import { nameIn, whenDone } from './client.ts';
+import { requestDrData } from '../long-work.ts';
+import { backupNameIn, whenDone } from './client.ts';
 
 export const backupRun = command({
   name: 'operator dr backup run',
@@ -31,8 +31,8 @@ Usage: {program} operator dr backup run [options] [NAME]
   output: ['format'],
   async run(call) {
     const client = await call.connect();
-    const path = `backup/run/${await nameIn(call, client)}`;
-    const begun = await askDr<BackupRow>(client, 'Error starting the backup', path, {
+    const path = `backup/run/${await backupNameIn(call, client)}`;
+    const begun = await requestDrData<BackupRow>(client, 'Error starting the backup', path, {
       full: call.flags.full,
       ...(call.flags['accept-window'] && { accept_window: true }),
     });

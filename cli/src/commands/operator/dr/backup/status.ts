@@ -1,4 +1,4 @@
-/** `operator dr backup status`: shows how recent the backups and their proofs are. */
+/** `operator dr backup status`: shows how recent the backups and their restore tests are. */
 
 import { type BackupRow, NODE_ACCESS_TEXT, type RecoveryWindow } from '@holdfast/api/backup';
 import { exactly } from '../../../../arguments.ts';

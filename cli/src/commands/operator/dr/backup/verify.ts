@@ -1,12 +1,12 @@
-/** `operator dr backup verify`: proves a backup by a restore into a scratch server. */
+/** `operator dr backup verify`: tests a backup by restoring it into a scratch server. */
 
 import type { BackupRow } from '@holdfast/api/backup';
 import { command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
 import { printTree } from '../../../../output/print.ts';
 import { columns } from '../../../../output/table.ts';
-import { askDr } from '../long-work.ts';
-import { nameIn, timeField, timeFlag, whenDone } from './client.ts';
+import { requestDrData } from '../long-work.ts';
+import { backupNameIn, timeField, timeFlag, whenDone } from './client.ts';
 
 export const backupVerify = command({
   name: 'operator dr backup verify',
@@ -26,8 +26,8 @@ Usage: {program} operator dr backup verify [options] [NAME]
   async run(call) {
     const client = await call.connect();
     const time = timeField(call.flags.time);
-    const path = `backup/verify/${await nameIn(call, client, time)}`;
-    const begun = await askDr<BackupRow>(client, 'Error starting the restore test', path, { time });
+    const path = `backup/verify/${await backupNameIn(call, client, time)}`;
+    const begun = await requestDrData<BackupRow>(client, 'Error starting the restore test', path, { time });
     const { proof } = await whenDone(call, client, begun, ['verify']);
     if (proof === null || proof.time === begun.proof?.time)
       throw new Failure(2, 'The restore test was interrupted. Run it again.');

@@ -21,9 +21,9 @@ import type { Client } from '../../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
-import { plain } from '../answers.ts';
 import { findWhoServes } from '../known-clusters.ts';
 import { healthOf, mayCarryToken } from '../other-nodes.ts';
+import { toPlain } from '../responses.ts';
 
 type Options = Omit<SurveyOptions, 'token'> & { readonly generated: Generated | undefined };
 
@@ -36,7 +36,10 @@ const UNVERIFIED = unknownCheck(
   `Use TLS and -ca-cert. ${NAME_IT}`,
 );
 
-/** Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server, and `serving` is the primary's address. */
+/**
+ * Runs the doctor on every node. Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server, and
+ * `serving` is the primary's address.
+ */
 export async function checkDeployment(
   call: BaseCall,
   client: Client,
@@ -97,7 +100,7 @@ async function visit(client: Client, { onCallToken }: Options): Promise<Visit | 
       .with({ followRedirects: false })
       .write('sys/replication/dr/doctor/node', onCallToken === '' ? {} : { on_call_token: onCallToken });
     if (!secret?.data?.has('checks')) throw new RequestError('the response is a redirect, or is empty');
-    const report = plain<NodeReport>(secret.data);
+    const report = toPlain<NodeReport>(secret.data);
     return { report, aheadMs: [report.time - Date.now(), report.time - sent] };
   } catch (error) {
     return { problem: problemOf(error) };

@@ -1,10 +1,10 @@
 import type { DeploymentFinding, DeploymentReport } from '@holdfast/api/doctor/report';
 import { table } from '../../../../output/table.ts';
-import { hanging } from '../answers.ts';
+import { hangingIndent } from '../responses.ts';
 
 const INDENT = 9;
 
-/** Paragraphs. Other servers wrote parts of them, so control characters are removed. */
+/** Formats the report as paragraphs. Other servers wrote parts of them, so control characters are removed. */
 export function deploymentText({
   nodes,
   checks,
@@ -26,7 +26,7 @@ export function deploymentText({
     table([['Check', 'State', 'Result'], ...checks.map((check) => [check.name, check.state, check.summary])]),
     ...findings.map(findingText),
     ...(not_checked.length > 0
-      ? [['Not checked:', ...not_checked.map((gap) => hanging('  - ', gap))].join('\n')]
+      ? [['Not checked:', ...not_checked.map((gap) => hangingIndent('  - ', gap))].join('\n')]
       : []),
     summary,
   ].map((paragraph) => paragraph.replace(/[^\P{C}\n]/gu, ''));
@@ -35,8 +35,8 @@ export function deploymentText({
 function findingText({ state, name, subject, nodes, reason, remedy }: DeploymentFinding): string {
   const indent = ' '.repeat(INDENT);
   return [
-    hanging(state.padEnd(INDENT), `${name}${subject && ` (${subject})`} on ${nodes.join(', ')}`),
-    hanging(indent, reason),
-    hanging(indent, remedy),
+    hangingIndent(state.padEnd(INDENT), `${name}${subject && ` (${subject})`} on ${nodes.join(', ')}`),
+    hangingIndent(indent, reason),
+    hangingIndent(indent, remedy),
   ].join('\n');
 }

@@ -1,9 +1,9 @@
-/** The token with which the commands for drills ask a DR secondary. */
+/** The token with which the drill commands authenticate to a DR secondary. */
 import type { DrillStatus } from '@holdfast/api/drill';
 import type { Client } from '../../../../client/client.ts';
 import { hinting } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { askDr } from '../long-work.ts';
+import { requestDrData } from '../long-work.ts';
 import { DR_TOKEN_FLAG, type DrTokenCall, drTokenOf } from '../secret-flag.ts';
 import { tokenHint } from '../token-hint.ts';
 
@@ -16,10 +16,10 @@ export async function withOperationToken(client: Client, call: DrTokenCall): Pro
 }
 
 export function drillStatus(client: Client): Promise<DrillStatus> {
-  return explained(client, askDr(client, 'Error reading the drills', 'drill/status'));
+  return withTokenHint(client, requestDrData(client, 'Error reading the drills', 'drill/status'));
 }
 
-/** Adds to a refusal of the token where a better one comes from. */
-export function explained<T>(client: Client, answer: Promise<T>): Promise<T> {
-  return answer.catch(hinting(/permission denied|operation token/i, tokenHint(client.settings.program)));
+/** If the token is refused, adds a hint on how to get a valid one. */
+export function withTokenHint<T>(client: Client, response: Promise<T>): Promise<T> {
+  return response.catch(hinting(/permission denied|operation token/i, tokenHint(client.settings.program)));
 }

@@ -5,8 +5,8 @@ import { atMostOne } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
-import { askDr } from '../long-work.ts';
-import { drillStatus, explained, operationTokenFlag, withOperationToken } from './client.ts';
+import { requestDrData } from '../long-work.ts';
+import { drillStatus, operationTokenFlag, withOperationToken, withTokenHint } from './client.ts';
 import { recordText } from './print.ts';
 
 export const drillList = command({
@@ -29,9 +29,9 @@ Usage: {program} operator dr drill list [options] [ID]
     const client = await withOperationToken(await call.connect(), call);
     const { terminal } = call;
     if (id !== '') {
-      const signed = await explained(
+      const signed = await withTokenHint(
         client,
-        askDr<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`),
+        requestDrData<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`),
       );
       if (terminal.format !== 'table') return printTree(terminal, signed);
       terminal.output(recordText(signed.record));

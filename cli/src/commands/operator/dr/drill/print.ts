@@ -1,4 +1,4 @@
-/** The record of a drill for a person. */
+/** Formats a drill record as text. */
 import type { DrillRecord } from '@holdfast/api/drill';
 import { columns, table } from '../../../../output/table.ts';
 

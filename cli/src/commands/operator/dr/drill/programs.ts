@@ -1,6 +1,6 @@
 /**
  * Runs the operator's programs on the operator's machine. They get a loopback address in VAULT_ADDR, and each request to it
- * travels to the copy inside a request to the standby.
+ * travels to the copy inside a request to the DR secondary.
  */
 import { once } from 'node:events';
 import type { DrillCheck } from '@holdfast/api/drill';
@@ -8,7 +8,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Client } from '../../../../client/client.ts';
 import type { Environment } from '../../../../environment.ts';
 import type { Host } from '../../../../host.ts';
-import { askDr } from '../long-work.ts';
+import { requestDrData } from '../long-work.ts';
 
 type Result = Omit<DrillCheck, 'by'>;
 
@@ -31,7 +31,7 @@ export async function runPrograms(
   // Not a static import: clients start without loading any of the server.
   const { openDrillListener: openDoor } = await import('@holdfast/server/backup/drill-listener');
   using door = await openDoor((question) =>
-    askDr(client, 'Error reaching the copy', 'drill/request', { id: programs.id, ...question }),
+    requestDrData(client, 'Error reaching the copy', 'drill/request', { id: programs.id, ...question }),
   );
   const direct = [host.env['no_proxy'] ?? host.env['NO_PROXY'], '127.0.0.1'].filter(Boolean).join();
   const env = {

@@ -5,7 +5,7 @@ import { command } from '../../../../command.ts';
 import { orFail } from '../../../../failure.ts';
 import { printData } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
-import { askDr } from '../answers.ts';
+import { requestDr } from '../responses.ts';
 
 export const hooksStatus = command({
   name: 'operator dr hooks status',
@@ -22,7 +22,10 @@ Usage: {program} operator dr hooks status [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const status = await orFail('Error reading the hooks', askDr<HooksStatus>(await call.connect(), 'hooks'));
+    const status = await orFail(
+      'Error reading the hooks',
+      requestDr<HooksStatus>(await call.connect(), 'hooks'),
+    );
     if (call.terminal.format !== 'table') return printData(call.terminal, status);
     const hooks = status.hooks.map(({ name, type, events }) => [
       name,

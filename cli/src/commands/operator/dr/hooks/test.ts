@@ -5,8 +5,8 @@ import { command } from '../../../../command.ts';
 import { orFail } from '../../../../failure.ts';
 import { printData } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
-import { askDr } from '../answers.ts';
-import { explained, operationTokenFlag, withOperationToken } from '../drill/client.ts';
+import { operationTokenFlag, withOperationToken, withTokenHint } from '../drill/client.ts';
+import { requestDr } from '../responses.ts';
 
 export const hooksTest = command({
   name: 'operator dr hooks test',
@@ -35,9 +35,9 @@ Usage: {program} operator dr hooks test [options] [NAME]
     const patient = client.with({
       transport: { ...transport, timeoutMs: transport.timeoutMs + HOOK_TIMEOUT_MS_MAX, maxRetries: 0 },
     });
-    const tested = await explained(
+    const tested = await withTokenHint(
       client,
-      orFail('Error testing the hooks', askDr<HooksTest>(patient, 'hooks/test', { name })),
+      orFail('Error testing the hooks', requestDr<HooksTest>(patient, 'hooks/test', { name })),
     );
     if (call.terminal.format === 'table') call.terminal.output(resultText(tested));
     else printData(call.terminal, tested);

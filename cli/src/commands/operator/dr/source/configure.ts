@@ -4,9 +4,9 @@ import type { Client } from '../../../../client/client.ts';
 import { type Call, command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { explained, operationTokenFlag, withOperationToken } from '../drill/client.ts';
-import { askDr } from '../long-work.ts';
-import { printOutcome, settled } from './progress.ts';
+import { operationTokenFlag, withOperationToken, withTokenHint } from '../drill/client.ts';
+import { requestDrData } from '../long-work.ts';
+import { awaitSettled, printOutcome } from './progress.ts';
 import { addressesIn, credentialOf, SETTINGS_FLAGS, settingsOf } from './settings.ts';
 
 const FLAGS = flags({
@@ -51,12 +51,12 @@ Usage: {program} operator dr source configure [options]
       ...settingsOf(call),
       ...(needsCredential && (await credentialOf(call))),
     };
-    const { status } = await explained(
+    const { status } = await withTokenHint(
       client,
-      askDr<SourceDetails>(client, 'Error changing the settings', 'source', fields),
+      requestDrData<SourceDetails>(client, 'Error changing the settings', 'source', fields),
     );
     call.terminal.warn('The settings are saved.');
-    return printOutcome(call, quiet, await settled(call, quiet, status.snapshot));
+    return printOutcome(call, quiet, await awaitSettled(call, quiet, status.snapshot));
   },
 });
 
@@ -66,9 +66,9 @@ async function exclusionsOf(
 ): Promise<readonly string[] | undefined> {
   const { exclude, include } = call.flags;
   if (exclude.length === 0 && include.length === 0) return undefined;
-  const before = await explained(
+  const before = await withTokenHint(
     client,
-    askDr<SourceDetails>(client, 'Error reading the settings', 'source'),
+    requestDrData<SourceDetails>(client, 'Error reading the settings', 'source'),
   );
   const paths = new Set([...before.exclude, ...exclude]);
   for (const path of new Set(include))

@@ -5,7 +5,7 @@ import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { requireAnswer, yesFlag } from '../../../../input/confirmation.ts';
 import { printWarnings } from '../../../../output/print.ts';
-import { printOutcome, settledWithShares } from './progress.ts';
+import { awaitSettledWithShares, printOutcome } from './progress.ts';
 import { addressesIn, credentialOf, SETTINGS_FLAGS, settingsOf } from './settings.ts';
 
 export const sourceEnable = command({
@@ -54,6 +54,6 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
     );
     if (answer !== undefined) printWarnings(call.terminal, answer);
     const quiet = client.forPreflight();
-    return printOutcome(call, quiet, await settledWithShares(call, quiet));
+    return printOutcome(call, quiet, await awaitSettledWithShares(call, quiet));
   },
 });

@@ -4,8 +4,8 @@ import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printData } from '../../../../output/print.ts';
 import { wrap } from '../../../../output/wrap.ts';
-import { askDr } from '../answers.ts';
-import { askShare, printOutcome, settled } from './progress.ts';
+import { requestDr } from '../responses.ts';
+import { askShare, awaitSettled, printOutcome } from './progress.ts';
 
 export const sourceKey = command({
   name: 'operator dr source key',
@@ -30,7 +30,7 @@ Usage: {program} operator dr source key [options]
     if (call.args.length > 0) throw new Failure(1, `The command takes no arguments. ${how}`);
     const client = await call.connect();
     const quiet = client.forPreflight();
-    const status = await settled(call, quiet);
+    const status = await awaitSettled(call, quiet);
     if (status.keys_needed === null)
       throw new Failure(2, wrap(`No key share is needed now. ${status.summary}`));
     terminal.warn(wrap(status.summary));
@@ -38,10 +38,10 @@ Usage: {program} operator dr source key [options]
     if (key === '') throw new Failure(1, how);
     const shares = await orFail(
       'Error submitting the key share',
-      askDr<SourceKeyProgress>(client, 'source/key', { key, reset }),
+      requestDr<SourceKeyProgress>(client, 'source/key', { key, reset }),
     );
     if (terminal.format !== 'table') return printData(terminal, shares);
     terminal.output(`Key shares: ${shares.progress} of ${shares.threshold}`);
-    return shares.complete ? printOutcome(call, quiet, await settled(call, quiet)) : 0;
+    return shares.complete ? printOutcome(call, quiet, await awaitSettled(call, quiet)) : 0;
   },
 });

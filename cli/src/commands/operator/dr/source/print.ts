@@ -5,23 +5,23 @@ import type { SourceDetails, SourceFinding, SourceStatus } from '@holdfast/api/w
 import { textOf } from '../../../../output/tree.ts';
 import { wrap } from '../../../../output/wrap.ts';
 import { findingLines, section } from '../../raft/snapshot/conversion-report.ts';
-import { given, givenTime, type Rows } from '../rows.ts';
+import { optionalRow, optionalTimeRow, type Rows } from '../rows.ts';
 
 export function sourceRows(source: Reported<SourceStatus>): Rows {
   const { state, activity, snapshot, keys_needed: keys } = source;
   return [
     ['State', activity === 'waiting' ? textOf(state) : `${state} (${activity})`],
     ['Source', [source.cluster_name, source.addresses?.join(', ')].filter(Boolean).join(' at ')],
-    ...given('Source Version', source.version),
+    ...optionalRow('Source Version', source.version),
     ['Source Serves', source.serves ? 'yes' : 'no: sealed or unreachable'],
     ['Interval', `${source.interval_seconds}s`],
     [
       'Last Snapshot',
       snapshot ? `${utcOf(textOf(snapshot.requested))}, Raft index ${snapshot.raft_index}` : 'none yet',
     ],
-    ...given('Closed Items', source.closed ? String(source.closed) : undefined),
-    ...given('Key Shares', keys && `${keys.progress} of ${keys.threshold} submitted`),
-    ...givenTime('Credential Expires', source.credential_expires),
+    ...optionalRow('Closed Items', source.closed ? String(source.closed) : undefined),
+    ...optionalRow('Key Shares', keys && `${keys.progress} of ${keys.threshold} submitted`),
+    ...optionalTimeRow('Credential Expires', source.credential_expires),
   ];
 }
 

@@ -9,11 +9,11 @@ import { askKeyShare } from '../../../../input/hidden.ts';
 import { printData } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import { wrap } from '../../../../output/wrap.ts';
-import { askDr } from '../answers.ts';
+import { requestDr } from '../responses.ts';
 import { findingParagraphs, sourceRows, stateText } from './print.ts';
 
 const POLL_MS = 500;
-/** The server is away for a moment when the converted data replaces its own. */
+/** The server is briefly unavailable while the converted data replaces its own. */
 const OUTAGE_POLLS_MAX = 60;
 
 const ACTIVITIES: Readonly<Record<SourceStatus['activity'], string>> = {
@@ -23,8 +23,8 @@ const ACTIVITIES: Readonly<Record<SourceStatus['activity'], string>> = {
   applying: 'Storing the converted data...',
 };
 
-/** The status once updates have stopped, or a snapshot other than `before` is applied. */
-export async function settled(
+/** Waits until updates have stopped or a snapshot other than `before` is applied, and returns the status. */
+export async function awaitSettled(
   { terminal }: BaseCall,
   client: Client,
   before: SourceStatus['snapshot'] = null,
@@ -43,10 +43,10 @@ export async function settled(
   }
 }
 
-/** As `settled`, and submits key shares for as long as they are needed and given. */
-export async function settledWithShares(call: BaseCall, client: Client): Promise<SourceStatus> {
+/** Like `awaitSettled`, but also submits key shares for as long as they are needed and entered. */
+export async function awaitSettledWithShares(call: BaseCall, client: Client): Promise<SourceStatus> {
   for (;;) {
-    const status = await settled(call, client);
+    const status = await awaitSettled(call, client);
     if (status.state !== 'needs-keys') return status;
     if (status.keys_needed?.progress === 0)
       call.terminal.warn(
@@ -54,7 +54,7 @@ export async function settledWithShares(call: BaseCall, client: Client): Promise
       );
     const key = await askShare(call, status);
     if (key === '') return status;
-    const submitted = askDr<SourceKeyProgress>(client, 'source/key', { key }).catch((error: unknown) => {
+    const submitted = requestDr<SourceKeyProgress>(client, 'source/key', { key }).catch((error: unknown) => {
       // A person can try again.
       if (!call.host.stdin.isTerminal || !(error instanceof ApiError) || error.status !== 400) throw error;
       call.terminal.error(error.message);
@@ -63,7 +63,7 @@ export async function settledWithShares(call: BaseCall, client: Client): Promise
   }
 }
 
-/** '' when there is none. */
+/** Prompts for a key share; '' when none is entered. */
 export async function askShare(
   { host, nonInteractive }: BaseCall,
   { keys_needed: keys }: SourceStatus,
@@ -72,7 +72,7 @@ export async function askShare(
   return askKeyShare(host, `Key share ${keys.progress + 1} of ${keys.threshold} (will be hidden): `);
 }
 
-/** 2 when updates have stopped for another reason than missing key shares. */
+/** Prints the result. The exit code is 2 when updates have stopped for another reason than missing key shares. */
 export async function printOutcome(
   { terminal }: BaseCall,
   client: Client,
@@ -91,7 +91,7 @@ export async function printOutcome(
 
 async function statusOf(client: Client, retries: number): Promise<SourceStatus> {
   try {
-    const { source } = await askDr<{ readonly source?: SourceStatus }>(client, 'status');
+    const { source } = await requestDr<{ readonly source?: SourceStatus }>(client, 'status');
     if (source !== undefined) return source;
   } catch (error) {
     if (!(error instanceof RequestError) || retries === 0) throw error;
@@ -103,5 +103,5 @@ async function statusOf(client: Client, retries: number): Promise<SourceStatus> 
 
 /** A key holder may have no token. The remedy says how to list them. */
 function findingsIfAllowed(client: Client): Promise<readonly string[]> {
-  return askDr<SourceDetails>(client, 'source').then(findingParagraphs, () => []);
+  return requestDr<SourceDetails>(client, 'source').then(findingParagraphs, () => []);
 }

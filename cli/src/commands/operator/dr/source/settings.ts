@@ -55,17 +55,17 @@ export async function credentialOf(call: SettingsCall): Promise<Struct> {
     'source-approle-mount': mount,
   } = call.flags;
   if (role === '' && secret === '' && mount === '')
-    return { token: filled(await sourceToken(call), 'token') };
+    return { token: requireNonEmpty(await sourceToken(call), 'token') };
   if (call.flags['source-token-file'] !== '') throw new Failure(1, 'Specify either a token or an AppRole.');
   return {
-    role_id: role && filled(credentialIn(role), 'role ID'),
-    secret_id: secret && filled(credentialIn(secret), 'secret ID'),
+    role_id: role && requireNonEmpty(credentialIn(role), 'role ID'),
+    secret_id: secret && requireNonEmpty(credentialIn(secret), 'secret ID'),
     approle_mount: mount,
   };
 }
 
-/** With an empty one, the server would keep the credential that was to be replaced. */
-function filled(value: string, name: string): string {
+/** Rejects an empty value, with which the server would keep the credential that was to be replaced. */
+function requireNonEmpty(value: string, name: string): string {
   if (value === '') throw new Failure(1, `The ${name} for the source server is empty.`);
   return value;
 }

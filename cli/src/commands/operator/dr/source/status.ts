@@ -3,9 +3,9 @@ import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { printData } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
-import { explained, operationTokenFlag, withOperationToken } from '../drill/client.ts';
-import { askDr } from '../long-work.ts';
-import { given } from '../rows.ts';
+import { operationTokenFlag, withOperationToken, withTokenHint } from '../drill/client.ts';
+import { requestDrData } from '../long-work.ts';
+import { optionalRow } from '../rows.ts';
 import { findingParagraphs, sourceRows, stateText } from './print.ts';
 
 export const sourceStatus = command({
@@ -25,16 +25,16 @@ Usage: {program} operator dr source status [options]
   async run(call) {
     exactly(0, call.args);
     const client = await withOperationToken(await call.connect(), call);
-    const details = await explained(
+    const details = await withTokenHint(
       client,
-      askDr<SourceDetails>(client, 'Error reading the settings', 'source'),
+      requestDrData<SourceDetails>(client, 'Error reading the settings', 'source'),
     );
     if (call.terminal.format !== 'table') return printData(call.terminal, details);
     const settings = table([
       ['Key', 'Value'],
       ...sourceRows(details.status),
       ['Credential', details.auth],
-      ...given('TLS Server Name', details.tls_server_name || null),
+      ...optionalRow('TLS Server Name', details.tls_server_name || null),
     ]);
     call.terminal.output([settings, ...findingParagraphs(details), stateText(details.status)].join('\n\n'));
     return 0;

@@ -10,9 +10,9 @@ import { ApiError, isSealedError, TransportError } from '../../../../client/erro
 import type { BaseCall } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
-import { plain } from '../answers.ts';
-import { recall, rememberSites } from '../known-clusters.ts';
+import { cachedSites, cacheSites } from '../known-clusters.ts';
 import { anonymousAt, healthOf, mayCarryToken } from '../other-nodes.ts';
+import { toPlain } from '../responses.ts';
 
 const HEALTH_MS_MAX = 2500;
 /** For its topology, a server waits 2 s for the other clusters, and 2 s for their nodes. */
@@ -51,7 +51,7 @@ export async function readDeployment(
     // A node that hangs on the status, for want of a quorum, still reports its health.
     asked: hasResponded ? healthOrDown(client, client.addressText) : health(client.addressText),
     read: status !== undefined || isSealedError(outcome) ? readerOf(client) : readNothing,
-    known: recall(call, client),
+    known: cachedSites(call, client),
     network: {
       hasBatchToken: /^(?:hv)?b\./.test(token),
       health,
@@ -68,7 +68,7 @@ export async function readDeployment(
           : readNothing,
     },
   });
-  if (status !== undefined && status.mode !== 'disabled') rememberSites(call, client, facts.sites);
+  if (status !== undefined && status.mode !== 'disabled') cacheSites(call, client, facts.sites);
   return { ...facts, isExpired: outcome instanceof TransportError && outcome.tls === 'expired' };
 }
 
@@ -78,7 +78,7 @@ function readerOf(client: Client): Read {
     if (client.settings.token === '' && !isStatusPath(path)) return undefined;
     try {
       const data = (await client.read(path, query))?.data;
-      return data && plain(data);
+      return data && toPlain(data);
     } catch (error) {
       if (error instanceof RequestError) return undefined;
       throw error;

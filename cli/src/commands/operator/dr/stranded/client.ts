@@ -1,4 +1,4 @@
-/** Where the stranded sets of a server are: below one path on a primary, below another on a DR secondary. */
+/** Finds the API path of a server's stranded sets, which differs between a primary and a DR secondary. */
 import type { Client } from '../../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../../client/dr-status.ts';
 import { ApiError } from '../../../../client/errors.ts';
@@ -9,11 +9,11 @@ export type StrandedClient = {
   readonly client: Client;
   /** API path of the list of sets. */
   readonly base: string;
-  /** The answer; a refusal for want of a DR operation token becomes a Failure that says what is missing. */
-  explained<T>(answer: Promise<T>): Promise<T>;
+  /** Returns the response. A refusal for lack of a DR operation token becomes a Failure that says what is missing. */
+  withTokenHint<T>(response: Promise<T>): Promise<T>;
 };
 
-/** Where nobody can log in, by what the server refuses with there. */
+/** The roles in which nobody can log in, by the error that the server returns in each. */
 const WITHOUT_LOGIN = [
   ['path disabled in replication DR secondary mode', 'is a DR secondary'],
   ['this cluster is fenced', 'was replaced by another primary'],
@@ -32,9 +32,9 @@ export async function strandedClient(call: DrTokenCall): Promise<StrandedClient>
   return {
     client,
     base: `sys/replication/dr/${isSecondary ? 'secondary/' : ''}stranded`,
-    async explained(answer) {
+    async withTokenHint(response) {
       try {
-        return await answer;
+        return await response;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         const { message } = error;

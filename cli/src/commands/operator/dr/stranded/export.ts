@@ -35,7 +35,7 @@ Usage: {program} operator dr stranded export [options] [ID]
       throw new Failure(1, 'The ID was given twice: as an argument and with -id');
     const id = argument === '' ? call.flags.id : argument;
     if (id === '') throw new Failure(1, 'Missing ID of the stranded set: specify it via the -id flag');
-    const { client, base, explained } = await strandedClient(call);
+    const { client, base, withTokenHint: explained } = await strandedClient(call);
     for (let from = '0'; from !== ''; ) {
       const page = client.read(`${base}/${id}/records`, { from, limit: PAGE });
       const secret = await orFail('Error exporting the stranded set', explained(page));

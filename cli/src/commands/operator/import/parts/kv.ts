@@ -1,7 +1,7 @@
 /** KV of both versions. */
 import { hash } from 'node:crypto';
 import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
-import { parseAnswer } from '../../../../client/secret.ts';
+import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { inParallel } from '../parallel.ts';
@@ -117,5 +117,5 @@ async function storedDocument(raw: RawStorage, path: string, version: string): P
   if (entry[0] !== 0x0a) throw new ItemFailure('a deleted version has an unknown format in sys/raw');
   const start = entry.findIndex((byte, at) => at > 0 && byte < 0x80) + 1;
   const length = entry.subarray(1, start).reduceRight((sum, byte) => sum * 0x80 + (byte & 0x7f), 0);
-  return parseAnswer(entry.toString('utf8', start, start + length));
+  return parseBody(entry.toString('utf8', start, start + length));
 }

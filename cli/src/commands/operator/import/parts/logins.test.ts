@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pem } from '@holdfast/api/pem';
-import { parseAnswer } from '../../../../client/secret.ts';
+import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Tree } from '../../../../output/tree.ts';
 import type { Place, Sections } from '../section.ts';
@@ -11,7 +11,7 @@ const [FIRST, SECOND] = [pem('PUBLIC KEY', 'AAAA'), pem('PUBLIC KEY', 'BBBB')];
 
 /** What an import writes to `config`. `answers` are the source's by path, and `stored` is the entry in its sys/raw. */
 async function imported(sections: Sections, answers: Record<string, object>, stored?: object) {
-  const tree = (value: object = {}) => parseAnswer(JSON.stringify(value));
+  const tree = (value: object = {}) => parseBody(JSON.stringify(value));
   const read = async (path: string) => tree(answers[path]);
   const notes: string[] = [];
   const place: Place = Object({

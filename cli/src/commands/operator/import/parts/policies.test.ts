@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseAnswer } from '../../../../client/secret.ts';
+import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Tree } from '../../../../output/tree.ts';
 import type { Place } from '../section.ts';
@@ -11,7 +11,7 @@ type Answers = Record<string, object>;
 const POLICY = { name: 'app', policy: 'path "a" { capabilities = ["read"] }' };
 
 function server(answers: Answers) {
-  const read = async (path: string) => parseAnswer(JSON.stringify(answers[path] ?? {}));
+  const read = async (path: string) => parseBody(JSON.stringify(answers[path] ?? {}));
   const write = async (_path: string, body: Tree) => JSON.parse(compactJson(body));
   const self: object = { read, visible: read, write, list: async () => ['1.18.3'], root: () => self };
   return self;

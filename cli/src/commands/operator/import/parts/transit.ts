@@ -1,7 +1,7 @@
 /** Transit keys. Each arrives as a backup: from sys/raw, from the old server's own backup, or made of its exports. */
 
 import { transitCacheConfig, transitConfigKeys, transitKey } from '@holdfast/api/endpoints/transit-keys';
-import { parseAnswer } from '../../../../client/secret.ts';
+import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import { isMap, mapOf, numberOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../members.ts';
@@ -83,7 +83,7 @@ async function backupOf(place: Place, name: string, key: TreeMap): Promise<strin
     });
   if (key.get('allow_plaintext_backup')) {
     const backup = textOf((await source.read(`${mount}backup/${name}`))?.get('backup'));
-    return encoded(Object.fromEntries(mapOf(parseAnswer(Buffer.from(backup, 'base64').toString()))));
+    return encoded(Object.fromEntries(mapOf(parseBody(Buffer.from(backup, 'base64').toString()))));
   }
   const policy = plus(key, {
     keys: await exportedVersions(place, name, key),

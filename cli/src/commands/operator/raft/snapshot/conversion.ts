@@ -8,7 +8,7 @@ import {
   STOP_THE_SOURCE,
 } from '@holdfast/api/conversion-status';
 import type { Client } from '../../../../client/client.ts';
-import type { Answer } from '../../../../client/transport.ts';
+import type { HttpResponse } from '../../../../client/transport.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import type { Host } from '../../../../host.ts';
 import { requireKeyShare } from '../../../../input/hidden.ts';
@@ -23,7 +23,7 @@ export type Session = {
 
 const POLL_MS = 500;
 
-export function statusIn({ body }: Answer): ConversionStatus {
+export function statusIn({ body }: HttpResponse): ConversionStatus {
   return JSON.parse(body).data;
 }
 

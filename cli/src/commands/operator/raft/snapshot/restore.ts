@@ -4,7 +4,7 @@ import { CONVERSION_PATH, STOP_THE_SOURCE } from '@holdfast/api/conversion-statu
 import { OVERRIDES } from '@holdfast/api/overrides';
 import type { Client } from '../../../../client/client.ts';
 import { parseSecret } from '../../../../client/secret.ts';
-import type { Answer } from '../../../../client/transport.ts';
+import type { HttpResponse } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
 import { Failure, hinting, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
@@ -132,7 +132,7 @@ async function upload(
   source: SourceFile,
   endpoint: string,
   query: Readonly<Record<string, readonly string[]>>,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const isDryRun = endpoint === 'snapshot-dry-run';
   const sent = sendFile(host, client, source, {
     path: `sys/storage/raft/${endpoint}`,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import type { Client, Query } from '../../../../client/client.ts';
-import { type Answer, answerOf } from '../../../../client/transport.ts';
+import { type HttpResponse, readResponse } from '../../../../client/transport.ts';
 import { Failure } from '../../../../failure.ts';
 import type { Host } from '../../../../host.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
@@ -27,12 +27,12 @@ export function sendFile(
   client: Client,
   { path, size }: SourceFile,
   to: { readonly path: string; readonly label: string; readonly query?: Query },
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const progress = progressOf(host, to.label, size);
   const open = () => createReadStream(path).on('data', (bytes) => progress.add(bytes.length));
   return client
     .transfer('POST', to.path, { length: size, open }, to.query)
-    .then(answerOf)
+    .then(readResponse)
     .finally(() => progress.end());
 }
 

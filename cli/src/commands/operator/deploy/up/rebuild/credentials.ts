@@ -1,4 +1,4 @@
-/** What a rebuild needs of the people who run the deployment. It stores none of it. */
+/** The key shares and tokens that a rebuild needs from the operators. None of them is stored. */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ON_CALL } from '@holdfast/api/operator-policies';
@@ -13,19 +13,19 @@ import { allowing, DR } from '../requests.ts';
 import type { Run } from '../run.ts';
 
 /** A longer file is a PGP message. */
-const SHARE_LETTERS_MAX = 100;
-/** Of the on-call token with which this run reads the status of the DR secondary. */
+const SHARE_LENGTH_MAX = 100;
+/** The TTL of the on-call token with which this run reads the DR secondary's status. */
 const TOKEN_TTL = '8h';
 const DRY_RUN_TOKEN_TTL = '1m';
 
-/** From the directory, and from the key holders if it has too few. */
+/** Collects key shares from the directory, and from the key holders if it has too few. */
 export async function collectKeyShares(run: Run): Promise<void> {
   const { folder, description, call } = run.options;
   const directory = dirname(LAYOUT.keyShare(1));
   const shares = (existsSync(run.pathOf(directory)) ? readdirSync(run.pathOf(directory)) : [])
     .filter((name) => !name.startsWith('.'))
     .map((name) => readOptional(folder, `${directory}/${name}`)?.trim() ?? '')
-    .filter((text) => text !== '' && text.length <= SHARE_LETTERS_MAX);
+    .filter((text) => text !== '' && text.length <= SHARE_LENGTH_MAX);
   if (shares.length < description.keyThreshold && mayAsk(run)) {
     const ask = () =>
       askKeyShare(call.host, `Key share ${shares.length + 1} (will be hidden; none to continue): `);
@@ -39,7 +39,10 @@ export async function collectKeyShares(run: Run): Promise<void> {
   run.keyShares = shares;
 }
 
-/** Sets the tokens of the run for a primary that holds data. Returns what revokes a login that it has made. */
+/**
+ * Sets the tokens of the run for a primary that holds data. Returns a function that revokes the token of a login that it has
+ * performed.
+ */
 export async function authorize(primary: Cluster): Promise<() => Promise<unknown>> {
   const { run } = primary;
   const given = variable(run.options.call.host.env, 'TOKEN')?.trim() ?? '';

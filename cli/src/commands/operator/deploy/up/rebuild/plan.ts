@@ -15,7 +15,7 @@ import { collectKeyShares } from './credentials.ts';
 import { formerPeersOf, replacePeers } from './peers.ts';
 import { restore, serveAlone, staticKeysOf } from './restore.ts';
 
-/** Reads all inputs, as `planOf` does. */
+/** Builds the steps of a rebuild. Reads all inputs first, as `planOf` does. */
 export async function rebuildPlanOf(
   primary: Cluster,
   secondary: Cluster,

@@ -1,4 +1,7 @@
-/** From a cluster that awaits data to the primary that the backup was taken from. Each function can be repeated. */
+/**
+ * Restores a backup into an empty cluster, which becomes the primary that the backup was taken from. Each function can be
+ * repeated.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupRestored, BackupStatus } from '@holdfast/api/backup';
@@ -20,7 +23,7 @@ import { collectKeyShares } from './credentials.ts';
 const RESTORE_MS_MAX = 24 * 3_600_000;
 const PROGRESS_MS = 10_000;
 
-/** Of both sites, because either may have taken the backup. */
+/** Returns the static seal keys of both sites, because either may have taken the backup. */
 export function staticKeysOf({ options: { folder, description } }: Run): readonly string[] {
   return description.sites.flatMap(({ name }) => readOptional(folder, LAYOUT.sealKey(name))?.trim() || []);
 }
@@ -115,7 +118,10 @@ async function showProgress(primary: Cluster, signal: AbortSignal): Promise<void
   }
 }
 
-/** The restored cluster waits for the lost ones: for their grants, their confirmations, and their successor at the witness. */
+/**
+ * Lets the restored cluster serve without the lost ones. It would otherwise wait for their grants, their confirmations, and their
+ * successor at the witness.
+ */
 export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<void> {
   const { run, site } = primary;
   const status = await primary.read<ReportedStatus>(DR_STATUS);

@@ -1,4 +1,4 @@
-/** What `-rebuild` has to do, by the nodes that hold data. It changes nothing. */
+/** Determines what `-rebuild` has to do, from which nodes hold data. It changes nothing. */
 import { apiAddr, type Site } from '@holdfast/server/deploy/description';
 import { Draft } from '@holdfast/server/deploy/draft';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -42,7 +42,7 @@ export async function survey(run: Run): Promise<State> {
   };
 }
 
-/** Undefined if every node is empty. */
+/** Returns a site's active node. Undefined if every node is empty. */
 function activeOf(run: Run, site: Site): Promise<NodeHealth | undefined> {
   const { send, timeoutMs } = run.options;
   return run.until(

@@ -1,4 +1,4 @@
-/** What all logins do with their answer, and with a secret that was not given. */
+/** Helpers for all login methods: sending the login, and prompting for a missing secret. */
 import type { Client } from '../../client/client.ts';
 import type { Secret } from '../../client/secret.ts';
 import type { BaseCall } from '../../command.ts';
@@ -6,7 +6,7 @@ import { RequestError } from '../../failure.ts';
 import { askHidden } from '../../input/hidden.ts';
 import type { Tree } from '../../output/tree.ts';
 
-/** Throws RequestError, also for an answer without a word. */
+/** Sends a login request. Throws RequestError, also for an empty response. */
 export async function logIn(client: Client, path: string, body: Tree): Promise<Secret> {
   const secret = await client.write(path, body);
   if (secret === undefined) throw new RequestError('empty response from credential provider');
@@ -14,10 +14,10 @@ export async function logIn(client: Client, path: string, body: Tree): Promise<S
 }
 
 /**
- * The value of `name`, asked for when it is not in the configuration. `what` names it in the prompt. Throws RequestError
- * where nobody can be asked.
+ * Returns the value of `name` from the configuration, or prompts for it as `what`. Throws RequestError when no prompt is
+ * possible.
  */
-export async function givenOrAsked(
+export async function valueOrPrompt(
   call: BaseCall,
   config: ReadonlyMap<string, string>,
   name: string,

@@ -1,4 +1,4 @@
-/** Makes a DR operation token of key shares that are asked for one after the other, or piped. */
+/** Generates a DR operation token from key shares that are entered one at a time, or piped. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
@@ -15,13 +15,13 @@ import { WHOSE_KEYS } from './token-hint.ts';
 const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 export const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 /** Key holders use a link, or the shares come from stdin, where the caller may have read the first. */
 type ShareInput = { readonly byLink?: boolean | undefined; readonly first?: string | undefined };
 
-/** Throws Failure; an attempt that fails is given up, so that the next one can begin. */
-export async function makeToken(
+/** Returns the new token. Throws Failure, after cancelling the attempt so that the next one can begin. */
+export async function generateOperationToken(
   call: BaseCall,
   client: Client,
   { byLink, first }: ShareInput = {},
@@ -59,7 +59,7 @@ async function awaitShares(call: BaseCall, client: Client, attempt: TreeMap): Pr
   call.terminal.warn(
     `Send this link to the key holders:\n\n    ${client.addressText}/ui/dr/key?nonce=${nonce}\n`,
   );
-  for (let shown = ''; ; await sleep(LOOK_MS)) {
+  for (let shown = ''; ; await sleep(POLL_MS)) {
     const now = await orFail('Error getting operation token status', client.json('GET', ATTEMPT));
     if (now.get('nonce') !== nonce) {
       const last = mapOf(now.get('last_attempt'));
@@ -73,7 +73,7 @@ async function awaitShares(call: BaseCall, client: Client, attempt: TreeMap): Pr
   }
 }
 
-/** Asks for shares until the server has enough; gives the encoded token. */
+/** Prompts for shares until the server has enough, and returns the encoded token. */
 async function collectShares(
   call: BaseCall,
   client: Client,
@@ -98,7 +98,7 @@ async function collectShares(
       progress = numberOf(answer.get('progress'));
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 400) throw posting(error, name);
-      // Another key may be right: the server keeps those that are, and says where the count stands.
+      // Another key may be valid: the server keeps the valid ones, and reports the progress.
       const now = await client.json('GET', ATTEMPT);
       if (textOf(now.get('nonce')) !== nonce) throw posting(error, name);
       // The end of a pipe cancels the attempt, and then nothing is kept.

@@ -1,28 +1,28 @@
-/** Asks for the answers that `@holdfast/api/failover` describes, and prints what they have in common. */
+/** Requests the responses that `@holdfast/api/failover` declares, and prints what they have in common. */
 import type { Reported } from '@holdfast/api/dr-status';
 import type { Check } from '@holdfast/api/failover';
 import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
-import { parseAnswer } from '../../../client/secret.ts';
+import { parseBody } from '../../../client/secret.ts';
 import { RequestError } from '../../../failure.ts';
 import { compactJson } from '../../../output/json.ts';
 import { mapOf, type Tree } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 
-/** The `data` of a path below sys/replication/dr/. With a body it is a write. */
-export async function askDr<T>(client: Client, path: string, body?: Tree): Promise<T> {
+/** Returns the `data` of a path below sys/replication/dr/. With a body, the request is a write. */
+export async function requestDr<T>(client: Client, path: string, body?: Tree): Promise<T> {
   const at = `sys/replication/dr/${path}`;
   const answer = await (body === undefined
     ? client.request('GET', at)
     : client.request('PUT', at, { body })
   ).catch(explain);
-  const data = mapOf(parseAnswer(answer.body)).get('data') ?? null;
+  const data = mapOf(parseBody(answer.body)).get('data') ?? null;
   if (data === null) throw new RequestError('data from server response is empty');
-  return plain(data);
+  return toPlain(data);
 }
 
-/** The caller names the type that the API declares for this tree. */
-export function plain<T>(tree: Tree): T {
+/** Converts a tree to plain JSON values. The caller names the type that the API declares for it. */
+export function toPlain<T>(tree: Tree): T {
   return JSON.parse(compactJson(tree));
 }
 
@@ -34,15 +34,18 @@ function explain(error: unknown): never {
   );
 }
 
-/** `text` wrapped behind `lead`. */
-export function hanging(lead: string, text: string): string {
+/** Wraps `text` with a hanging indent after `lead`. */
+export function hangingIndent(lead: string, text: string): string {
   return lead + wrap(text, lead.length).slice(lead.length);
 }
 
 export function checksText(checks: readonly Reported<Check<string>>[]): string {
   return checks
     .map(({ state = '', name = '', subject = '', reason = '', remedy = '' }) =>
-      hanging(`  ${state.padEnd(6)}${name.padEnd(14)}`, `${subject && `${subject}: `}${reason} ${remedy}`),
+      hangingIndent(
+        `  ${state.padEnd(6)}${name.padEnd(14)}`,
+        `${subject && `${subject}: `}${reason} ${remedy}`,
+      ),
     )
     .join('\n');
 }
