@@ -1,4 +1,4 @@
-/** Ways in which a command ends without doing what was asked. */
+/** The errors that end a command. */
 
 /**
  * 1: the command line or a local file is wrong. 2: the server refused or could not be reached. 3: the same of
@@ -17,9 +17,9 @@ export class Failure extends Error {
 }
 
 /** Ends the command with the help text on stderr and exit code 1. */
-export class HelpWanted extends Error {}
+export class HelpRequested extends Error {}
 
-/** Thrown instead of sending a request: the text (cURL command, policy) that was asked for. */
+/** Thrown instead of sending a request, with the requested cURL command or policy. */
 export class Generated extends Error {
   readonly text: string;
 
@@ -30,8 +30,8 @@ export class Generated extends Error {
 }
 
 /**
- * What the promise gives; when it fails because of the server or the network, the command fails with
- * `<what>: <text of the error>`. Programming errors pass through as they are.
+ * Awaits `promise`. If it fails because of the server or the network, the command fails with `<what>: <text of the error>`.
+ * Programming errors are rethrown unchanged.
  */
 export async function orFail<T>(what: string, promise: Promise<T>, code: FailureCode = 2): Promise<T> {
   try {
@@ -42,7 +42,7 @@ export async function orFail<T>(what: string, promise: Promise<T>, code: Failure
   }
 }
 
-/** For `catch`: adds `hint` as a paragraph to a Failure that says `words`. */
+/** A `catch` handler that appends `hint` as a paragraph to a Failure whose message matches `words`. */
 export function hinting(words: RegExp, hint: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof Failure) || !words.test(error.message)) throw error;
@@ -50,5 +50,5 @@ export function hinting(words: RegExp, hint: string): (error: unknown) => never 
   };
 }
 
-/** Base of what a request can fail with: an error answer, or no answer. */
+/** The base class of request failures: an error response, or no response. */
 export class RequestError extends Error {}

@@ -1,6 +1,6 @@
 /**
- * Help texts: of the program, of a group and of a command, in the layout people know from Vault. Programs read the lists below Vault's
- * three headings, so our own headings are indented, and less than the commands.
+ * Help texts: of the program, of a group and of a command, in Vault's layout. Programs read the lists below Vault's three
+ * headings, so our own headings are indented, and less than the commands.
  */
 import { MANUAL_PATH } from '@holdfast/api/manual';
 import { type Command, flagGroups } from './command.ts';

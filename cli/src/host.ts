@@ -1,4 +1,4 @@
-/** What a command may touch of the machine it runs on. Tests give a pretended one. */
+/** A command's interface to the machine that it runs on. Tests supply a fake. */
 import type { Environment } from './environment.ts';
 
 export type Sink = {
@@ -8,7 +8,7 @@ export type Sink = {
 
 export type Source = {
   readonly isTerminal: boolean;
-  /** Everything up to the end of the stream. Throws BinaryInput when it is no text. */
+  /** Reads to the end of the stream. Throws BinaryInput when it is not text. */
   readAll(): Promise<string>;
   /**
    * One line. A terminal shows what is typed only through `echo`. Reads a line of the stream when it is no terminal. Throws PromptInterrupted
@@ -35,6 +35,7 @@ export type Host = {
 
 export class PromptInterrupted extends Error {}
 
+/** No key was pressed at a prompt within its time limit. */
 export class Unanswered extends Error {}
 
 export class NoInput extends Error {}

@@ -1,5 +1,5 @@
 /**
- * Door of the command line. The launcher calls `main` with the arguments and sets the exit code it gives:
+ * Entry point of the CLI. The launcher calls `main` with the arguments and sets the exit code it gives:
  *
  *   process.exitCode = await main(process.argv.slice(2));
  *
@@ -10,13 +10,13 @@ import { versionText } from './release.ts';
 
 const VERSION_WORDS: readonly string[] = ['version', '-v', '-version', '--version'];
 
-/** Runs a command line with the real terminal; gives the exit code. */
+/** Runs a command line with the real terminal; returns the exit code. */
 export async function main(args: readonly string[]): Promise<number> {
   const { env } = process;
   const program = programName(env['HOLDFAST_ARGV0'] ?? process.argv[1] ?? '');
   const line = env['COMP_LINE'];
   if (line === undefined && args.length === 1 && VERSION_WORDS.includes(args[0] ?? '')) {
-    if (writtenAtOnce(`${versionText(env, program)}\n`)) return 0;
+    if (tryWriteSync(`${versionText(env, program)}\n`)) return 0;
   }
   const { nodeHost } = await import('./node-host.ts');
   const host = nodeHost();
@@ -37,8 +37,8 @@ export async function main(args: readonly string[]): Promise<number> {
   return run(host, program, args);
 }
 
-/** False when stdout takes nothing now: a full pipe that does not block, or one that was closed. */
-function writtenAtOnce(text: string): boolean {
+/** Writes to stdout synchronously. False when it accepts nothing now: a full non-blocking pipe, or a closed one. */
+function tryWriteSync(text: string): boolean {
   try {
     return writeSync(1, text) > 0;
   } catch {

@@ -5,7 +5,7 @@ import { LINE_MAX, rawLine } from './input/keyboard.ts';
 import { decoded } from './input/text-file.ts';
 
 export function nodeHost(): Host {
-  endWithReader();
+  exitOnBrokenPipe();
   return {
     env: process.env,
     stdout: { write: (text) => void process.stdout.write(text), isTerminal: process.stdout.isTTY === true },
@@ -18,8 +18,8 @@ export function nodeHost(): Host {
   };
 }
 
-/** A reader that has seen enough (`| head`) ends us quietly, with the code that shells give to SIGPIPE. */
-function endWithReader(): void {
+/** Exits quietly when the reader of our output has closed it (`| head`), with the code that shells use for SIGPIPE. */
+function exitOnBrokenPipe(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') process.exit(141);
@@ -28,7 +28,7 @@ function endWithReader(): void {
   }
 }
 
-/** By the program that opens addresses on this system. It is not waited for: some run as long as the browser does. */
+/** Opens a URL with the system's opener. It is not awaited, because some openers run as long as the browser does. */
 function openBrowser(address: string): Promise<void> {
   const [program, ...args] =
     process.platform === 'darwin'
@@ -50,7 +50,7 @@ function openBrowser(address: string): Promise<void> {
 function nodeStdin(): Source {
   const piped = pipedLines();
   return {
-    // Node.js opens the stream at the first look, and most commands need none.
+    // Node.js opens the stream on first access, and most commands do not need it.
     get isTerminal() {
       return process.stdin.isTTY === true;
     },

@@ -11,7 +11,7 @@ import type { Call, Command } from './command.ts';
 import { flagGroups, takesSharedDrToken } from './command.ts';
 import { find, load } from './commands/registry.ts';
 import { variable } from './environment.ts';
-import { Failure, Generated, HelpWanted, RequestError } from './failure.ts';
+import { Failure, Generated, HelpRequested, RequestError } from './failure.ts';
 import type { Flags } from './flags/flag.ts';
 import { FlagError, parseFlags } from './flags/parse.ts';
 import { NOT_SET } from './flags/standard-flags.ts';
@@ -27,12 +27,12 @@ const FORMATS: Readonly<Record<string, Format>> = {
   raw: 'raw',
 };
 
-/** Flags which count wherever they stand, as in Vault. */
+/** Flags that are recognized at any position, as in Vault. */
 const GLOBAL_FLAGS: readonly string[] = ['output-curl-string', 'output-policy', 'format', 'detailed'];
 
 /** Runs one command line (without the program's own name). Never throws for what a user can cause. */
 export async function run(host: Host, program: string, args: readonly string[]): Promise<number> {
-  const ask = beforehand(host, args);
+  const ask = scanGlobalFlags(host, args);
   const heldBack: string[] | undefined = ask.generate === undefined ? undefined : [];
   const format = FORMATS[ask.format];
   if (format === undefined) {
@@ -59,17 +59,17 @@ export async function run(host: Host, program: string, args: readonly string[]):
   }
 }
 
-type Beforehand = {
+type GlobalFlags = {
   readonly format: string;
   readonly detailed: boolean;
   readonly generate: 'policy' | 'cURL command' | undefined;
 };
 
-/** Looks through all arguments for the global flags. */
-function beforehand(host: Host, args: readonly string[]): Beforehand {
+/** Scans all arguments for the global flags. */
+function scanGlobalFlags(host: Host, args: readonly string[]): GlobalFlags {
   let format = '';
   let detailed: boolean | undefined;
-  let generate: Beforehand['generate'];
+  let generate: GlobalFlags['generate'];
   for (const [at, arg] of args.entries()) {
     if (arg === '--') break;
     const [, name = '', value] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
@@ -144,7 +144,10 @@ async function dispatch(
   return runCommand(host, screen, program, found, args.slice(start + name.split(' ').length));
 }
 
-/** A command of Vault that is not here; `name` is the longest one that is, and only a group can lack something. */
+/**
+ * Returns the error for a Vault command that Holdfast lacks. `name` is the longest command that matches, and only a group can
+ * lack a subcommand.
+ */
 async function absentCommand(
   name: string | undefined,
   words: readonly string[],
@@ -163,10 +166,10 @@ async function runCommand(
   args: readonly string[],
 ): Promise<number> {
   try {
-    if (found.group) throw new HelpWanted();
+    if (found.group) throw new HelpRequested();
     return await found.run(callOf(host, screen, program, found, args));
   } catch (error) {
-    if (error instanceof HelpWanted) {
+    if (error instanceof HelpRequested) {
       host.stderr.write(await helpOf(found, program));
       return 1;
     }
@@ -175,19 +178,19 @@ async function runCommand(
       return found.flagErrorCode;
     }
     if (error instanceof Failure) {
-      screen.error(withWayOut(error.message, program, found));
+      screen.error(withHint(error.message, program, found));
       return error.code;
     }
     if (error instanceof RequestError) {
-      screen.error(withWayOut(error.message, program, found));
+      screen.error(withHint(error.message, program, found));
       return 2;
     }
     throw error;
   }
 }
 
-/** Failures that any command may meet, and whose text names no remedy of the command line. */
-const WAYS_OUT: readonly (readonly [RegExp, string])[] = [
+/** Hints for errors that any command may get, and whose message names no CLI remedy. */
+const HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /\* this cluster is fenced: /,
     '"{program} operator dr follow" rejoins this cluster as a DR secondary of the current primary in one step.',
@@ -216,13 +219,13 @@ const WAYS_OUT: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** A token without rights on the path gets a plain 403, so the command decides. */
-const ROOT_ONLY_WAY_OUT = [
+const ROOT_ONLY_HINT = [
   /^Namespace: .+\nURL: .+\nCode: 40[34]\./m,
   'This command applies to the whole cluster and works only in the root namespace. Unset VAULT_NAMESPACE, or use -namespace=root.',
 ] as const;
 
-function withWayOut(message: string, program: string, { name }: Command): string {
-  const ways = isRootOnly(name) ? [...WAYS_OUT, ROOT_ONLY_WAY_OUT] : WAYS_OUT;
+function withHint(message: string, program: string, { name }: Command): string {
+  const ways = isRootOnly(name) ? [...HINTS, ROOT_ONLY_HINT] : HINTS;
   const way = ways.find(([words]) => words.test(message))?.[1];
   return way === undefined ? message : `${message.trimEnd()}\n\n${way.replace('{program}', program)}`;
 }
@@ -280,7 +283,7 @@ function withoutNamespace(screen: Terminal, http: HttpFlags, given: ReadonlySet<
   return { ...http, namespace: NOT_SET };
 }
 
-/** Flags behind an argument are taken for arguments. The warning names them, but shows none of their values. */
+/** Flags after an argument are treated as arguments. The warning names them, but shows none of their values. */
 function warnOfLateFlags(screen: Terminal, rest: readonly string[]): void {
   const late = rest
     .filter((arg) => arg.startsWith('-') && arg !== '-')

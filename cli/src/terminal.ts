@@ -1,7 +1,4 @@
-/**
- * The rules of output: the answer goes to stdout, everything said about it to stderr. Warnings are yellow and
- * errors red, but only when a person is looking.
- */
+/** The output rules: results go to stdout, and diagnostics to stderr. Warnings are yellow and errors red, but only on a terminal. */
 import { variable } from './environment.ts';
 import type { Host, Sink } from './host.ts';
 
@@ -10,11 +7,11 @@ export type Format = 'table' | 'json' | 'yaml' | 'pretty' | 'raw';
 export type Terminal = {
   readonly format: Format;
   readonly detailed: boolean;
-  /** A line of the answer. */
+  /** Prints a line of the result. */
   output(text: string): void;
   warn(text: string): void;
   error(text: string): void;
-  /** A bare value: ends with a newline only where a person reads it, so that pipes get the value alone. */
+  /** Prints a bare value. It ends with a newline only on a terminal, so that pipes get the value alone. */
   raw(text: string): void;
   /** Prompts and the like: as it is, to stdout. */
   write(text: string): void;

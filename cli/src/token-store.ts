@@ -18,7 +18,7 @@ export type TokenStore = {
   erase(): Promise<void>;
 };
 
-/** @param address told to an external helper, which may keep a token per server. */
+/** @param address passed to an external helper, which may keep a token per server. */
 export function tokenStore(host: Host, address: string): TokenStore {
   const helper = helperPath(host);
   return helper === undefined ? fileStore(host) : helperStore(host, helper, address);
@@ -29,7 +29,7 @@ function fileStore(host: Host): TokenStore {
   return {
     get: async () => pastedText(readOptional(path) ?? ''),
     store: async (token) => {
-      // A new file renamed over the old one: right owner and mode, and never half a token.
+      // A new file is renamed over the old one, so it has the right owner and mode, and is never partly written.
       const temporary = `${path}.tmp`;
       rmSync(temporary, { force: true });
       writeFileSync(temporary, token, { mode: 0o600, flag: 'wx' });

@@ -1,8 +1,8 @@
-/** The answer to a word that is no command, with the command that was probably meant. */
+/** The error message for an unknown command, with the command that was probably meant. */
 import { suggestion } from '@holdfast/api/suggest';
 import { childrenOf, commandNames, load, topLevel } from './commands/registry.ts';
 
-/** Any other word is not repeated, because it may be a secret in the wrong place. */
+/** Any other word is not echoed, because it may be a misplaced secret. */
 const COMMAND_LIKE = /^[a-z][a-z_-]{0,23}$/i;
 
 /** `group` is the command before `word`, or '' for the program. */

@@ -1,4 +1,7 @@
-/** `recover PATH`: Vault's command for one path of a loaded snapshot, and the way from a time to a recovered item, mount or namespace. */
+/**
+ * `recover PATH`: Vault's command for one path of a loaded snapshot. With a time, it also loads a backup and recovers an item,
+ * mount or namespace from it.
+ */
 import { pointBefore } from '@holdfast/api/loaded-snapshot';
 import type { Deletion } from '@holdfast/api/recovery';
 import { shellWord } from '@holdfast/api/shell-word';
@@ -14,7 +17,7 @@ import { type ConfirmedCall, confirm } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
 import { listRecoverable, missingPath, missingTime } from './recover/guidance.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
-import { type Order, planAndRecover, recoveryQuestion } from './recover/plan.ts';
+import { planAndRecover, type RecoveryRequest, recoveryQuestion } from './recover/plan.ts';
 import { printWritten } from './write.ts';
 
 export const recover = command({
@@ -77,17 +80,17 @@ Usage: {program} recover [options] PATH
     }
     if (call.args.length === 0) throw missingPath();
     const to = pathOf(exactly(1, call.args));
-    const order = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly };
+    const request = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly };
     const given = sourceOf(call);
     const client = await call.connect();
-    if (given && 'id' in given && !isDryRun && !isMissingOnly && !yes && !order.path.endsWith('/'))
-      return recoverApiPath(call, client, given.id, order);
-    const source = given ?? { ...pointBefore(await lastDeletion(call, client, order)), backup };
-    return withSnapshot(call, client, source, (id) => planAndRecover(call, client, id, order));
+    if (given && 'id' in given && !isDryRun && !isMissingOnly && !yes && !request.path.endsWith('/'))
+      return recoverApiPath(call, client, given.id, request);
+    const source = given ?? { ...pointBefore(await lastDeletion(call, client, request)), backup };
+    return withSnapshot(call, client, source, (id) => planAndRecover(call, client, id, request));
   },
 });
 
-/** A trailing slash stays: it tells a folder from a secret of the same name. */
+/** A trailing slash is kept: it distinguishes a folder from a secret of the same name. */
 function pathOf(text: string): string {
   const path = text.trim().replace(/^\/+/, '');
   if (path === '') throw new Failure(1, 'The path must not be empty');
@@ -99,10 +102,10 @@ async function recoverApiPath(
   call: ConfirmedCall,
   client: Client,
   id: string,
-  order: Order,
+  request: RecoveryRequest,
 ): Promise<ExitCode> {
-  const { path, to } = order;
-  await confirm(call, client, recoveryQuestion(order));
+  const { path, to } = request;
+  await confirm(call, client, recoveryQuestion(request));
   // There is no dry run, because the token may have one use. The warnings name what regains access.
   // A header holds bytes, and Go sends those of UTF-8.
   const source = ['X-Vault-Recover-Source-Path', Buffer.from(path).toString('latin1')] as const;
@@ -112,13 +115,17 @@ async function recoverApiPath(
   const refusal = await written.catch((error: unknown) => error);
   if (!(refusal instanceof ApiError) || refusal.status > 405) return printWritten(call, to, written);
   // It may be no API path: a mount, or a secret as "kv get" names it.
-  return planAndRecover(call, client, id, { ...order, isItemConfirmed: true }).catch((error: unknown) => {
+  return planAndRecover(call, client, id, { ...request, isItemConfirmed: true }).catch((error: unknown) => {
     if (!(error instanceof Failure) || !/permission denied|unsupported path/.test(error.message)) throw error;
     return printWritten(call, to, written);
   });
 }
 
-async function lastDeletion(call: BaseCall, client: Client, { path, to }: Order): Promise<Deletion> {
+async function lastDeletion(
+  call: BaseCall,
+  client: Client,
+  { path, to }: RecoveryRequest,
+): Promise<Deletion> {
   const { deleted } = await deletionsOf(client.forPreflight());
   const [last, earlier] = deleted.filter((one) => [path, `${path}/`].includes(one.path));
   if (last === undefined) throw await missingTime(call, client, path, to, deleted);

@@ -235,7 +235,7 @@ export function find(words: readonly string[]): string | undefined {
   return undefined;
 }
 
-/** The record of a listed command. */
+/** Loads a listed command. */
 export async function load(name: string): Promise<Command> {
   const loader = loaders[name];
   if (loader === undefined) throw new Error(`no command ${name}`);

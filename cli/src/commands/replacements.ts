@@ -1,4 +1,7 @@
-/** The requests that replace or discard data, so that `write` and `delete` ask as the commands for those requests do. */
+/**
+ * The requests that replace or discard data, so that `write` and `delete` ask for the same confirmation as the dedicated
+ * commands.
+ */
 import { parseBool } from '@holdfast/api/values';
 import type { Question } from '../input/confirmation.ts';
 import type { TreeMap } from '../output/tree.ts';

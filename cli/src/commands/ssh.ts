@@ -1,4 +1,4 @@
-/** `ssh`: fetches a certificate or a one-time password, and runs the ssh of this machine with it. */
+/** `ssh`: fetches a certificate or a one-time password, and runs the local ssh with it. */
 import { command } from '../command.ts';
 import { Failure } from '../failure.ts';
 import { loginByCertificate } from './ssh/certificate.ts';

@@ -23,7 +23,7 @@ Usage: {program} status [options]
   output: ['field', 'format'],
   async run(call) {
     exactly(0, call.args);
-    const status = await ask(call);
+    const status = await readSealStatus(call);
     if (call.field === '') printSealStatus(call.terminal, status);
     else sealStatusField(call.terminal, status, call.field);
     return status.seal.get('sealed') === true ? 2 : 0;
@@ -31,10 +31,10 @@ Usage: {program} status [options]
 });
 
 /**
- * Without namespace: the seal is that of the whole server, and a namespace would hide it while sealed. Throws
- * Failure 1 whatever went wrong, because 2 says "sealed" here.
+ * Reads the seal status without a namespace: the seal belongs to the whole server, and a namespace would hide it while sealed.
+ * Every error is Failure 1, because exit code 2 means "sealed" here.
  */
-async function ask(call: BaseCall): Promise<SealStatus> {
+async function readSealStatus(call: BaseCall): Promise<SealStatus> {
   try {
     const plain = (await call.connectWithoutToken()).inNamespace('');
     const seal = await orFail('Error checking seal status', plain.json('GET', 'sys/seal-status'));

@@ -1,4 +1,4 @@
-/** `unwrap [TOKEN]`: opens a wrapped answer. */
+/** `unwrap [TOKEN]`: unwraps a wrapped response. */
 import { atMostOne } from '../arguments.ts';
 import { listKeys } from '../client/secret.ts';
 import { command } from '../command.ts';

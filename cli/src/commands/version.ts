@@ -1,4 +1,4 @@
-/** `version`: of this program, never of the server. */
+/** `version`: prints the version of this program, never that of the server. */
 import { command } from '../command.ts';
 import { versionText } from '../release.ts';
 

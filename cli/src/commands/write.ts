@@ -73,7 +73,7 @@ export function dataPath(call: BaseCall, force: boolean): string {
   return sanitizePath(call.args[0] ?? '');
 }
 
-/** Prints what a write answered, or that it succeeded when it answered nothing. */
+/** Prints the response to a write, or a success message when it has no body. */
 export async function printWritten(
   call: BaseCall,
   path: string,
@@ -96,7 +96,7 @@ export async function printWritten(
     : printSecretField(call.terminal, secret, call.field);
 }
 
-/** Prints why a write failed, and the warnings that a 404 may bring with it. Throws what is no answer of the server. */
+/** Prints why a write failed, and any warnings of a 404. Rethrows an error that is not a server response. */
 export function printRefused(call: BaseCall, failed: string, error: unknown): ExitCode {
   if (!(error instanceof RequestError)) throw error;
   call.terminal.error(`${failed}: ${error.message}`);

@@ -1,10 +1,10 @@
-/** `-autocomplete-install` and `-autocomplete-uninstall`: the completion script in the start files of shells. */
+/** `-autocomplete-install` and `-autocomplete-uninstall`: add or remove the completion script in shell startup files. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Host } from '../host.ts';
 import { completionScript, earlierScript } from './scripts.ts';
 
-/** Installs for every shell whose start file exists. Gives the exit code. */
+/** Installs for every shell whose startup file exists. Returns the exit code. */
 export function installCompletion(host: Host, program: string, uninstall: boolean): number {
   const startFiles = [
     ['bash', '.bashrc'],

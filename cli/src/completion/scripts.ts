@@ -6,7 +6,7 @@ export function completionScript(shell: string, program: string): string | undef
     case 'bash':
       return `complete -o default -C ${program} ${program}`;
     case 'zsh':
-      // A shell whose start file does not begin completion has nothing that the rest could build on.
+      // Initializes zsh's completion system if the startup file has not, because the rest depends on it.
       return `(( $+functions[compdef] )) || { autoload -U +X compinit && compinit -i }\n${earlierScript(shell, program)}`;
     case 'fish':
       return [
@@ -22,7 +22,7 @@ export function completionScript(shell: string, program: string): string | undef
   }
 }
 
-/** What version 0.1.0 wrote into the start file of a shell, where that was another text. */
+/** The script that version 0.1.0 wrote into a shell's startup file, if it differs from the current one. */
 export function earlierScript(shell: 'bash' | 'zsh', program: string): string | undefined {
   return shell === 'zsh'
     ? `autoload -U +X bashcompinit && bashcompinit\ncomplete -o default -C ${program} ${program}`

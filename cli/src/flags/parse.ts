@@ -10,7 +10,7 @@ import type { Flag, Flags, FlagValue } from './flag.ts';
 
 export type ParsedFlags = {
   readonly values: Readonly<Record<string, FlagValue>>;
-  /** Names (never aliases) that stood on the command line. */
+  /** The names (never aliases) of the flags on the command line. */
   readonly given: ReadonlySet<string>;
   readonly rest: readonly string[];
 };
@@ -50,7 +50,7 @@ export function parseFlags(declared: Flags, args: readonly string[], env: Enviro
       throw new FlagError(
         `invalid value ${JSON.stringify(text)} for flag -${typed}: it is empty; give a value or leave the flag out`,
       );
-    // Its own collection of before, which grows in place: copies would cost the square of their number.
+    // The previous collection grows in place, because copying it would take quadratic time.
     values[name] = read(flag, typed, text ?? 'true', given.has(name) ? values[name] : undefined);
     given.add(name);
   }

@@ -1,4 +1,4 @@
-/** The question before a command replaces data. Scripts that ran without it still do (docs/force.md). */
+/** The confirmation prompt before a command replaces data. Scripts that ran without it still do (docs/force.md). */
 import { pastedText } from '@holdfast/api/text';
 import type { Client } from '../client/client.ts';
 import type { BaseCall } from '../command.ts';
@@ -14,7 +14,7 @@ export type ConfirmedCall = BaseCall & { readonly flags: { readonly yes: boolean
 export type Question = {
   /** What is replaced, in sentences. */
   readonly effect: string;
-  /** The whole cluster is at stake, so the answer is its name, where the server tells it. */
+  /** The whole cluster is at stake, so the user must type its name, if the server reports it. */
   readonly byName?: true;
   /** A dry run, shown first. */
   readonly preview?: string;
@@ -83,7 +83,7 @@ async function ask(
 ): Promise<void> {
   const expected = (byName && name) || 'yes';
   if (preview !== undefined) host.stderr.write(`${preview}\n\n`);
-  if (client !== undefined) terminal.warn(placeText(client, name));
+  if (client !== undefined) terminal.warn(targetText(client, name));
   terminal.warn(wrap(effect));
   if (firstKeyMs !== undefined)
     terminal.warn(
@@ -107,7 +107,7 @@ async function ask(
     );
 }
 
-function placeText({ addressText, namespace }: Client, name: string): string {
+function targetText({ addressText, namespace }: Client, name: string): string {
   return `Cluster: ${name === '' ? addressText : `${name} (${addressText})`}${namespace && `, namespace ${namespace}`}`;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Arguments that were no UTF-8 text. Node.js decodes them before the program starts and puts U+FFFD for what it cannot
- * read; stored like that, nobody could turn it back.
+ * Detects arguments that were not valid UTF-8. Node.js decodes them before the program starts, and substitutes U+FFFD for invalid
+ * bytes. Storing such a value would be irreversible.
  */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 
 const REPLACEMENT = '\uFFFD';
 
-/** What to tell the user, or undefined when all arguments are as they were typed. Never repeats an argument. */
+/** Returns the error message, or undefined when all arguments are intact. It never quotes an argument. */
 export function damageIn(args: readonly string[], commandLine = ownCommandLine): string | undefined {
   const raw = commandLine()?.slice(-args.length);
   const at = args.findIndex((arg, index) => {

@@ -1,4 +1,4 @@
-/** Why a file could not be used, in the words of Go. */
+/** Describes a file system error with Go's messages. */
 
 const CAUSES: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or directory',

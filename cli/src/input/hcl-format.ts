@@ -1,7 +1,7 @@
 /**
- * The usual form of an HCL 1 file, as Vault's `policy fmt` writes it: every block over several lines, two spaces a level,
- * equals signs and comments of neighbouring attributes in one column. Comments stay with what they stand beside; text in quotes
- * and here-documents is never touched.
+ * Formats an HCL 1 file as Vault's `policy fmt` does: every block on several lines, two spaces per level, and the equals signs
+ * and comments of neighbouring attributes aligned. Comments stay with their entries, and quoted text and here-documents are never
+ * changed.
  */
 import { firstInvisible } from '@holdfast/api/invisible';
 
@@ -16,7 +16,7 @@ type Token = {
   readonly lastLine: number;
 };
 
-/** `lead`: comments on the lines directly above; `tail`: the one behind. */
+/** `lead`: the comments on the lines directly above; `tail`: the comment at the end of the line. */
 type Entry = {
   readonly lead: readonly string[];
   readonly head: string;
@@ -27,7 +27,7 @@ type Entry = {
   readonly lastLine: number;
 };
 
-/** Stands before lines that keep their place: those of here-documents, and of comments that go on. For private use in Unicode. */
+/** Marks lines that must not be re-indented: those of here-documents and of multi-line comments. A private-use character. */
 const KEEP = '\uE000';
 
 const SPACE = /[\s,]*/y;
@@ -35,7 +35,7 @@ const TOKEN =
   /(?<comment>(?:#|\/\/)[^\n]*|\/\*[\s\S]*?\*\/)|(?<value>"(?:[^"\\\n]|\\.)*"|[^\s,"#={}[\]]+)|(?<mark>[={}[\]])/y;
 const HERE_DOCUMENT = /<<-?([A-Za-z_]\w*)\r?\n/y;
 
-/** Throws HclSyntaxError. */
+/** Returns the formatted source. Throws HclSyntaxError. */
 export function formatHcl(source: string): string {
   const reader = new Reader(tokensOf(source));
   const entries = reader.entries('end');
@@ -89,7 +89,7 @@ class Reader {
   }
 
   get #next(): Token {
-    // The last token is never taken.
+    // The last token is never consumed.
     return this.#tokens[this.#at] as Token;
   }
 
@@ -100,7 +100,7 @@ class Reader {
     return token;
   }
 
-  /** Everything up to the mark that closes, which is taken. */
+  /** Parses entries up to the closing token, and consumes that. */
   entries(close: '}' | ']' | 'end'): readonly Entry[] {
     const found: Entry[] = [];
     let lead: Token[] = [];
@@ -133,7 +133,7 @@ class Reader {
     while (!inList && this.#next.kind === 'value') keys.push(this.#take().text);
     const assigned = this.#next.text === '=' && this.#next.kind === 'mark';
     if (assigned) this.#take();
-    // What is no HCL, JSON for example, stays as it is.
+    // Anything that is not HCL, such as JSON, is left unchanged.
     const sound = inList || (assigned ? keys.length === 1 : keys.length > 0 && this.#next.text === '{');
     if (!sound) {
       const invisible = firstInvisible(keys.join(''));
@@ -168,7 +168,7 @@ class Reader {
   }
 }
 
-/** One item a line; those with a comment above stand apart. */
+/** One item per line. Items with a comment above are set off by empty lines. */
 function listed(items: readonly Entry[]): readonly string[] {
   const longest = Math.max(...items.filter((item) => !isComment(item)).map(({ body }) => body.length));
   const lines: string[] = [];
@@ -222,7 +222,7 @@ function belongTogether(one: Entry, other: Entry, place: 'file' | 'block'): bool
   return place === 'block' || (one.body === '{}' && other.body === '{}' && !one.assigned && !other.assigned);
 }
 
-/** Neighbours with their equals signs and comments in one column each. */
+/** Aligns the equals signs and comments of neighbouring entries. */
 function columns(group: readonly Entry[]): readonly string[] {
   const keys = Math.max(...group.filter(({ assigned }) => assigned).map(({ head }) => head.length));
   const values = Math.max(...group.map(({ body }) => (body.includes('\n') ? 0 : body.length)));

@@ -1,17 +1,17 @@
-/** Questions to a person. Keys and passwords are asked for without showing them. */
+/** Interactive prompts. Keys and passwords are read without echo. */
 import { Failure } from '../failure.ts';
 import { type Host, NoInput, PromptInterrupted } from '../host.ts';
 import { wrap } from '../output/wrap.ts';
 
 export type Prompt = {
   readonly text: string;
-  /** Where the prompt itself goes; Vault is not of one mind about it. */
+  /** The stream that the prompt is written to. Vault uses either, depending on the command. */
   readonly to: 'stdout' | 'stderr';
   /** See `Source.readLine`. */
   readonly firstKeyMs?: number | undefined;
 } & (
   | {
-      /** "the unseal key" in the text of the failure. */
+      /** Names the value in an error message, such as "the unseal key". */
       readonly what: string;
       /** How the value can be given without a terminal. */
       readonly instead: string;
@@ -24,12 +24,12 @@ export type Prompt = {
 
 const BLANK_LINES_MAX = 100;
 
-/** The trimmed answer. Throws Failure 1 when there is none, or when the person pressed Ctrl-C. */
+/** Prompts without echo, and returns the trimmed answer. Throws Failure 1 when there is none, or when the user pressed Ctrl-C. */
 export function askHidden(host: Host, prompt: Prompt): Promise<string> {
   return ask(host, prompt, false);
 }
 
-/** The same for an answer that is no secret. */
+/** The same with echo, for an answer that is not secret. */
 export function askShown(host: Host, prompt: Prompt): Promise<string> {
   return ask(host, prompt, true);
 }

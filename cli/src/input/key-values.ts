@@ -9,7 +9,7 @@ import type { Source } from '../host.ts';
 import { goValue } from '../output/go-format.ts';
 import { isList, isMap, isStruct, parseTree, type Tree, type TreeMap } from '../output/tree.ts';
 import { fileCause } from './file-cause.ts';
-import { wrongPlace } from './json-place.ts';
+import { syntaxErrorPosition } from './json-position.ts';
 import { BinaryInput, readChainFile, readTextFile } from './text-file.ts';
 
 /**
@@ -104,7 +104,7 @@ class KeyValueReader {
     try {
       tree = parseTree(json);
     } catch {
-      const place = wrongPlace(json);
+      const place = syntaxErrorPosition(json);
       throw new Malformed(
         `invalid JSON: ${place === undefined ? 'unexpected end of input' : `see ${place}`}`,
       );

@@ -55,7 +55,7 @@ export function rawLine(echo: Sink | undefined, firstKeyMs: number | undefined):
       // One read for each poll, because the terminal of another user cannot be made non-blocking.
       void setImmediate().then(() => input.destroyed || input.resume());
     };
-    /** What ends the input, undefined while it goes on. */
+    /** Handles one character. Returns the action that ends the input, or undefined while it continues. */
     const typed = (character: string): (() => void) | undefined => {
       if (character === '\r' || character === '\n') return () => resolve(line);
       if (character === CTRL_C) return () => reject(new PromptInterrupted('interrupted'));
@@ -100,7 +100,7 @@ async function isReadable(): Promise<boolean> {
   return hasInput;
 }
 
-/** A stream of its own: `process.stdin` reads ahead, and ends for good at a Ctrl-D. */
+/** Opens a separate stream, because `process.stdin` reads ahead, and ends permanently at a Ctrl-D. */
 function opened(onread?: OnReadOpts): ReadStream {
   return new (process.getBuiltinModule('node:tty').ReadStream)(0, onread && { onread });
 }

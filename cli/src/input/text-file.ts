@@ -1,10 +1,10 @@
-/** Files and pipes that hold text, in every encoding that `decodeText` knows. */
+/** Reads text from files and pipes, in every encoding that `decodeText` supports. */
 import { readFileSync } from 'node:fs';
 import { pkcs7Pem } from '@holdfast/api/pem';
 import { decodeText, NotText } from '@holdfast/api/text';
 import { Failure } from '../failure.ts';
 
-/** The text of the file at `path`. Throws what the system says of a file that cannot be read, and BinaryInput. */
+/** Returns the text of the file at `path`. Throws the system's error for an unreadable file, and BinaryInput. */
 export function readTextFile(path: string): string {
   return decoded(readFileSync(path), path);
 }
@@ -15,14 +15,14 @@ export function readChainFile(path: string): string {
   return pkcs7Pem(bytes) ?? decoded(bytes, path);
 }
 
-/** Bytes came where text belongs. They would be stored with replacement characters, which nobody can turn back. */
+/** Binary data was given where text is expected. Storing it with replacement characters would be irreversible. */
 export class BinaryInput extends Failure {
   constructor(message: string) {
     super(1, message);
   }
 }
 
-/** @param from names the source, for the message. */
+/** Decodes `bytes`, or throws BinaryInput. `from` names the source in the message. */
 export function decoded(bytes: Uint8Array, from: string): string {
   try {
     return decodeText(bytes);

@@ -1,4 +1,4 @@
-/** Prints what a command found, in the format that was asked for. */
+/** Prints a command's result in the requested format. */
 import { parseSecret, type Secret, secretStruct } from '../client/secret.ts';
 import type { ExitCode } from '../command.ts';
 import { shortDuration } from '../flags/duration.ts';
@@ -12,7 +12,7 @@ import { yamlText } from './yaml.ts';
 
 type Rows = readonly (readonly [string, string])[];
 
-/** An answer of the server: envelope included in json and yaml, rows in a table. */
+/** Prints a server response: with its envelope in JSON and YAML, and as rows in a table. */
 export function printSecret(terminal: Terminal, secret: Secret | undefined): ExitCode {
   if (terminal.format !== 'table')
     return printTree(terminal, secret === undefined ? null : secretStruct(secret));
@@ -44,7 +44,7 @@ export function printTree(terminal: Terminal, tree: Tree): ExitCode {
   }
 }
 
-/** The keys of a list answer. */
+/** Prints the keys of a list response. */
 export function printList(terminal: Terminal, secret: Secret): ExitCode {
   const keys = secret.data?.get('keys') ?? null;
   if (terminal.format !== 'table') {
@@ -79,7 +79,7 @@ export function printWarnings(terminal: Terminal, secret: Pick<Secret, 'warnings
   }
 }
 
-/** One field of an answer, alone. */
+/** Prints only one field of a response. */
 export function printSecretField(terminal: Terminal, secret: Secret, field: string): ExitCode {
   const value = secretField(secret, field);
   if (value === undefined || value === null) {
@@ -230,7 +230,7 @@ function mapRows(map: TreeMap): Rows {
   return sortedEntries(map).map(([key, value]) => [key, goValue(humanized(key, value))]);
 }
 
-/** Numbers of fields that are named like durations, in Go's words. */
+/** Formats the numbers of fields that are named like durations as Go durations. */
 function humanized(key: string, value: Tree): Tree {
   const isDuration = /^(period|ttl|duration|lease_max|ttl_max)$|_(period|ttl|duration)$/.test(key);
   const isWhole = typeof value === 'number' && Number.isInteger(value);

@@ -1,4 +1,4 @@
-/** What a server says about its seal and about who leads, in the rows of `status`. */
+/** Reads a server's seal and leader status, and formats them as the rows of `status`. */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { utcOf } from '@holdfast/api/time';
@@ -17,7 +17,7 @@ import { mapOf, numberOf, type Struct, type Tree, type TreeMap, textOf, textsOf 
 /** Go's zero time, which Vault prints for "never". */
 const NEVER = '0001-01-01T00:00:00Z';
 
-/** Answers of sys/seal-status and sys/leader. */
+/** The responses of sys/seal-status and sys/leader. */
 export type SealStatus = {
   readonly seal: TreeMap;
   readonly leader: TreeMap;
@@ -28,9 +28,7 @@ export type SealStatus = {
   readonly isClosed?: true;
 };
 
-/**
- * Also reads the leader, and for a table the replication roles, which Vault's fields do not tell. Throws Failure 1.
- */
+/** Also reads the leader, and for a table the replication roles, which Vault's fields do not show. Throws Failure 1. */
 export async function sealStatus(client: Client, seal: TreeMap, forTable: boolean): Promise<SealStatus> {
   const status = { seal, leader: await leader(client) };
   if (!forTable || seal.get('sealed') !== false || seal.has('storage_problem')) return status;
@@ -147,7 +145,7 @@ function standbyRows(dr: ReportedStatus | undefined): readonly (readonly [string
   ];
 }
 
-/** A primary that was replaced is unsealed and serves nobody. Programs that read Vault's rows pass over these. */
+/** A replaced primary is unsealed but serves no clients. Programs that parse Vault's rows ignore these. */
 function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, string])[] {
   if (dr?.role !== 'fenced') return [];
   const serving = dr.serving ?? {};

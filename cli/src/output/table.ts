@@ -29,7 +29,7 @@ function pad(cell: string, column: number, row: readonly string[], widths: reado
   return cell + ' '.repeat((widths[column] ?? 0) - width(cell));
 }
 
-/** Code points that are seen: colour escapes take no room. */
+/** The number of visible code points. Colour escapes do not count. */
 function width(text: string): number {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the escape that begins a colour
   return [...text.replace(/\x1b[^m]*m?/g, '')].length;

@@ -1,10 +1,10 @@
 /**
- * What the server's JSON becomes here, and what every output format starts from.
+ * The CLI's representation of the server's JSON, from which every output format is produced.
  *
- * A Map is a Go map: printed with its keys sorted. A plain object is a Go struct: printed in the order in which
- * it was built. Objects from the server are always Maps, so a key such as `__proto__` is a key like any other.
- * A number that JavaScript would print in another way than the server wrote it (above 2^53, `1.0`) is kept as
- * an ExactNumber, so that nothing changes between the server and the terminal.
+ * A Map is a Go map: printed with its keys sorted. A plain object is a Go struct: printed in the order in which it was built.
+ * Objects from the server are always Maps, so a key such as `__proto__` is a key like any other. A number that JavaScript would
+ * print in another way than the server wrote it (above 2^53, `1.0`) is kept as an ExactNumber, so that nothing changes between
+ * the server and the terminal.
  */
 
 export class ExactNumber {

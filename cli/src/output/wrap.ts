@@ -1,12 +1,12 @@
 /**
- * Text wrapped into lines of least raggedness: the breaks that make the sum of squared free room smallest, the
- * last line being free. Vault wraps its warnings in this way, and transcripts compare them line by line.
+ * Wraps text with minimum raggedness: the line breaks minimize the sum of the squared unused widths, not counting the last line.
+ * Vault wraps its warnings in this way, and transcripts compare them line by line.
  */
 
 /** Widest line Vault prints. */
 export const LINE_LENGTH = 78;
 
-/** What a line that is too long costs, so that one long word never drags others with it. */
+/** The cost of an overlong line, so that one long word never shares its line with others. */
 const TOO_LONG = 1e5;
 
 export function wrap(text: string, padding = 0): string {

@@ -1,6 +1,6 @@
 /**
- * `operator generate-root`: makes a root token, a DR operation token (-dr-token) or a recovery token
- * (-recovery-token) from a quorum of key shares. The three differ in nothing but the path.
+ * `operator generate-root`: generates a root token, a DR operation token (-dr-token) or a recovery token (-recovery-token) from a
+ * quorum of key shares. The three differ in nothing but the path.
  */
 import { atMostOne } from '../../arguments.ts';
 import type { Client } from '../../client/client.ts';
@@ -136,7 +136,7 @@ async function encodedOfStdin(call: RootCall): Promise<string> {
   return encoded;
 }
 
-/** Which form the pair has only the server knows. */
+/** Only the server knows which encoding the pair uses. */
 async function decodeForServer(call: RootCall, encoded: string, otp: string): Promise<string> {
   const attempt = await readAttempt(call, await call.connect());
   return numberOf(attempt.get('otp_length')) === 0 ? decodeLegacy(encoded, otp) : decodeModern(encoded, otp);

@@ -1,4 +1,4 @@
-/** `operator import`: copies a running Vault or OpenBao into this server, by the API of both. */
+/** `operator import`: copies a running Vault or OpenBao into this server, through the APIs of both. */
 import { parseAddress } from '../../client/address.ts';
 import type { Client } from '../../client/client.ts';
 import { namespacePath } from '../../client/namespace.ts';
@@ -91,7 +91,7 @@ Usage: {program} operator import -source-address=ADDRESS [options]
         effect:
           'This replaces items that were changed on this cluster with those of the source, and deletes imported mounts that the source no longer has.',
       });
-    const { moveIn } = await import('./import/move-in.ts');
+    const { runImport: moveIn } = await import('./import/run-import.ts');
     return moveIn(call, await sourceOf(call, target), target, {
       isDry: call.flags['dry-run'],
       overwrites: call.flags.overwrite,
@@ -103,7 +103,7 @@ Usage: {program} operator import -source-address=ADDRESS [options]
   },
 });
 
-/** The old server gets no token, header or certificate that is meant for the new one. */
+/** The source gets no token, header or certificate that is meant for the target. */
 async function sourceOf(call: ImportCall, target: Client): Promise<Client> {
   const given = call.flags;
   const tls = sourceTls(call, given['source-tls-skip-verify']);

@@ -1,4 +1,4 @@
-/** `operator init`: makes the keys of a new server. Its lines are what scripts everywhere look for. */
+/** `operator init`: generates the keys of a new server. Many scripts parse its output lines. */
 import { exactly } from '../../arguments.ts';
 import type { Client } from '../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../command.ts';
@@ -112,9 +112,9 @@ Usage: {program} operator init [options]
           ? ''
           : pgpKey('root-token-pgp-key', call.flags['root-token-pgp-key']),
     };
-    const made = await orFail('Error initializing', client.json('PUT', 'sys/init', { body: request }));
-    if (call.terminal.format !== 'table') return printTree(call.terminal, machineForm(request, made));
-    printKeys(call, request, made);
+    const response = await orFail('Error initializing', client.json('PUT', 'sys/init', { body: request }));
+    if (call.terminal.format !== 'table') return printTree(call.terminal, machineForm(request, response));
+    printKeys(call, request, response);
     return 0;
   },
 });
@@ -134,17 +134,17 @@ async function printInitStatus(call: BaseCall, client: Client): Promise<ExitCode
   return initialized ? 0 : 2;
 }
 
-function printKeys(call: BaseCall, counts: Counts, made: TreeMap): void {
+function printKeys(call: BaseCall, counts: Counts, response: TreeMap): void {
   const { terminal, program } = call;
-  const keys = keysOf(made, 'keys');
-  const recoveryKeys = keysOf(made, 'recovery_keys');
+  const keys = keysOf(response, 'keys');
+  const recoveryKeys = keysOf(response, 'recovery_keys');
   keys.forEach((key, at) => {
     terminal.output(`Unseal Key ${at + 1}: ${key}`);
   });
   recoveryKeys.forEach((key, at) => {
     terminal.output(`Recovery Key ${at + 1}: ${key}`);
   });
-  terminal.output(`\nInitial Root Token: ${textOf(made.get('root_token'))}`);
+  terminal.output(`\nInitial Root Token: ${textOf(response.get('root_token'))}`);
   if (keys.length === 0) {
     terminal.output('\nSuccess! Vault is initialized');
   } else {
@@ -161,8 +161,8 @@ function printKeys(call: BaseCall, counts: Counts, made: TreeMap): void {
     terminal.output(
       `\n${wrap(`Recovery key initialized with ${shares} key shares and a key threshold of ${threshold}. Please securely distribute the key shares printed above.`)}`,
     );
-    // Vault's answer lacks the field.
-    const strict = made.get('recovery_strict');
+    // Vault's response lacks the field.
+    const strict = response.get('recovery_strict');
     if (typeof strict === 'boolean') terminal.output(`\n${wrap(recoveryNotice(strict, threshold))}`);
     if (strict === false) terminal.output(`\n    $ ${program} operator unseal -recover`);
   }
@@ -175,26 +175,26 @@ function recoveryNotice(strict: boolean, threshold: number): string {
 }
 
 /** Base64 where the server gives it, else hex. */
-function keysOf(made: TreeMap, field: string): readonly string[] {
-  const hex = textsOf(made.get(field));
-  const base64 = textsOf(made.get(`${field}_base64`));
+function keysOf(response: TreeMap, field: string): readonly string[] {
+  const hex = textsOf(response.get(field));
+  const base64 = textsOf(response.get(`${field}_base64`));
   return base64.length === hex.length ? base64 : hex;
 }
 
-function machineForm(counts: Counts, made: TreeMap): Struct {
-  const hex = textsOf(made.get('keys'));
+function machineForm(counts: Counts, response: TreeMap): Struct {
+  const hex = textsOf(response.get('keys'));
   const stored = hex.length === 0;
   return {
-    unseal_keys_b64: textsOf(made.get('keys_base64')),
+    unseal_keys_b64: textsOf(response.get('keys_base64')),
     unseal_keys_hex: hex,
     unseal_shares: stored ? 1 : counts.secret_shares,
     unseal_threshold: stored ? 1 : counts.secret_threshold,
-    recovery_keys_b64: textsOf(made.get('recovery_keys_base64')),
-    recovery_keys_hex: textsOf(made.get('recovery_keys')),
+    recovery_keys_b64: textsOf(response.get('recovery_keys_base64')),
+    recovery_keys_hex: textsOf(response.get('recovery_keys')),
     recovery_keys_shares: counts.recovery_shares,
     recovery_keys_threshold: counts.recovery_threshold,
-    root_token: textOf(made.get('root_token')),
-    recovery_strict: made.get('recovery_strict'),
+    root_token: textOf(response.get('root_token')),
+    recovery_strict: response.get('recovery_strict'),
   };
 }
 

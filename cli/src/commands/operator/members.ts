@@ -25,8 +25,8 @@ Usage: {program} operator members [options]
     const nodes = answer.get('nodes') ?? answer.get('Nodes') ?? mapOf(answer.get('data')).get('nodes') ?? [];
     if (call.terminal.format !== 'table') return printTree(call.terminal, { Nodes: nodes });
     const listed = (isList(nodes) ? nodes : []).filter(isMap);
-    // Vault's servers do not tell.
-    const tellsSeal = listed.some((node) => node.has('sealed'));
+    // Vault's servers do not report it.
+    const reportsSeal = listed.some((node) => node.has('sealed'));
     const rows = listed.map((node) => [
       textOf(node.get('hostname')),
       textOf(node.get('api_address')),
@@ -36,7 +36,7 @@ Usage: {program} operator members [options]
       textOf(node.get('upgrade_version')),
       textOf(node.get('redundancy_zone')),
       textOf(node.get('last_echo')).replace(/\.\d+/, ''),
-      ...(tellsSeal ? [goValue(node.get('sealed') ?? 'n/a')] : []),
+      ...(reportsSeal ? [goValue(node.get('sealed') ?? 'n/a')] : []),
     ]);
     const header = [
       'Host Name',
@@ -47,7 +47,7 @@ Usage: {program} operator members [options]
       'Upgrade Version',
       'Redundancy Zone',
       'Last Echo',
-      ...(tellsSeal ? ['Sealed'] : []),
+      ...(reportsSeal ? ['Sealed'] : []),
     ];
     call.terminal.output(table([header, ...rows]));
     return 0;

@@ -1,4 +1,7 @@
-/** `operator migrate`: the data of a cluster to another storage, while no server runs. No client: it works on the storages. */
+/**
+ * `operator migrate`: copies a cluster's data to another storage while no server runs. It uses the storage directly, and no API
+ * client.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import { exactly } from '../../arguments.ts';

@@ -6,8 +6,8 @@
  *   since 0.11.2 OTP: base62 text, as long as the token. The bytes of both texts are XORed and written as base64
  *                without padding.
  *
- * An OTP of the first form is recognized by its looks, so that such a pair is decoded without asking a server: a
- * base62 text never holds a `=`.
+ * An OTP of the first form is recognized by its shape, so that such a pair is decoded without asking a server: a base62 text
+ * never holds a `=`.
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import { Failure } from '../../failure.ts';
@@ -28,7 +28,7 @@ export function isLegacyPair(otp: string, encoded: string): boolean {
   return Buffer.from(encoded, 'base64').length === LEGACY_BYTES;
 }
 
-/** Throws Failure 1. Texts name neither the OTP nor the token. */
+/** Decodes a token of the first form. Throws Failure 1, whose message names neither the OTP nor the token. */
 export function decodeLegacy(encoded: string, otp: string): string {
   const token = xor(strictBase64(encoded), strictBase64(otp));
   const hex = token.toString('hex');
@@ -41,7 +41,7 @@ export function decodeLegacy(encoded: string, otp: string): string {
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
-/** Throws Failure 1. */
+/** Decodes a token of the second form. Throws Failure 1. */
 export function decodeModern(encoded: string, otp: string): string {
   if (!/^[A-Za-z0-9+/]*$/.test(encoded)) {
     const at = encoded.search(/[^A-Za-z0-9+/]/);

@@ -1,6 +1,6 @@
 /**
- * `operator rekey`: new key shares in place of the old ones. A quorum of the old ones has to be given; with
- * -verify a quorum of the new ones as well, before they count.
+ * `operator rekey`: replaces the key shares. It needs a quorum of the old ones, and with -verify also a quorum of the new ones
+ * before they take effect.
  */
 import { atMostOne } from '../../arguments.ts';
 import type { Client } from '../../client/client.ts';
@@ -95,11 +95,11 @@ Usage: {program} operator rekey [options] [KEY]
       return 0;
     }
     if (call.flags['backup-retrieve']) {
-      const answer = await orFail(
+      const response = await orFail(
         'Error retrieving rekey backed up keys',
         client.request('GET', paths.backup),
       );
-      return printData(call.terminal, parseSecret(answer.body)?.data ?? new Map());
+      return printData(call.terminal, parseSecret(response.body)?.data ?? new Map());
     }
     if (call.flags.cancel) {
       const attempt = call.flags.verify ? `${paths.base}/verify` : `${paths.base}/init`;
@@ -115,7 +115,7 @@ Usage: {program} operator rekey [options] [KEY]
   },
 });
 
-/** Of the attempt that is meant: the server counts cancellations that name none. */
+/** Returns the nonce of the attempt to cancel, because the server counts cancellations that name none. */
 async function nonceToCancel(call: RekeyCall, client: Client, base: string): Promise<string> {
   if (call.flags.nonce !== '') return call.flags.nonce;
   return textOf((await readStatus(call, client.forPreflight(), base)).get('nonce'));
@@ -134,7 +134,7 @@ const STATUS_FIELDS = [
   'verification_nonce',
   'warnings',
 ];
-const ANSWER_FIELDS = [
+const RESPONSE_FIELDS = [
   'nonce',
   'complete',
   'keys',
@@ -164,9 +164,9 @@ function nameOf(call: RekeyCall, status: TreeMap): KeyName {
 }
 
 /** The fields that are there, in the order in which Vault's client prints them. */
-function inOrder(answer: TreeMap, fields: readonly string[]): Struct {
+function inOrder(response: TreeMap, fields: readonly string[]): Struct {
   return Object.fromEntries(
-    fields.filter((name) => answer.has(name)).map((name) => [name, answer.get(name)]),
+    fields.filter((name) => response.has(name)).map((name) => [name, response.get(name)]),
   );
 }
 
@@ -217,19 +217,22 @@ async function provide(call: RekeyCall, client: Client, base: string, argument: 
       : argument;
   if (nonce === '') throw new Failure(1, 'Missing nonce value: specify it via the -nonce flag');
   const path = call.flags.verify ? `${base}/verify` : `${base}/update`;
-  const answer = await orFail('Error posting unseal key', client.json('PUT', path, { body: { key, nonce } }));
-  if (answer.get('complete') !== true) return printStatus(call, await readStatus(call, client, base));
-  if (call.terminal.format !== 'table') return printTree(call.terminal, inOrder(answer, ANSWER_FIELDS));
+  const response = await orFail(
+    'Error posting unseal key',
+    client.json('PUT', path, { body: { key, nonce } }),
+  );
+  if (response.get('complete') !== true) return printStatus(call, await readStatus(call, client, base));
+  if (call.terminal.format !== 'table') return printTree(call.terminal, inOrder(response, RESPONSE_FIELDS));
   if (call.flags.verify) {
     call.terminal.output(
       wrap('Rekey verification successful. The rekey operation is complete and the new keys are now active.'),
     );
-  } else if (textsOf(answer.get('keys')).length === 0) {
+  } else if (textsOf(response.get('keys')).length === 0) {
     call.terminal.output('Success! The rekey is complete. It returns no keys: the recovery keys stay valid.');
   } else {
-    printNewKeys(call, status, answer);
+    printNewKeys(call, status, response);
   }
-  printWarnings(call, answer);
+  printWarnings(call, response);
   return 0;
 }
 
@@ -249,11 +252,11 @@ async function askForKey(call: RekeyCall, nonce: string, name: KeyName): Promise
   });
 }
 
-function printNewKeys(call: RekeyCall, status: TreeMap, answer: TreeMap): void {
+function printNewKeys(call: RekeyCall, status: TreeMap, response: TreeMap): void {
   const { terminal } = call;
-  const hex = textsOf(answer.get('keys'));
-  const base64 = textsOf(answer.get('keys_base64'));
-  const fingerprints = textsOf(answer.get('pgp_fingerprints'));
+  const hex = textsOf(response.get('keys'));
+  const base64 = textsOf(response.get('keys_base64'));
+  const fingerprints = textsOf(response.get('pgp_fingerprints'));
   terminal.output('');
   (base64.length === hex.length ? base64 : hex).forEach((key, at) => {
     const fingerprint = fingerprints[at];
@@ -263,18 +266,18 @@ function printNewKeys(call: RekeyCall, status: TreeMap, answer: TreeMap): void {
         : `Key ${at + 1} fingerprint: ${fingerprint}; value: ${key}`,
     );
   });
-  terminal.output(`\nOperation nonce: ${textOf(answer.get('nonce'))}`);
+  terminal.output(`\nOperation nonce: ${textOf(response.get('nonce'))}`);
   const shares = goValue(status.get('n'));
   const threshold = goValue(status.get('t'));
   const { words } = nameOf(call, status);
   const use = isRecovery(call)
     ? ''
     : ` When Vault is re-sealed, restarted, or stopped, you must supply at least ${threshold} of these keys to unseal it before it can start servicing requests.`;
-  if (answer.get('verification_required') === true) {
+  if (response.get('verification_required') === true) {
     terminal.output(
       `\n${wrap(`Vault has created a new ${words}, split into ${shares} key shares and a key threshold of ${threshold}. These will not be active until after verification is complete. Please securely distribute the key shares printed above.${use}`)}`,
     );
-    terminal.output(`\nVerification nonce: ${textOf(answer.get('verification_nonce'))}`);
+    terminal.output(`\nVerification nonce: ${textOf(response.get('verification_nonce'))}`);
     return;
   }
   terminal.output(
@@ -305,8 +308,8 @@ function printStatus(call: RekeyCall, status: TreeMap): ExitCode {
 }
 
 /** Each stays on one line, so that a script finds the names of the clusters. */
-function printWarnings({ terminal }: RekeyCall, answer: TreeMap): void {
-  for (const warning of textsOf(answer.get('warnings'))) terminal.warn(`\nWARNING! ${warning}`);
+function printWarnings({ terminal }: RekeyCall, response: TreeMap): void {
+  for (const warning of textsOf(response.get('warnings'))) terminal.warn(`\nWARNING! ${warning}`);
 }
 
 function startedRows(status: TreeMap): readonly (readonly [string, string])[] {

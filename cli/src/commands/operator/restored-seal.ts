@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { textOf } from '../../output/tree.ts';
 
-/** Undefined under a Shamir seal, and when the server does not answer. */
+/** Returns the advice for an auto seal. Undefined with a Shamir seal, and when the server does not respond. */
 export async function autoSealAdvice(client: Client, program: string): Promise<string | undefined> {
   const status = await client.json('GET', 'sys/seal-status').catch(() => undefined);
   if (status?.get('recovery_seal') !== true) return undefined;

@@ -1,4 +1,4 @@
-/** `operator rotate`: a new key for what is encrypted from now on. */
+/** `operator rotate`: installs a new encryption key for future writes. */
 
 import { exactly } from '../../arguments.ts';
 import { parseSecret } from '../../client/secret.ts';

@@ -1,4 +1,4 @@
-/** `operator seal`: makes the server forget its keys. */
+/** `operator seal`: seals the server, which discards its keys from memory. */
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';

@@ -54,7 +54,7 @@ export function sourceToken(call: SourceCall): Promise<string> {
   return tokenFor('source', call, call.flags['source-token-file']);
 }
 
-/** From a file, a variable or a prompt: an argument would show in the process list. */
+/** Reads a token from a file, a variable or a prompt. An argument would show in the process list. */
 export async function tokenFor(
   server: Server,
   { host, nonInteractive }: BaseCall,
@@ -75,7 +75,7 @@ export function credentialIn(file: string): string {
   return pastedText(textIn(file));
 }
 
-/** One on each line. Blank lines and comments are skipped. */
+/** Reads one credential from each line of a file. Blank lines and comments are skipped. */
 export function credentialsIn(file: string): readonly string[] {
   const lines = textIn(file)
     .split(/[\r\n]+/)

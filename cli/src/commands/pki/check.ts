@@ -15,8 +15,8 @@ export type Status = keyof typeof STATUS_CODES;
 
 export type Finding = readonly [status: Status, path: string, message: string];
 
-/** A path counts from the mount, unless it begins with a slash. */
-export type Examined = {
+/** The mount that a check examines. A path is relative to it, unless it begins with a slash. */
+export type CheckContext = {
   readonly mount: string;
   read(path: string): Promise<TreeMap>;
   list(path: string, limit?: number): Promise<readonly string[]>;
@@ -28,11 +28,15 @@ export type Examined = {
 export type Check = {
   readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
   /** Without a finding all is well. */
-  run(examined: Examined): AsyncGenerator<Finding>;
+  run(context: CheckContext): AsyncGenerator<Finding>;
 };
 
-/** The worst level whose setting `<prefix>_<level>` is passed. */
-export function graded({ limit }: Examined, prefix: string, isPassed: (limit: number) => boolean): Status {
+/** Returns the worst level whose limit `<prefix>_<level>` is exceeded. */
+export function graded(
+  { limit }: CheckContext,
+  prefix: string,
+  isPassed: (limit: number) => boolean,
+): Status {
   return (
     (['critical', 'warning', 'informational'] as const).find((level) =>
       isPassed(limit(`${prefix}_${level}`)),

@@ -12,7 +12,7 @@ import { printTree } from '../../output/print.ts';
 import { table } from '../../output/table.ts';
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../output/tree.ts';
 import type { Terminal } from '../../terminal.ts';
-import { type Check, type Examined, type Finding, STATUS_CODES } from './check.ts';
+import { type Check, type CheckContext, type Finding, STATUS_CODES } from './check.ts';
 import { ISSUER_CHECKS } from './issuer-checks.ts';
 import { MOUNT_CHECKS } from './mount-checks.ts';
 
@@ -127,7 +127,7 @@ async function findingsOf(
     latest = whole(path);
     return latest.slice(1);
   };
-  const examined: Examined = {
+  const examined: CheckContext = {
     mount,
     read: async (path) => mapOf((await client.read(asked(path)))?.data),
     list: async (path, limit) =>

@@ -1,10 +1,10 @@
 /** Health checks of issuers and of what they signed. Names and defaults are Vault's. */
 import { X509Certificate } from 'node:crypto';
 import { textOf } from '../../output/tree.ts';
-import { type Check, type Examined, graded } from './check.ts';
+import { type Check, type CheckContext, graded } from './check.ts';
 import { derIn, isSignedBy } from './issuer.ts';
 
-async function issuersOf({ list, read }: Examined) {
+async function issuersOf({ list, read }: CheckContext) {
   const found = [];
   for (const id of await list('issuers')) {
     const certificate = new X509Certificate(textOf((await read(`issuer/${id}/json`)).get('certificate')));

@@ -16,8 +16,8 @@ function roleCheck(isRisky: (role: TreeMap, domains: readonly string[]) => unkno
   };
 }
 
-/** A check of Vault for a risk that Holdfast lacks. Configurations may name it. */
-function needless(path: string, why: string, settings: Check['settings'] = {}): Check {
+/** A Vault check for a risk that does not exist in Holdfast. It is kept because configurations may name it. */
+function notApplicable(path: string, why: string, settings: Check['settings'] = {}): Check {
   return {
     settings,
     async *run() {
@@ -44,12 +44,12 @@ export const MOUNT_CHECKS: Readonly<Record<string, Check>> = {
       domains.join().includes('*'),
     'The globs of the role also match wildcard names. Set allow_wildcard_certificates=false.',
   ),
-  role_no_store_false: needless(
+  role_no_store_false: notApplicable(
     'roles',
     'Stored certificates do not slow down issuing or revoking in Holdfast.',
     { allowed_roles: [] },
   ),
-  allow_acme_headers: needless('config/acme', 'Holdfast sends the ACME headers without mount tuning.'),
+  allow_acme_headers: notApplicable('config/acme', 'Holdfast sends the ACME headers without mount tuning.'),
   allow_if_modified_since: {
     async *run({ read, mount }) {
       const path = `/sys/mounts/${mount}/tune`;

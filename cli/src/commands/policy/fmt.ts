@@ -1,4 +1,4 @@
-/** `policy fmt PATH`: brings a policy file on disk into the usual form. Talks to no server. */
+/** `policy fmt PATH`: rewrites a policy file in the canonical format. It contacts no server. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exactly } from '../../arguments.ts';

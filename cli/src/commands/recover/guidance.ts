@@ -62,7 +62,10 @@ export async function missingTime(
   );
 }
 
-/** Each request spends a use of the token, and a script may have counted them. A person may pipe the output. */
+/**
+ * Whether extra lookups are allowed. Each request spends a use of the token, and a script may have counted them. A user may pipe
+ * the output.
+ */
 async function mayLookUp({ host, nonInteractive }: BaseCall): Promise<boolean> {
   return (
     !nonInteractive && host.stdin.isTerminal && (await host.caller()) === 'person' && (await host.hasScreen())

@@ -16,12 +16,12 @@ import { deletionsOf } from '../operator/dr/deleted.ts';
 import { requestData, watch } from '../operator/dr/long-work.ts';
 import { earlierText, outcomeText, paragraphs, regainsText } from './report.ts';
 
-export type Order = {
+export type RecoveryRequest = {
   readonly path: string;
   readonly to: string;
   readonly isDryRun: boolean;
   readonly isMissingOnly: boolean;
-  /** The question for a single item has been asked. */
+  /** The confirmation for a single item has already been asked for. */
   readonly isItemConfirmed?: true;
 };
 
@@ -32,25 +32,25 @@ export async function planAndRecover(
   call: ConfirmedCall,
   client: Client,
   id: string,
-  order: Order,
+  request: RecoveryRequest,
 ): Promise<ExitCode> {
-  const plan = await dryRun(call, client, id, order);
+  const plan = await dryRun(call, client, id, request);
   const earlier = await earlierDeletions(call, client, id, plan);
-  if (order.isDryRun || writtenCount(plan) === 0) return report(call, { run: plan, earlier });
+  if (request.isDryRun || writtenCount(plan) === 0) return report(call, { run: plan, earlier });
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
-  const question = { ...recoveryQuestion(order), preview: outcomeText(call.program, plan, earlier) };
+  const question = { ...recoveryQuestion(request), preview: outcomeText(call.program, plan, earlier) };
   if (!call.flags.yes && (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1))
     await requireAnswer(call, client, question);
-  else if (!order.isItemConfirmed) await confirm(call, client, question);
-  const run = await finished(call, client, `Error recovering ${order.path}`, {
-    ...requestOf(id, order),
+  else if (!request.isItemConfirmed) await confirm(call, client, question);
+  const run = await finished(call, client, `Error recovering ${request.path}`, {
+    ...requestOf(id, request),
     plan_id: plan.id,
   });
   return report(call, { run, earlier, shown: plan });
 }
 
-export function recoveryQuestion({ to, isMissingOnly }: Order): Question {
+export function recoveryQuestion({ to, isMissingOnly }: RecoveryRequest): Question {
   return {
     effect: `This recovers ${to} from the backup, and replaces ${isMissingOnly ? 'nothing' : 'any newer value'}.`,
     verb: 'recover',
@@ -58,13 +58,18 @@ export function recoveryQuestion({ to, isMissingOnly }: Order): Question {
   };
 }
 
-async function dryRun(call: BaseCall, client: Client, id: string, order: Order): Promise<Recovery> {
-  const plan = await finished(call, client, `Error in the dry run for ${order.path}`, {
-    ...requestOf(id, order),
+async function dryRun(
+  call: BaseCall,
+  client: Client,
+  id: string,
+  request: RecoveryRequest,
+): Promise<Recovery> {
+  const plan = await finished(call, client, `Error in the dry run for ${request.path}`, {
+    ...requestOf(id, request),
     dry_run: true,
   });
   // A server that ignores the field would overwrite what the user wants to keep.
-  if (order.isMissingOnly && plan.missing_only !== true)
+  if (request.isMissingOnly && plan.missing_only !== true)
     throw new Failure(
       2,
       'Nothing was recovered: the server does not support -missing-only. Upgrade it, or recover single items.',
@@ -77,7 +82,7 @@ function warnOfRegains({ host }: BaseCall, plan: Recovery): void {
   if (text !== '') host.stderr.write(`${text}\n\n`);
 }
 
-function requestOf(snapshot_id: string, { path, to, isMissingOnly }: Order): Struct {
+function requestOf(snapshot_id: string, { path, to, isMissingOnly }: RecoveryRequest): Struct {
   return { snapshot_id, path, ...(to !== path && { to }), ...(isMissingOnly && { missing_only: true }) };
 }
 

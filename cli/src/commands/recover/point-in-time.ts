@@ -1,4 +1,4 @@
-/** `-time` as people type it. */
+/** Parses `-time` as users type it. */
 import { TIME_EXAMPLES, typedTime } from '@holdfast/api/typed-time';
 import { Failure } from '../../failure.ts';
 

@@ -18,7 +18,7 @@ import { pathArguments } from './arguments.ts';
 const MISSING_ONLY =
   'Items with the result "update" lose their later changes. To recover only what was deleted, add -missing-only.';
 
-/** Leaves out what the dry run `shown` has named already. Empty if nothing remains. */
+/** Lists the items that regain access, except those that the dry run `shown` has named already. Empty if none remains. */
 export function regainsText(run: Recovery, shown?: Recovery): string {
   const rowsOf = (one?: Recovery) =>
     (one?.regains ?? []).map(({ path, kind, reason }) => [path, kind, reason]);
@@ -29,7 +29,7 @@ export function regainsText(run: Recovery, shown?: Recovery): string {
   return list && `WARNING! These ${run.dry_run ? 'will regain' : 'have regained'} access:\n\n${list}`;
 }
 
-/** All but what regains access. `earlier` is what its namespaces had lost before the snapshot. */
+/** Describes the outcome, except what regains access. `earlier` is what its namespaces had lost before the snapshot. */
 export function outcomeText(program: string, run: Recovery, earlier: readonly Deletion[]): string {
   const left = leftOut(run).map(({ path, kind, cause, reason }) => [path, kind, cause, reason]);
   const notes = suggestsMissingOnly(run) ? [...run.notes, MISSING_ONLY] : run.notes;

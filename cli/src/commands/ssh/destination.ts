@@ -1,4 +1,4 @@
-/** Where the arguments of ssh lead. As in ssh, the first word on each matter counts. */
+/** Parses the destination from the arguments of ssh. As in ssh, the first value of each option wins. */
 import { userInfo } from 'node:os';
 import { Failure } from '../../failure.ts';
 

@@ -6,10 +6,10 @@ import { Failure } from '../../failure.ts';
 import { fileCause } from '../../input/file-cause.ts';
 import type { SshCall } from './flags.ts';
 
-/** They end ssh first, so that the credential is cleared away afterwards. */
-const PASSED_ON = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** These signals are forwarded to ssh, so that the credential is cleaned up after it exits. */
+const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** The words of ssh, with `own` options ahead of those of the command line. */
+/** Returns the command line of ssh, with the `own` options before the user's. */
 export function sshWords({ flags, args }: SshCall, own: readonly string[]): readonly string[] {
   const settings = {
     StrictHostKeyChecking: flags['strict-host-key-checking'],
@@ -30,7 +30,7 @@ export async function runSession(
     .getBuiltinModule('node:child_process')
     .spawn(program, args, { stdio: 'inherit', env });
   const passOn = (signal: NodeJS.Signals): void => void child.kill(signal);
-  for (const signal of PASSED_ON) process.on(signal, passOn);
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, passOn);
   try {
     return await new Promise((resolve, reject) => {
       child.once('error', (error) => reject(new Failure(2, `failed to run ${program}: ${fileCause(error)}`)));
@@ -40,6 +40,6 @@ export async function runSession(
       );
     });
   } finally {
-    for (const signal of PASSED_ON) process.off(signal, passOn);
+    for (const signal of FORWARDED_SIGNALS) process.off(signal, passOn);
   }
 }

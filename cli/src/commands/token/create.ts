@@ -1,4 +1,4 @@
-/** `token create`: a new token, child of the own one. */
+/** `token create`: creates a token, by default as a child of the caller's. */
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';

@@ -1,4 +1,4 @@
-/** `token renew [TOKEN|ACCESSOR]`: lengthens the life of a token. */
+/** `token renew [TOKEN|ACCESSOR]`: extends a token's TTL. */
 import { atMostOne } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';

@@ -1,4 +1,4 @@
-/** `token revoke [TOKEN|ACCESSOR]`: ends a token and its children. */
+/** `token revoke [TOKEN|ACCESSOR]`: revokes a token and its children. */
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';

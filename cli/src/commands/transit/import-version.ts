@@ -1,4 +1,4 @@
-/** `transit import-version PATH KEY`: a key of your own becomes the newest version of one that was imported before. */
+/** `transit import-version PATH KEY`: imports key material as the newest version of a previously imported key. */
 import { command } from '../../command.ts';
 import { importKey } from './wrapped-key.ts';
 

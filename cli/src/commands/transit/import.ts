@@ -1,4 +1,4 @@
-/** `transit import PATH KEY`: a key of your own becomes one of the engine. */
+/** `transit import PATH KEY`: imports an external key into the engine. */
 import { command } from '../../command.ts';
 import { importKey } from './wrapped-key.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Brings a key to a transit engine such that nobody on the way reads it: wrapped by a key of its own (RFC 5649), and that one
+ * Sends a key to a transit engine so that no intermediary can read it: it is wrapped with an ephemeral key (RFC 5649), which is
  * encrypted to the engine (RSA-OAEP).
  */
 import { constants, createCipheriv, createPrivateKey, publicEncrypt, randomBytes } from 'node:crypto';
@@ -14,7 +14,7 @@ import { textOf } from '../../output/tree.ts';
 /** The initial value of RFC 5649, section 3. */
 const WRAP_PAD_IV = Buffer.from('a65959a6', 'hex');
 
-/** The steps and their words are Vault's. */
+/** Imports a key, with the same steps and messages as Vault. */
 export async function importKey(call: BaseCall, operation: 'import' | 'import_version'): Promise<ExitCode> {
   const [place = '', material = '', ...options] = call.args;
   if (call.args.length < 2) {

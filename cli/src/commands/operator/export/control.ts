@@ -43,7 +43,7 @@ export async function submitOneShare(session: Session, nonce: string): Promise<E
   return 0;
 }
 
-/** Takes the shares at hand, and then waits for the other key holders. */
+/** Submits the shares that this operator has, and then waits for the other key holders. */
 export async function collectShares(session: Session, first: ExportAttempt): Promise<void> {
   const { host, program, nonInteractive } = session;
   const { nonce } = first;

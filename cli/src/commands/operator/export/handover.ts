@@ -23,7 +23,7 @@ export type Attempt = { readonly nonce: string; mayHaveCompleted: boolean };
 
 /** The checksums and the end of the archive take less than 1 KB. */
 const WITHHELD_BYTES = 16 * 1024;
-const ANSWER_MS_MAX = 120_000;
+const RESPONSE_MS_MAX = 120_000;
 
 /** When it throws, the target has certainly not restored the snapshot. `interruption` counts until the last bytes are sent. */
 export async function handOver(
@@ -90,7 +90,10 @@ export async function handOver(
   return outcomeOf(answer);
 }
 
-/** Gives the failure. The snapshot can be sent only once, so it follows no redirect. */
+/**
+ * Restores the snapshot on the target, and returns the error, if any. The snapshot can be sent only once, so no redirect is
+ * followed.
+ */
 async function restore(
   { client }: Target,
   length: number,
@@ -109,7 +112,7 @@ async function restore(
 }
 
 async function outcomeOf(answer: Promise<RequestError | undefined>): Promise<Handover> {
-  const late = pause(ANSWER_MS_MAX, new RequestError('the target has not answered'), { ref: false });
+  const late = pause(RESPONSE_MS_MAX, new RequestError('the target has not answered'), { ref: false });
   const failure = await Promise.race([answer, late]);
   if (failure === undefined) return { kind: 'restored' };
   const isRefused =

@@ -66,7 +66,7 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   });
   host.stderr.write('This cluster has stopped serving. Waiting for the target to load the data.\n');
   const undecided = wrap(
-    `The target does not serve the data yet, and this cluster serves no clients. ${wayBack(session)}`,
+    `The target does not serve the data yet, and this cluster serves no clients. ${undoAdvice(session)}`,
   );
   const isRestored = await interruptible((signal) =>
     awaitRestored(session, target, accessor, signal, doubt === undefined ? undefined : DOUBTFUL_MS_MAX),
@@ -78,7 +78,7 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   const message = `the export has completed: ${target.client.addressText} has the data, and this cluster serves no clients. Move the clients, then stop both sites of this cluster`;
   printExport(terminal, { ...status, state: 'completed', exported: true, message }, verification);
   if (verification.differences.length === 0) return 0;
-  terminal.error(wrap(`The verification has found differences. ${wayBack(session)}`));
+  terminal.error(wrap(`The verification has found differences. ${undoAdvice(session)}`));
   return 2;
 }
 
@@ -199,6 +199,6 @@ async function undo(session: Session, { nonce, mayHaveCompleted }: Attempt): Pro
   }
 }
 
-function wayBack({ program }: Session): string {
+function undoAdvice({ program }: Session): string {
   return `Read the log of the target. To return to this cluster, stop the target, and run "${program} operator export -cancel -force".`;
 }

@@ -28,7 +28,7 @@ const OLDEST = { Vault: [2, 0], OpenBao: [2, 7] } as const;
 const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;
 /** A server loads every lease and entity before it serves. */
 const RESTORED_MS_MAX = 15 * 60_000;
-/** A server that answers with its own data for so long has lost the snapshot. */
+/** A server that still serves its own data after this long has lost the snapshot. */
 const EMPTY_MS_MAX = 30_000;
 const POLL_MS = 100;
 const PROBE_MS_MAX = 10_000;
@@ -103,7 +103,10 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
   };
 }
 
-/** Those of the server, which apply to every mount without its own. Nobody can tune the cubbyhole. */
+/**
+ * Returns the server's lease TTLs, which apply to every mount without its own. They are read from the cubbyhole, which cannot be
+ * tuned.
+ */
 async function leaseTtlsOf(client: Client): Promise<string> {
   const tuning = await orFail(
     `Error reading the TTLs of ${client.addressText}`,
@@ -121,7 +124,7 @@ function whyUnsupported(product: keyof typeof OLDEST, version: string): string |
   return `it runs ${product} ${version}, which would ignore some restrictions. Use ${product} ${majorMin}.${minorMin} or later`;
 }
 
-/** Just before this cluster stops: the target still answers, and nobody has begun to use it. */
+/** Checks, just before this cluster stops, that the target still responds and that nobody has begun to use it. */
 export async function mustBeUnchanged({ client, mounts }: Target): Promise<void> {
   if ((await mountsOf(probing(client))) !== mounts)
     throw new Failure(2, 'The target is no longer empty: its mounts have changed since the export began.');
@@ -136,7 +139,7 @@ async function mountsOf(client: Client): Promise<string> {
   );
 }
 
-/** In base64. */
+/** Returns a snapshot of the target, in base64. */
 export async function takeSnapshot({ client }: Target): Promise<string> {
   const response = await orFail(
     'Error taking a snapshot of the target',
@@ -181,7 +184,10 @@ export async function tokenAccessor(client: Client): Promise<string> {
   return String(accessor);
 }
 
-/** Whether the target has come to serve the export. It answers a restore before it has loaded the data. */
+/**
+ * Waits until the target serves the exported data, and returns whether it does. It responds to a restore before it has loaded the
+ * data.
+ */
 export async function awaitRestored(
   { host }: Session,
   { client }: Target,
@@ -211,7 +217,7 @@ export async function awaitRestored(
   return false;
 }
 
-/** For a target that may hang. */
+/** Returns a client for probing a target that may hang. */
 function probing(client: Client): Client {
   return client.with({ transport: { ...client.settings.transport, timeoutMs: PROBE_MS_MAX, maxRetries: 0 } });
 }

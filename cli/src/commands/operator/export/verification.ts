@@ -1,4 +1,4 @@
-/** Compares a sample of reads on this cluster, before it stops serving, with those on the target. The answers stay in memory. */
+/** Compares a sample of reads on this cluster, before it stops serving, with those on the target. The responses stay in memory. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ExportCheck } from '@holdfast/api/export-status';
 import { isObject } from '@holdfast/api/values';
@@ -13,10 +13,10 @@ export type Verification = {
   readonly unread: readonly string[];
 };
 
-/** Status 0: no answer. */
+/** The result of one read. Status 0 means no response. */
 export type Reading = { readonly status: number; readonly data?: unknown };
 
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/;
 /** Each server rounds times in its own way, ms. */
 const TIME_TOLERANCE_MS = 1000;
@@ -28,7 +28,7 @@ export async function readAll(server: Client, checks: readonly ExportCheck[]): P
   const work = async () => {
     for (const [at, check] of queue) readings[at] = await read(client, check);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await Promise.all(Array.from({ length: CONCURRENCY }, work));
   return readings;
 }
 
@@ -79,7 +79,7 @@ function differingFields({ except, exact }: ExportCheck, ours: unknown, theirs: 
   );
 }
 
-/** All empty values are equal, and the order of a list means nothing. */
+/** Compares two values, treating all empty values as equal and ignoring the order of lists. */
 function isAlike(ours: unknown, theirs: unknown, except: readonly string[]): boolean {
   if (ours === theirs || (isEmpty(ours) && isEmpty(theirs))) return true;
   if (typeof ours === 'string' && typeof theirs === 'string')

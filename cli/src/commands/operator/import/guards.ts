@@ -1,6 +1,7 @@
 /**
- * Generated deployments and self-initialized clusters have no root token, so nobody could repair a lockout there. Other clusters
- * get no guard, and no request from one: an import into them behaves as in version 0.3.0.
+ * Chooses the guards that keep an import from locking the operators out. Generated deployments and self-initialized clusters have
+ * no root token, so nobody could repair a lockout there. Other clusters get no guard, and no request from one: an import into
+ * them behaves as in version 0.3.0.
  */
 import { mapOf, type TreeMap } from '../../../output/tree.ts';
 import { type Operators, operatorsGuard, operatorsOf } from './operators.ts';
@@ -8,7 +9,7 @@ import { OwnAccess } from './own-access.ts';
 import { requestsGuard } from './requests-guard.ts';
 import type { Guard, Servers } from './section.ts';
 
-/** `setup` is that field of the journal. */
+/** Returns the guards for a run. `setup` is the journal's field of that name. */
 export async function guardsOf(
   run: Servers,
   setup: string,

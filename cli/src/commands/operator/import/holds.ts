@@ -1,7 +1,7 @@
 /**
- * No item arrives weaker than it is at the old server. Some restrictions stand outside of the item that they restrict: login
- * MFA, Sentinel, a policy that denies, a revocation list. When one of them is not imported, the items that it covers are held
- * back. An operator who accepts the loss excludes the restriction.
+ * Holds back items that would be less restricted here than on the source. Some restrictions are stored apart from the item that
+ * they restrict: login MFA, Sentinel, a policy that denies, a revocation list. When one of them is not imported, the items that
+ * it covers are held back. An operator who accepts the loss excludes the restriction.
  */
 
 import { isSet } from '@holdfast/api/import-rule';
@@ -25,7 +25,7 @@ export class Holds {
   /** Only in the root namespace of a generated deployment. */
   readonly operators: Operators | undefined;
   readonly #report: Report;
-  /** By the beginning of the paths that are held back: the path of the missing restriction. */
+  /** Maps each held path prefix to the path of the missing restriction. */
   readonly #causes = new Map<string, string>();
   /** The same for what is held back in every descendant namespace. */
   readonly #inherited = new Map<string, string>();
@@ -39,12 +39,12 @@ export class Holds {
     if (!this.#causes.has(prefix)) this.#causes.set(prefix, this.#report.fullPath(cause));
   }
 
-  /** For a restriction that also applies in the descendants. */
+  /** Holds back a prefix in the descendant namespaces, for a restriction that also applies there. */
   holdBelow(prefix: string, cause: string): void {
     if (!this.#inherited.has(prefix)) this.#inherited.set(prefix, this.#report.fullPath(cause));
   }
 
-  /** Those of a child namespace. */
+  /** Returns the holds of a child namespace. */
   below(report: Report): Holds {
     const holds = new Holds(report);
     for (const [prefix, cause] of this.#inherited) {
@@ -80,23 +80,29 @@ export class Holds {
   }
 }
 
-/** Before anything is written. A restriction that cannot be read may cover everything of its kind. */
+/**
+ * Holds back what Sentinel policies cover. Runs before anything is written. A restriction that cannot be read may cover
+ * everything of its kind.
+ */
 export async function holdForSentinel(run: Run): Promise<void> {
   await holdEach(run, ENDPOINT_POLICIES, [''], (policy) => governedPaths(run, policy));
 }
 
-/** Before the child namespaces. An enforcement also covers logins in the descendants. */
+/** Runs before the child namespaces, because an MFA enforcement also covers logins in the descendants. */
 export function holdDescendantsForMfa({ report, holds }: Run): void {
   const [missing] = report.isMissing('identity/') ? ['identity/'] : report.missingBelow(ENFORCEMENTS);
   if (missing !== undefined) holds.holdBelow('auth/', missing);
 }
 
-/** After the policies. Nearly every token has this one. */
+/** Runs after the policies. Nearly every token has the `default` policy, so its absence matters. */
 export function holdForDefaultPolicy({ report, holds }: Run): void {
   for (const path of [`${ACL}default`, ACL]) if (report.isMissing(path)) holds.hold('auth/', path);
 }
 
-/** After identity. A login would get a new entity: enabled, and without the policies and groups of the old one. */
+/**
+ * Runs after identity. Without its imported entity, a login would get a new one: enabled, and without the policies and groups of
+ * the old one.
+ */
 export async function holdForIdentity(run: Run): Promise<void> {
   const { report, source, holds } = run;
   for (const path of report.missingBelow('identity/')) {
@@ -114,7 +120,7 @@ export async function holdForIdentity(run: Run): Promise<void> {
   }
 }
 
-/** After identity. An enforcement holds only if it has arrived, with the entities and groups by which it applies. */
+/** Runs after identity. An MFA enforcement works only if it was imported, with the entities and groups that it applies to. */
 export async function holdForMfa(run: Run): Promise<void> {
   const { source, report, holds } = run;
   if (report.missingBelow('identity/').length === 0 || isExcluded(run, ENFORCEMENTS)) return;
@@ -167,7 +173,10 @@ async function holdForEnforcement(run: Run, path: string): Promise<void> {
   for (const mount of mounts) holds.hold(mount, cause);
 }
 
-/** Of the auth methods by which these entities, and the members of these groups, log in. It adds the members to `all`. */
+/**
+ * Returns the accessors of the auth methods with which these entities, and the members of these groups, log in. It adds the
+ * members to `all`.
+ */
 async function accessorsOf({ source }: Run, all: Set<string>): Promise<readonly string[]> {
   const accessors = new Set<string>();
   // The loop also visits what it adds.
@@ -195,7 +204,7 @@ async function mountsWith(
     .map(([path]) => `auth/${path}`);
 }
 
-/** The mounts and child namespaces that a Sentinel policy has a say in, whole. */
+/** Returns the mounts and child namespaces that a Sentinel policy applies to, each as a whole. */
 async function governedPaths({ source }: Run, policy: TreeMap): Promise<readonly string[]> {
   if (policy.get('enforcement_level') === 'advisory') return [];
   const prefixes = textsOf(policy.get('paths')).map((path) => path.replace(/^\/|[*+].*/g, ''));

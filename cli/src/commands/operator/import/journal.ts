@@ -1,4 +1,7 @@
-/** What earlier runs brought: for each item a fingerprint of it on either server. This server keeps the journal. */
+/**
+ * The journal of earlier runs: for each imported item, its fingerprint on the source and on the target. The target stores the
+ * journal.
+ */
 import { createHmac, hash, randomBytes } from 'node:crypto';
 import { compactJson } from '../../../output/json.ts';
 import { mapOf, type Tree, textOf } from '../../../output/tree.ts';
@@ -9,7 +12,10 @@ export type Entry = { readonly source: string; readonly target: string; readonly
 /** Stands in the journal while a write is under way, so that the next run takes its result for an import's own. */
 export const BEGUN: Entry = { source: 'begun', target: 'begun', salt: '' };
 
-/** Items hold secrets. With a salt for each entry, equal secrets look different, and no table of known hashes fits. */
+/**
+ * Returns a salt for one entry. Items contain secrets; with a salt, equal secrets look different, and precomputed hashes are
+ * useless.
+ */
 export function newSalt(): string {
   return randomBytes(16).toString('base64url');
 }
@@ -44,7 +50,7 @@ export class Journal {
     return this;
   }
 
-  /** Undefined forgets an item. */
+  /** Stores entries. An undefined entry is deleted. */
   async record(changes: readonly (readonly [string, Entry | undefined])[]): Promise<void> {
     if (changes.length === 0) return;
     const entries = new Map(

@@ -1,11 +1,14 @@
-/** The tables of secrets engines and auth methods. A mount keeps its accessor, by which a later run follows its moves. */
+/**
+ * Imports the tables of secrets engines and auth methods. A mount keeps its accessor, by which a later run detects that it was
+ * moved.
+ */
 
 import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/api/absent';
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { isSet } from '@holdfast/api/import-rule';
 import { howToInstall, originOf } from '@holdfast/api/known-plugins';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
-import { pick, plus, without } from './members.ts';
+import { pick, plus, without } from './fields.ts';
 import { approle } from './parts/approle.ts';
 import { aws } from './parts/aws.ts';
 import { awsAuth } from './parts/aws-auth.ts';
@@ -19,13 +22,13 @@ import { ssh } from './parts/ssh.ts';
 import { totp } from './parts/totp.ts';
 import { transit } from './parts/transit.ts';
 import { RawStorage } from './raw-storage.ts';
-import { reconcile, settle } from './reconcile.ts';
+import { reconcile, retryRefused } from './reconcile.ts';
 import {
   excludedHere,
   type Item,
   isExcluded,
   isGuardedLogin,
-  type Place,
+  type MountContext,
   type Section,
   type Sections,
 } from './section.ts';
@@ -35,7 +38,7 @@ import { checkSettings } from './settings.ts';
 type Table = {
   /** Below sys/. */
   readonly folder: string;
-  /** Of requests, and of sys/raw. */
+  /** The prefix in request paths and in sys/raw. */
   readonly prefix: string;
   readonly storage: string;
   readonly types: Readonly<Record<string, Sections>>;
@@ -101,19 +104,19 @@ const LISTS = [
 
 /** By path. */
 type Rows = Map<string, TreeMap>;
-/** Seconds of the old server's own lease TTLs, where they are shorter than those of this server. */
+/** The source's system lease TTLs in seconds, where they are shorter than the target's. */
 type SystemTtls = { readonly default_lease_ttl?: number; readonly max_lease_ttl?: number };
 type Both = {
-  readonly sys: Place;
+  readonly sys: MountContext;
   readonly table: Table;
   readonly old: Rows;
   readonly here: Rows;
   readonly ttls: SystemTtls;
 };
-type Mounted = { readonly place: Place; readonly sections: Sections };
+type Mounted = { readonly place: MountContext; readonly sections: Sections };
 
-/** Gives the mounts whose contents may follow. */
-export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
+/** Imports the mounts, and returns those whose contents can be imported. */
+export async function importMounts(sys: MountContext): Promise<readonly Mounted[]> {
   const mounted: Mounted[][] = [];
   const ttls = await shorterTtls(sys);
   for (const table of TABLES) {
@@ -126,7 +129,7 @@ export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
       path,
       `sys/${table.prefix ? '' : table.folder}${path}`,
     ]);
-    await settle(await reconcile({ ...sys, excluded }, sectionOf(both)));
+    await retryRefused(await reconcile({ ...sys, excluded }, sectionOf(both)));
     // A dry run leaves a moved mount at its old path, where no comparison finds its items.
     mounted.push(
       [...old].flatMap(([path, row]) =>
@@ -137,8 +140,8 @@ export async function bringMounts(sys: Place): Promise<readonly Mounted[]> {
   return mounted.flat();
 }
 
-/** The configuration file of the old server sets them. Nobody can tune `sys/`, so it shows them. */
-async function shorterTtls({ source, target, report, holds, ...run }: Place): Promise<SystemTtls> {
+/** The source's configuration file sets these TTLs. They are read from `sys/`, which cannot be tuned. */
+async function shorterTtls({ source, target, report, holds, ...run }: MountContext): Promise<SystemTtls> {
   const path = 'sys/mounts/sys/tune';
   if (isExcluded(run, path)) return {};
   const both = await report.attempt(path, async () => [await source.read(path), await target.read(path)]);
@@ -172,7 +175,7 @@ function typeOf(row: TreeMap): string {
   return type === 'kv' && mapOf(row.get('options')).get('version') === '2' ? 'kv-v2' : type;
 }
 
-/** Gives the new paths. */
+/** Repeats the source's mount moves on the target, and returns the new paths. */
 async function followMoves({ sys, table: { prefix }, old, here }: Both): Promise<readonly string[]> {
   const paths = new Map([...old].map(([path, row]) => [row.get('accessor'), path]));
   const moved: string[] = [];
@@ -195,7 +198,7 @@ function sectionOf(both: Both): Section {
     names: async () => [...old.keys()],
     load: async (path) => itemOf(both, path),
     present: async (path) => (here.has(path) ? pick(mapOf(here.get(path)), SETTINGS) : undefined),
-    isBuiltIn: (path) => isOpenFor(mapOf(here.get(path)), mapOf(old.get(path))),
+    isBuiltIn: (path) => canMergeInto(mapOf(here.get(path)), mapOf(old.get(path))),
     async remove(path) {
       if (!sys.overwrites)
         throw new ItemFailure(
@@ -206,8 +209,11 @@ function sectionOf(both: Both): Section {
   };
 }
 
-/** Secrets of two servers can share a KV mount. Two authorities or two logins would replace each other's settings. */
-function isOpenFor(own: TreeMap, row: TreeMap): boolean {
+/**
+ * Whether an existing mount can take the source's items. Two servers' secrets can share a KV mount, but two CAs or two auth
+ * methods would replace each other's settings.
+ */
+function canMergeInto(own: TreeMap, row: TreeMap): boolean {
   return own.get('accessor') === row.get('accessor') || ['kv', 'kv-v2', 'token'].includes(typeOf(row));
 }
 
@@ -256,7 +262,7 @@ function itemOf({ sys, table, old, here, ttls }: Both, path: string): Item | und
       await sys.target
         .write(`${at}tune`, tuningOf(row, ttls, table.prefix !== '' && type !== 'token'))
         .catch(async (error: unknown) => {
-          // It is still empty, and would be there without its limits.
+          // The new mount is still empty, and would otherwise remain without its limits.
           if (isNew && error instanceof ItemFailure) await sys.target.delete(at);
           throw error;
         });
@@ -269,7 +275,7 @@ function itemOf({ sys, table, old, here, ttls }: Both, path: string): Item | und
   };
 }
 
-/** Names every setting, so that one that the old server gave up goes here too. */
+/** Includes every setting, so that one that was removed on the source is removed here too. */
 function tuningOf(row: TreeMap, ttls: SystemTtls, hasTokenType: boolean): TreeMap {
   const config = mapOf(row.get('config'));
   const max = numberOf(config.get('max_lease_ttl')) || ttls.max_lease_ttl;
@@ -305,7 +311,7 @@ function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Moun
     sys.holds.hold(mount, at);
   }
   const isReady = own
-    ? typeOf(own) === typeOf(row) && (isOpenFor(own, row) || (sys.isDry && sys.overwrites))
+    ? typeOf(own) === typeOf(row) && (canMergeInto(own, row) || (sys.isDry && sys.overwrites))
     : sys.isDry;
   if (!isReady)
     return sys.report.fail(

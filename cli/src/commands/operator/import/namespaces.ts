@@ -1,16 +1,23 @@
 /** The child namespaces of a run. Each is an item of its parent, and its contents are a run of their own. */
 import { mapOf, textOf } from '../../../output/tree.ts';
+import { pick } from './fields.ts';
 import { BEGUN, Journal } from './journal.ts';
-import { pick } from './members.ts';
 import { storageOf } from './raw-storage.ts';
-import { reconcile, settle } from './reconcile.ts';
-import { excludedBelow, excludedHere, type Item, isExcluded, type Place, type Run } from './section.ts';
+import { reconcile, retryRefused } from './reconcile.ts';
+import {
+  excludedBelow,
+  excludedHere,
+  type Item,
+  isExcluded,
+  type MountContext,
+  type Run,
+} from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
 
 const FOLDER = 'sys/namespaces/';
 
-/** Creates the children. Gives the names, with their slashes, of those whose contents may follow. */
-export async function bringNamespaces(sys: Place): Promise<readonly string[]> {
+/** Creates the child namespaces. Returns the names, with their slashes, of those whose contents can be imported. */
+export async function importNamespaces(sys: MountContext): Promise<readonly string[]> {
   const { source, target, report } = sys;
   const found: string[] = [];
   const place = { ...sys, excluded: excludedHere(sys).flatMap((path) => [path, FOLDER + path]) };
@@ -33,7 +40,7 @@ export async function bringNamespaces(sys: Place): Promise<readonly string[]> {
       await deleteTree(target, name);
     },
   });
-  await settle(refused);
+  await retryRefused(refused);
   return found.filter((name) => {
     if (isExcluded(place, FOLDER + name)) return false;
     if (!report.isMissing(FOLDER + name) && !report.isConflict(FOLDER + name)) return true;
@@ -70,7 +77,7 @@ export async function runBelow(parent: Run, name: string): Promise<Run> {
   return run;
 }
 
-/** The UUID of the mount `sys/` belongs to one namespace of one set of data, at whatever address it is served. */
+/** Returns a namespace's origin: the UUID of its `sys/` mount, which identifies one namespace of one data set at any address. */
 export async function originOf(server: Server): Promise<string> {
   const system = mapOf((await server.read('sys/mounts'))?.get('sys/'));
   const uuid = textOf(system.get('uuid'));
@@ -102,13 +109,13 @@ async function mustContinue({ target, origin, isDry }: Run, parentOrigin: string
   if (known === undefined && !isDry) await journal.record([['origin', { ...BEGUN, source: origin }]]);
 }
 
-async function itemOf({ source, target }: Place, name: string): Promise<Item> {
+async function itemOf({ source, target }: MountContext, name: string): Promise<Item> {
   const shown = mapOf(await source.read(FOLDER + name));
   if (shown.get('locked') === true)
     throw new ItemFailure(
       'the namespace is locked on the source server, so it cannot be read; unlock it there',
     );
-  // Vault shows no lock, and OpenBao no seal. Neither may arrive as an empty namespace that is open.
+  // Vault does not show a namespace's lock, nor OpenBao its seal. Such a namespace must not be imported as an empty, open one.
   await originOf(source.below(name));
   const metadata = mapOf(shown.get('custom_metadata'));
   return {

@@ -15,7 +15,7 @@ import {
   ON_CALL_POLICY,
 } from '@holdfast/api/operator-policies';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
-import { isSame } from './members.ts';
+import { isSame } from './fields.ts';
 import { inParallel } from './parallel.ts';
 import { ACL, overrides, ruleOf } from './policy-rules.ts';
 import type { Guard, Planned, Servers } from './section.ts';
@@ -23,7 +23,7 @@ import { ItemFailure, type Server } from './server.ts';
 
 /** What the root namespace of a generated deployment has before a run. */
 export type Operators = {
-  /** Texts by name. The generated text stands in for one that the caller cannot read. */
+  /** Policy texts by name. The generated text stands in for one that the caller cannot read. */
   readonly policies: ReadonlyMap<string, string>;
   /** The names of those that the source lacks, or has with another text. */
   readonly differing: readonly string[];

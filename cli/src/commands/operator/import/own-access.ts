@@ -1,10 +1,11 @@
 /**
- * A caller without a root token may have no other way into the cluster. After any run it can still log in and rewrite its policies.
- * Changes to its policies, login and identity that leave it both are imported like any other.
+ * The guard that keeps the caller of an import from being locked out. A caller without a root token may have no other way into
+ * the cluster, so after any run it must still be able to log in and rewrite its policies. Changes to its policies, login and
+ * identity that preserve both are imported like any other.
  */
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
+import { isSame, pick, plus, without } from './fields.ts';
 import { BEGUN, fingerprint, Journal } from './journal.ts';
-import { isSame, pick, plus, without } from './members.ts';
 import { aliasesOf, dependsOn, isSparedBy, type Login, loginsOf } from './own-logins.ts';
 import { inParallel } from './parallel.ts';
 import { ACL, HeldPolicies } from './policy-rules.ts';
@@ -48,8 +49,8 @@ export class OwnAccess implements Guard {
   /** IDs, including those that the caller gets in this run. */
   readonly #entities: Set<string>;
   readonly #groups: Set<string>;
-  /** Two changes may each be harmless, and lock the caller out together. So they are checked in turn. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Two changes may each be harmless, and lock the caller out together. So they are checked one at a time. */
+  #queue: Promise<unknown> = Promise.resolve();
   #isOutdated = false;
 
   private constructor(run: Servers, token: TreeMap, entity: TreeMap, logins: readonly Login[]) {
@@ -90,8 +91,8 @@ export class OwnAccess implements Guard {
     // A refused policy holds back the items that name it. After a mere conflict they would get the caller's rights.
     if (change.isConflict && !path.startsWith(ACL)) return false;
     if (this.#isSameConfig(path, change)) return true;
-    const isSafe = this.#turn.then(() => this.#isSafe(path, change));
-    this.#turn = Promise.allSettled([isSafe]);
+    const isSafe = this.#queue.then(() => this.#isSafe(path, change));
+    this.#queue = Promise.allSettled([isSafe]);
     if (!(await isSafe))
       throw new ItemFailure(
         'this change could lock you out of this server; rename the item on one server, exclude it, or import with a root token or a login that does not depend on it',

@@ -1,9 +1,12 @@
-/** How the caller logs in, and which items of an auth method that depends on. What its token does not show may be the caller's. */
+/**
+ * Determines how the caller logs in, and which items of an auth method that login depends on. Whatever the token does not reveal
+ * is assumed to be the caller's.
+ */
 
 import { X509Certificate } from 'node:crypto';
 import { currentType } from '@holdfast/api/mount-aliases';
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
-import { without } from './members.ts';
+import { without } from './fields.ts';
 
 /** An auth method with which the caller logs in. */
 export type Login = {

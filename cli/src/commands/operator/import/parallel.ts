@@ -1,7 +1,10 @@
-/** Hides the round trips to both servers, and leaves the old one room for its clients. */
+/** Enough to hide the round trips to both servers, while leaving the source capacity for its clients. */
 const REQUESTS_MAX = 8;
 
-/** `items.map(work)`, a few at a time. After a failure nothing more begins, and it is thrown when the rest has ended. */
+/**
+ * `items.map(work)` with limited concurrency. After a failure no more work starts, and the error is thrown once the running work
+ * has ended.
+ */
 export async function inParallel<T, U>(
   items: readonly T[],
   work: (item: T) => Promise<U>,

@@ -50,7 +50,7 @@ export class HeldPolicies {
     this.names = [...new Set(names)];
   }
 
-  /** Whether the caller can do with a new text of a policy. Calls must not overlap. */
+  /** Whether the caller keeps the rights that it needs under a new text of a policy. Calls must not overlap. */
   admitsText(name: string, text: string): Promise<boolean> {
     return this.#admits([[name, text]]);
   }

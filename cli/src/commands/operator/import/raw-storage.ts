@@ -1,4 +1,4 @@
-/** The storage of one mount of the old server, by its sys/raw. It has what the usual paths keep to themselves. */
+/** Reads the storage of one source mount through sys/raw, which has the secrets that the usual paths never return. */
 import { parseBody } from '../../../client/secret.ts';
 import { mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { ItemFailure, type Server } from './server.ts';

@@ -1,5 +1,5 @@
 /**
- * Brings a section up to date. The journal says on which server an item changed since the last run:
+ * Synchronizes a section from the source to the target. The journal says on which server an item changed since the last run:
  *
  *   old server     this server    outcome
  *   the same       anything       stays; -overwrite puts it back
@@ -10,13 +10,13 @@ import type { TreeMap } from '../../../output/tree.ts';
 import { BEGUN, type Entry, fingerprint, Journal, newSalt } from './journal.ts';
 import { inParallel } from './parallel.ts';
 import type { Change } from './report.ts';
-import { type Item, isExcluded, type Place, type Section } from './section.ts';
+import { type Item, isExcluded, type MountContext, type Section } from './section.ts';
 import { Conflict, ItemFailure } from './server.ts';
 
 /** Items whose entries go into the journal together. */
 const BATCH_MAX = 128;
 
-type Work = { readonly place: Place; readonly section: Section; readonly journal: Journal };
+type Work = { readonly place: MountContext; readonly section: Section; readonly journal: Journal };
 
 /** Without an item it is a deletion. */
 type Step = {
@@ -26,34 +26,34 @@ type Step = {
   readonly present: TreeMap | undefined;
 };
 
-/** A step that this server refused. It may work once another item has come, or has given up its name. */
+/** A step that the target refused. It may succeed once another item has been imported, or has released its name. */
 export type Refused = Step & { readonly work: Work; readonly reason: string };
 
-export async function reconcile(place: Place, section: Section): Promise<readonly Refused[]> {
-  const path = place.mount + section.folder;
-  const whole = place.mount + (section.folder || (section.kind ?? ''));
-  if (isExcluded(place, whole)) return [];
-  const names = await place.report.attempt(whole, section.names);
+export async function reconcile(context: MountContext, section: Section): Promise<readonly Refused[]> {
+  const path = context.mount + section.folder;
+  const whole = context.mount + (section.folder || (section.kind ?? ''));
+  if (isExcluded(context, whole)) return [];
+  const names = await context.report.attempt(whole, section.names);
   if (names === undefined) return [];
-  const journal = new Journal(place.target, [
-    place.origin,
-    place.uuid ?? '',
+  const journal = new Journal(context.target, [
+    context.origin,
+    context.uuid ?? '',
     section.folder,
     section.kind ?? '',
   ]);
-  const work = { place, section, journal: await journal.load() };
+  const work = { place: context, section, journal: await journal.load() };
   const there = new Set(names);
   const gone = [...journal.entries.keys()].filter((name) => !there.has(name));
   const refused: Refused[] = [];
   for (const all of [gone, names]) {
     for (let at = 0; at < all.length; at += BATCH_MAX) {
-      place.report.progress(`${path}: ${at} of ${all.length}`);
-      const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isExcluded(place, path + name));
+      context.report.progress(`${path}: ${at} of ${all.length}`);
+      const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isExcluded(context, path + name));
       const steps = await inParallel(batch, (name) =>
-        place.report.attempt(path + name, () => plan(work, name, there.has(name))),
+        context.report.attempt(path + name, () => plan(work, name, there.has(name))),
       );
       refused.push(
-        ...(await carryOut(
+        ...(await runSteps(
           work,
           steps.filter((step) => step !== undefined),
         )),
@@ -63,37 +63,37 @@ export async function reconcile(place: Place, section: Section): Promise<readonl
   return refused;
 }
 
-/** Tries refused steps again for as long as one of them works, and reports the rest. */
-export async function settle(refused: readonly Refused[]): Promise<void> {
+/** Retries refused steps for as long as one of them succeeds, and reports the rest. */
+export async function retryRefused(refused: readonly Refused[]): Promise<void> {
   const still: Refused[] = [];
-  for (const step of refused) still.push(...(await carryOut(step.work, [step])));
-  if (still.length < refused.length) return settle(still);
+  for (const step of refused) still.push(...(await runSteps(step.work, [step])));
+  if (still.length < refused.length) return retryRefused(still);
   for (const { work, name, reason } of still) work.place.report.fail(pathOf(work, name), reason);
 }
 
 async function plan(work: Work, name: string, isThere: boolean): Promise<Step | undefined> {
-  const { place, section, journal } = work;
-  if (isThere) place.holds.check(pathOf(work, name));
+  const { place: context, section, journal } = work;
+  if (isThere) context.holds.check(pathOf(work, name));
   const item = isThere ? await section.load(name) : undefined;
   if (isThere && item === undefined) return undefined;
   const known = journal.entries.get(name);
   const salt = known?.salt ?? '';
   const source = fingerprint(salt, item?.content);
   const path = pathOf(work, name);
-  if (known?.source === source && !place.overwrites)
-    return void place.report.count(place.mount, path, 'unchanged');
+  if (known?.source === source && !context.overwrites)
+    return void context.report.count(context.mount, path, 'unchanged');
   const present = await presentOf(work, name);
   const target = fingerprint(salt, present);
   if (known?.source === source && known.target === target)
-    return void place.report.count(place.mount, path, 'unchanged');
+    return void context.report.count(context.mount, path, 'unchanged');
   const isUntouched = known
     ? [target, BEGUN.target].includes(known.target)
     : present === undefined || section.isBuiltIn?.(name);
-  const oldWins = place.overwrites || (item === undefined && section.holdsCredentials);
+  const oldWins = context.overwrites || (item === undefined && section.holdsCredentials);
   const isConflict = !isUntouched && source !== target && !oldWins;
   const planned = { content: item?.content, present, wasImported: known !== undefined, isConflict };
-  for (const guard of place.guards)
-    if (await guard.keeps(path, planned)) return void place.report.count(place.mount, path, 'unchanged');
+  for (const guard of context.guards)
+    if (await guard.keeps(path, planned)) return void context.report.count(context.mount, path, 'unchanged');
   if (isConflict) {
     throw new Conflict(
       `${known ? 'both servers changed it' : 'it already exists on this server'}; use -overwrite to take the source server's version`,
@@ -102,11 +102,12 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   return { name, item, present, change: item === undefined ? 'deleted' : known ? 'updated' : 'created' };
 }
 
-async function carryOut(work: Work, steps: readonly Step[]): Promise<readonly Refused[]> {
-  const { place, journal } = work;
-  const count = ({ name, change }: Step): void => place.report.count(place.mount, pathOf(work, name), change);
+async function runSteps(work: Work, steps: readonly Step[]): Promise<readonly Refused[]> {
+  const { place: context, journal } = work;
+  const count = ({ name, change }: Step): void =>
+    context.report.count(context.mount, pathOf(work, name), change);
   const refused: Refused[] = [];
-  if (place.isDry) {
+  if (context.isDry) {
     steps.forEach(count);
     return refused;
   }
@@ -120,7 +121,7 @@ async function carryOut(work: Work, steps: readonly Step[]): Promise<readonly Re
     } catch (error) {
       if (!(error instanceof ItemFailure)) throw error;
       refused.push({ ...step, work, reason: error.message });
-      // A part of it may be written. The next run tries again, unless somebody mends the item here meanwhile.
+      // The item may be partly written. The next run tries again, unless an operator repairs it here meanwhile.
       return [step.name, { ...BEGUN, salt, target: fingerprint(salt, await presentOf(work, step.name)) }];
     }
   });
@@ -147,6 +148,6 @@ async function presentOf(work: Work, name: string): Promise<TreeMap | undefined>
   return work.section.present?.(name) ?? work.place.target.read(pathOf(work, name));
 }
 
-function pathOf({ place, section }: Work, name: string): string {
-  return place.mount + section.folder + name;
+function pathOf({ place: context, section }: Work, name: string): string {
+  return context.mount + section.folder + name;
 }

@@ -1,4 +1,4 @@
-/** What a run did, what stays behind and what failed. It holds paths and reasons, never a value. */
+/** The report of a run: what was imported, skipped and failed. It holds paths and reasons, never a value. */
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { printTree } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
@@ -16,7 +16,7 @@ type ReportOptions = Options & {
 };
 type Remark = { readonly path: string; readonly reason: string };
 
-/** Paths below one reason, without -verbose. */
+/** The number of paths shown for one reason, without -verbose. */
 const SHOWN_MAX = 10;
 const PROGRESS_MS = { terminal: 100, log: 5000 } as const;
 /** The end of a reason that holds only for Vault and OpenBao. */
@@ -32,13 +32,13 @@ type Findings = {
   toldAt: number;
 };
 
-/** Takes paths as one namespace names them. */
+/** Collects the results of one namespace. Paths are relative to it. */
 export class Report {
   readonly #call: BaseCall;
   readonly #options: ReportOptions;
   readonly #prefix: string;
   readonly #all: Findings;
-  /** Paths of the items that did not arrive. */
+  /** Paths of the items that were not imported. */
   readonly #missing = new Set<string>();
   /** Paths of the items that differ here. */
   readonly #conflicts = new Set<string>();
@@ -78,14 +78,14 @@ export class Report {
     if (change !== 'unchanged') this.#all.changes.push({ path: this.fullPath(path), change });
   }
 
-  /** An item cannot come along, and another run would not change that. The import is incomplete, unless it is excluded. */
+  /** Records that an item cannot be imported, even by another run. The import is incomplete unless the item is excluded. */
   leave(path: string, reason: string): undefined {
     if (isExcluded(this.#options, path)) return;
     this.#missing.add(path);
     this.#remark(path, reason, true);
   }
 
-  /** What no import brings, or a hidden part of an item that comes along. */
+  /** Records something that no import copies, or a hidden part of an imported item. */
   note(path: string, reason: string): undefined {
     this.#remark(path, reason, false);
   }
@@ -114,7 +114,7 @@ export class Report {
     this.#all.failed.push({ path: this.fullPath(path), reason });
   }
 
-  /** Undefined when the work failed in a way that concerns `path` alone. */
+  /** Runs `work`. Returns undefined when it failed in a way that concerns only `path`. */
   async attempt<T>(path: string, work: () => Promise<T>): Promise<T | undefined> {
     try {
       return await work();
@@ -203,7 +203,7 @@ export class Report {
   }
 }
 
-/** Users of the old server chose these names, and a terminal obeys control characters. */
+/** Escapes control characters: the source's users chose these names, and a terminal would obey them. */
 function printable(text: string): string {
   return text.replace(/\p{Cc}/gu, '?');
 }

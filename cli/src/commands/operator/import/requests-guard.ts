@@ -1,8 +1,8 @@
 /** Quotas and audit devices refuse requests whatever the policies say. No run lets them refuse the operators' logins and repairs. */
 import { parseBool } from '@holdfast/api/values';
 import { mapOf, numberOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
+import { isSame, pick } from './fields.ts';
 import { Journal } from './journal.ts';
-import { isSame, pick } from './members.ts';
 import type { Guard, Planned, Servers } from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
 

@@ -1,4 +1,4 @@
-/** What an import is made of. Each engine describes its sections; `reconcile` decides what happens to their items. */
+/** The building blocks of an import. Each engine describes its sections, and `reconcile` decides what happens to their items. */
 import { parseExclusion } from '@holdfast/api/exclusion';
 import type { Tree, TreeMap } from '../../../output/tree.ts';
 import type { Holds } from './holds.ts';
@@ -11,9 +11,9 @@ export type Options = {
   readonly overwrites: boolean;
   readonly readsRaw: boolean;
   readonly isVerbose: boolean;
-  /** Requests a second to the old server; 0 sets no limit. */
+  /** Requests per second to the source; 0 sets no limit. */
   readonly sourceRate: number;
-  /** Beginnings of paths. */
+  /** Path prefixes. */
   readonly excluded: readonly string[];
 };
 
@@ -24,12 +24,12 @@ export type Run = Options & {
   readonly holds: Holds;
   /** Only in the namespace in which the run begins. */
   readonly guards: readonly Guard[];
-  /** Names the old cluster and its namespace: a run deletes only what came from there. */
+  /** Identifies the source cluster and its namespace: a run deletes only what was imported from there. */
   readonly origin: string;
   readonly fromHoldfast: boolean;
   /** A dry run has not created this namespace. */
   readonly isPlanned: boolean;
-  /** Where sys/raw of the old server has this namespace; undefined without -source-raw. */
+  /** The path of this namespace in the source's sys/raw; undefined without -source-raw. */
   readonly storage: string | undefined;
 };
 
@@ -44,7 +44,7 @@ export type Planned = {
   readonly isConflict: boolean;
 };
 
-/** Protects somebody's access to this server. */
+/** Keeps an import from ending a user's access to the target. */
 export type Guard = {
   /** The auth methods that this access depends on. `role` is in lower case, and '' stands for any. */
   readonly logins: readonly { readonly mount: string; readonly role: string }[];
@@ -52,37 +52,37 @@ export type Guard = {
   keeps(path: string, change: Planned): Promise<boolean>;
 };
 
-/** A mount that is being copied. */
-export type Place = Run & {
-  /** On both servers, with a slash at its end. */
+/** The context of a mount that is being imported. */
+export type MountContext = Run & {
+  /** Its path on both servers, with a trailing slash. */
   readonly mount: string;
-  /** Of the mount on this server, to which its journal belongs. Undefined where a dry run has not made it. */
+  /** The UUID of the target's mount, to which its journal belongs. Undefined where a dry run has not created it. */
   readonly uuid: string | undefined;
-  /** The storage of the old mount; undefined without -source-raw. */
+  /** The storage of the source's mount; undefined without -source-raw. */
   readonly raw: RawStorage | undefined;
 };
 
-/** One thing of the old server. */
+/** One item on the source, such as a secret or a role. */
 export type Item = {
-  /** Changes whenever the thing does. */
+  /** Changes whenever the item does. */
   readonly content: Tree;
-  /** Gets what this server shows now. May run again. */
+  /** Writes the item, given what the target shows now. May be called again. */
   readonly write: (present: TreeMap | undefined) => Promise<unknown>;
 };
 
-/** Things of one kind. An item has the path `<mount><folder><name>`. */
+/** The items of one kind. An item has the path `<mount><folder><name>`. */
 export type Section = {
   readonly folder: string;
-  /** Tells sections of one folder apart. Without a folder it is the path of the one item. */
+  /** Distinguishes sections of one folder. Without a folder, it is the path of the single item. */
   readonly kind?: string;
   readonly names: () => Promise<readonly string[]>;
-  /** Undefined when nothing of it can come along. */
+  /** Reads an item from the source. Undefined when none of it can be imported. */
   readonly load: (name: string) => Promise<Item | undefined>;
-  /** What this server shows of an item, without what changes by itself. A read of its path when absent. */
+  /** Reads an item from the target, without the fields that change by themselves. The default is a read of its path. */
   readonly present?: (name: string) => Promise<TreeMap | undefined>;
-  /** A delete of its path when absent. */
+  /** Deletes an item from the target. The default is a delete of its path. */
   readonly remove?: (name: string) => Promise<unknown>;
-  /** Use changes these items, and one that the old server has ended ends here all the same. */
+  /** These items change with use, so one that was revoked on the source is deleted here even if it has changed. */
   readonly holdsCredentials?: true;
   /** Its items restrict those of the later sections, which are held back while one of them is missing. */
   readonly restrictsMount?: true;
@@ -91,7 +91,7 @@ export type Section = {
 };
 
 /** The sections of a mount, each after those that it refers to. */
-export type Sections = (place: Place) => Iterable<Section> | AsyncIterable<Section>;
+export type Sections = (context: MountContext) => Iterable<Section> | AsyncIterable<Section>;
 
 export function isGuardedLogin({ guards }: Run, mount: string): boolean {
   return guards.some(({ logins }) => logins.some((login) => login.mount === mount));
@@ -110,7 +110,7 @@ export function excludedBelow({ excluded }: Options, name: string): readonly str
   });
 }
 
-/** Without the mark for every namespace. */
+/** Returns the exclusions without the marker for every namespace. */
 export function excludedHere({ excluded }: Options): readonly string[] {
   return excluded.map((given) => parseExclusion(given).folder);
 }

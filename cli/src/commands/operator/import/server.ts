@@ -1,4 +1,4 @@
-/** One of the two servers of an import. */
+/** A client for the source or the target of an import. */
 
 import { backoffMs, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Client, Query } from '../../../client/client.ts';
@@ -8,17 +8,20 @@ import { RequestError } from '../../../failure.ts';
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { Throttle } from './throttle.ts';
 
-/** Concerns one item, and the run goes on. Any other RequestError ends it. */
+/** A failure that concerns one item, so the run continues. Any other RequestError ends it. */
 export class ItemFailure extends RequestError {}
 
-/** The item is here, and differs from that of the old server. */
+/** The item exists on the target, and differs from the source's. */
 export class Conflict extends ItemFailure {}
 
 /** The token is valid, but lacks a capability. */
 class Denied extends ItemFailure {}
 
-/** A change of the active node passes: the waits double, and come to at least a minute. The throttle waits for quotas. */
-const PASSING: readonly number[] = [412, 429, 503];
+/**
+ * Transient statuses, as during a change of the active node. The waits double, and add up to at least a minute. The throttle
+ * waits for quotas.
+ */
+const TRANSIENT: readonly number[] = [412, 429, 503];
 const RETRY_AFTER_MS_MAX = 300_000;
 const WAIT_MS_MIN = 250;
 const WAIT_MS_MAX = 32_000;
@@ -27,11 +30,11 @@ const BROKEN_WAIT_MS_MAX = 500;
 
 /** A server of this edition, or this namespace of it, has no such path. */
 const UNSUPPORTED = /unsupported (?:path|operation)|enterprise-only|only available in root namespace/i;
-/** Some engines say with 400 or 500 that an item is not there. In the answer to a list, such words tell of a fault. */
+/** Some engines report a missing item with 400 or 500. In response to a list, the same words indicate a fault. */
 const MISSING =
   /haven't been configured|no default (?:issuer|key)|unable to find|failed to find accessor|(?:role .+|policy) does not exist|no such CRL/i;
 
-/** A 503 that no waiting ends. OpenBao can seal a namespace. */
+/** A 503 that waiting does not resolve. OpenBao can seal a namespace. */
 const CLOSED = /namespace has been locked|namespace is sealed/;
 
 /** What all namespaces of a server share. */
@@ -41,7 +44,7 @@ type Connection = { readonly name: string; readonly throttle: Throttle };
 export class Server {
   readonly #client: Client;
   readonly #connection: Connection;
-  /** From the client's namespace. In the path, where no server ignores it. Undefined: the namespace does not exist. */
+  /** The namespace relative to the client's. It is sent in the path, where no server ignores it. Undefined if it does not exist. */
   readonly #prefix: string | undefined;
 
   private constructor(client: Client, connection: Connection, prefix: string | undefined) {
@@ -50,16 +53,16 @@ export class Server {
     this.#prefix = prefix;
   }
 
-  /** `tell` gets a line for each wait. `rate` is in requests a second; 0 sets no limit. */
+  /** `notify` gets a line for each wait. `rate` is in requests per second; 0 sets no limit. */
   static of(
     client: Client,
     name: 'the source server' | 'this server',
-    tell: (line: string) => void,
+    notify: (line: string) => void,
     rate = 0,
   ): Server {
     const transport = { ...client.settings.transport, keepsAlive: true } as const;
     const throttle = new Throttle(rate, client.settings.transport.pause, (waitMs) =>
-      tell(
+      notify(
         `Rate limit of ${name} reached: waiting ${Math.ceil(waitMs / 1000)}s, then continuing at a lower rate.`,
       ),
     );
@@ -91,7 +94,7 @@ export class Server {
 
   /** Undefined when nothing is there. */
   read(path: string, query: Query = {}): Promise<TreeMap | undefined> {
-    return this.#ask('GET', path, { query }, [UNSUPPORTED, MISSING]);
+    return this.#request('GET', path, { query }, [UNSUPPORTED, MISSING]);
   }
 
   /** Empty if nothing is there, or if the token may not read it. */
@@ -104,25 +107,27 @@ export class Server {
     }
   }
 
-  /** A read whose question stands in a body. */
+  /** A read whose parameters are sent in a body. */
   lookup(path: string, body: Tree): Promise<TreeMap | undefined> {
-    return this.#ask('POST', path, { body }, [UNSUPPORTED, MISSING]);
+    return this.#request('POST', path, { body }, [UNSUPPORTED, MISSING]);
   }
 
   async list(path: string): Promise<readonly string[]> {
-    return textsOf((await this.#ask('GET', path, { query: { list: 'true' } }, [UNSUPPORTED]))?.get('keys'));
+    return textsOf(
+      (await this.#request('GET', path, { query: { list: 'true' } }, [UNSUPPORTED]))?.get('keys'),
+    );
   }
 
   async write(path: string, body: Tree): Promise<TreeMap> {
-    return mapOf(await this.#ask('POST', path, { body }));
+    return mapOf(await this.#request('POST', path, { body }));
   }
 
   async delete(path: string): Promise<void> {
-    await this.#ask('DELETE', path, {});
+    await this.#request('DELETE', path, {});
   }
 
   /** With `absent`, an empty 404 and refusals in those words mean that nothing is there. */
-  async #ask(
+  async #request(
     method: string,
     inNamespace: string,
     options: { query?: Query; body?: Tree },
@@ -137,21 +142,21 @@ export class Server {
       try {
         return parseSecret(await this.#send(method, path, options))?.data;
       } catch (error) {
-        if (error instanceof ApiError && (!PASSING.includes(error.status) || CLOSED.test(error.body)))
+        if (error instanceof ApiError && (!TRANSIENT.includes(error.status) || CLOSED.test(error.body)))
           return this.#refused(error, absent);
         const waitMs = backoffMs(retry, WAIT_MS_MIN);
-        if (waitMs > patienceWith(error)) throw error;
-        const askedMs = Math.min(askedPauseMs(error) ?? 0, RETRY_AFTER_MS_MAX);
+        if (waitMs > waitLimitFor(error)) throw error;
+        const askedMs = Math.min(requestedPauseMs(error) ?? 0, RETRY_AFTER_MS_MAX);
         await this.#client.settings.transport.pause(Math.max(jittered(waitMs, Math.random()), askedMs));
       }
     }
   }
 
-  /** The body of the answer. */
+  /** Returns the response body. */
   async #send(method: string, path: string, options: { query?: Query; body?: Tree }): Promise<string> {
     const { throttle } = this.#connection;
     for (;;) {
-      const round = await throttle.turn();
+      const round = await throttle.acquire();
       try {
         const { body } = await this.#client.request(method, path, options);
         throttle.served();
@@ -159,7 +164,7 @@ export class Server {
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (error.status !== 429) throttle.served();
-        if (error.status !== 429 || !throttle.refused(round, askedPauseMs(error))) throw error;
+        if (error.status !== 429 || !throttle.refused(round, requestedPauseMs(error))) throw error;
       }
     }
   }
@@ -189,11 +194,11 @@ export function depthOf(path: Tree | undefined): number {
   return textOf(path).split('/').filter(Boolean).length;
 }
 
-function patienceWith(error: unknown): number {
+function waitLimitFor(error: unknown): number {
   if (error instanceof ApiError) return error.status === 429 ? 0 : WAIT_MS_MAX;
   return error instanceof TransportError && error.retryable ? BROKEN_WAIT_MS_MAX : 0;
 }
 
-function askedPauseMs(error: unknown): number | undefined {
+function requestedPauseMs(error: unknown): number | undefined {
   return error instanceof ApiError ? retryAfterMs(error.retryAfter, Date.now()) : undefined;
 }

@@ -1,77 +1,88 @@
-/** Sections of roles and configurations: a write here takes what a read there gave. */
+/** Generic sections for roles and configurations, where the source's read response can be written to the target. */
 import type { Endpoint } from '@holdfast/api';
 import { importedSettings, isSet } from '@holdfast/api/import-rule';
 import { numberOf, type TreeMap } from '../../../output/tree.ts';
-import { plus } from './members.ts';
-import { type Item, isExcluded, type Place, type Section } from './section.ts';
+import { plus } from './fields.ts';
+import { type Item, isExcluded, type MountContext, type Section } from './section.ts';
 import { ItemFailure } from './server.ts';
 
-/** Turns a read into a write. Undefined leaves the item behind. */
+/** Turns a read response into a write request. Undefined skips the item. */
 export type Adapt = (data: TreeMap, name: string) => Promise<TreeMap | undefined> | TreeMap | undefined;
 
 export const ROTATED_TWICE =
   'both servers now rotate this password; stop rotation on the source server when the clients move';
 
-/** Stands in for a hidden secret that a configuration cannot be without. */
+/** A placeholder for a hidden secret that a configuration requires. */
 export const HIDDEN = 'left-at-the-old-server';
 
-/** The items of an endpoint such as `roles/{name}`. */
-export function named(place: Place, endpoint: Endpoint, adapt?: Adapt): Section {
+/** Returns the section for the items of an endpoint such as `roles/{name}`. */
+export function namedSection(context: MountContext, endpoint: Endpoint, adapt?: Adapt): Section {
   const folder = endpoint.path.replace(/\{.*/, '');
   return {
     folder,
-    names: () => place.source.list(place.mount + folder),
-    load: (name) => itemOf(place, endpoint, folder, name, adapt),
+    names: () => context.source.list(context.mount + folder),
+    load: (name) => itemOf(context, endpoint, folder, name, adapt),
   };
 }
 
-/** The one item of an endpoint such as `config`. */
-export function single(place: Place, endpoint: Endpoint, adapt?: Adapt): Section {
+/** Returns the section for the single item of an endpoint such as `config`. */
+export function singleSection(context: MountContext, endpoint: Endpoint, adapt?: Adapt): Section {
   const { path } = endpoint;
   return {
     folder: '',
     kind: path,
-    names: async () => ((await place.source.read(place.mount + path)) ? [path] : []),
-    load: (name) => itemOf(place, endpoint, '', name, adapt),
+    names: async () => ((await context.source.read(context.mount + path)) ? [path] : []),
+    load: (name) => itemOf(context, endpoint, '', name, adapt),
     isBuiltIn: () => true,
-    remove: async () => endpoint.operations.delete && place.target.delete(place.mount + path),
+    remove: async () => endpoint.operations.delete && context.target.delete(context.mount + path),
   };
 }
 
-/** `section`, whose items restrict the rest of the mount. */
+/** Marks `section` as one whose items restrict the rest of the mount. */
 export function restricting(section: Section): Section {
   return { ...section, restrictsMount: true };
 }
 
-/** A setting that names other items. This server changes it as those come and go, so no change of it is a conflict. */
-export function reference(place: Place, endpoint: Endpoint, member: string): Section {
+/**
+ * Returns the section for a setting that refers to other items. The target changes it as those are created and deleted, so a
+ * change is never a conflict.
+ */
+export function referenceSection(context: MountContext, endpoint: Endpoint, field: string): Section {
   const { path } = endpoint;
   return {
-    ...single(place, endpoint),
-    names: async () => (isSet((await place.source.read(place.mount + path))?.get(member)) ? [path] : []),
+    ...singleSection(context, endpoint),
+    names: async () => (isSet((await context.source.read(context.mount + path))?.get(field)) ? [path] : []),
     present: async () => new Map(),
   };
 }
 
-/** A thing that the old server has listed. It may be gone by now. */
-export async function listed({ source, report, mount }: Place, path: string): Promise<TreeMap | undefined> {
+/** Reads an item that the source has listed. It may have been deleted since. */
+export async function readListed(
+  { source, report, mount }: MountContext,
+  path: string,
+): Promise<TreeMap | undefined> {
   return (
     (await source.read(mount + path)) ??
     report.note(mount + path, 'the source server lists it, but returns no data for its path')
   );
 }
 
-/** Names the items of a folder that this server has no place for. */
-export async function leaveAll(place: Place, folder: string, reason: string): Promise<void> {
-  const { source, report, mount } = place;
+/** Reports every item of a folder as not imported, because the target does not support them. */
+export async function leaveAll(context: MountContext, folder: string, reason: string): Promise<void> {
+  const { source, report, mount } = context;
   const path = mount + folder;
-  if (isExcluded(place, path)) return;
+  if (isExcluded(context, path)) return;
   for (const name of (await report.attempt(path, () => source.list(path))) ?? [])
     report.leave(path + name, reason);
 }
 
 /** The fields that `endpoint` takes. Throws ItemFailure for a setting that it lacks, unless that is known to restrict nothing. */
-export function bodyOf({ report, holds }: Place, endpoint: Endpoint, path: string, data: TreeMap): TreeMap {
+export function bodyOf(
+  { report, holds }: MountContext,
+  endpoint: Endpoint,
+  path: string,
+  data: TreeMap,
+): TreeMap {
   const { body, notes, refusal } = importedSettings(endpoint, data);
   for (const note of notes) report.note(path, note);
   if (refusal !== undefined) throw new ItemFailure(refusal);
@@ -81,7 +92,7 @@ export function bodyOf({ report, holds }: Place, endpoint: Endpoint, path: strin
 
 /** A write refuses a period above the maximum TTL of its auth method, which may have been lowered since. The source caps it there. */
 export async function withCappedPeriod(
-  { source, report, mount }: Place,
+  { source, report, mount }: MountContext,
   role: TreeMap,
   name: string,
 ): Promise<TreeMap> {
@@ -101,21 +112,21 @@ export async function withCappedPeriod(
 }
 
 /** Throws as `bodyOf`. */
-export function checkSettings(place: Place, endpoint: Endpoint, path: string, data: TreeMap): void {
-  bodyOf(place, endpoint, path, data);
+export function checkSettings(context: MountContext, endpoint: Endpoint, path: string, data: TreeMap): void {
+  bodyOf(context, endpoint, path, data);
 }
 
 async function itemOf(
-  place: Place,
+  context: MountContext,
   endpoint: Endpoint,
   folder: string,
   name: string,
   adapt: Adapt = (data) => data,
 ): Promise<Item | undefined> {
-  const path = place.mount + folder + name;
-  const data = await listed(place, folder + name);
+  const path = context.mount + folder + name;
+  const data = await readListed(context, folder + name);
   const content = data && (await adapt(data, name));
   if (content === undefined) return undefined;
-  const body = bodyOf(place, endpoint, path, content);
-  return { content, write: () => place.target.write(path, body) };
+  const body = bodyOf(context, endpoint, path, content);
+  return { content, write: () => context.target.write(path, body) };
 }

@@ -6,15 +6,15 @@ const WAIT_MS_MIN = 500;
 const WAIT_MS_MAX = 16_000;
 /** Vault rounds Retry-After down to whole seconds. */
 const ROUNDING_MS = 1000;
-/** A server that serves nothing for so long ends the run. */
+/** The run ends if a server serves no request for this long. */
 const BLOCKED_MS_MAX = 30 * 60_000;
-/** Between two requests after a 429. */
+/** The minimum gap between two requests after a 429. */
 const GAP_MS_MIN = 10;
 const GAP_MS_MAX = 1000;
 
 export class Throttle {
   readonly #pause: (ms: number) => Promise<void>;
-  readonly #tell: (waitMs: number) => void;
+  readonly #notify: (waitMs: number) => void;
   #gapMs: number;
   #lastTurn: Promise<unknown> = Promise.resolve();
   #blocked: Promise<void> | undefined;
@@ -26,14 +26,14 @@ export class Throttle {
   #waitedMs = 0;
 
   /** `rate` is in requests a second; 0 sets no limit. */
-  constructor(rate: number, pause: (ms: number) => Promise<void>, tell: (waitMs: number) => void) {
+  constructor(rate: number, pause: (ms: number) => Promise<void>, notify: (waitMs: number) => void) {
     this.#gapMs = rate === 0 ? 0 : 1000 / rate;
     this.#pause = pause;
-    this.#tell = tell;
+    this.#notify = notify;
   }
 
-  /** Resolves when a request may go out, with the round to give to `refused`. */
-  async turn(): Promise<number> {
+  /** Resolves when a request may be sent, with the round number to pass to `refused`. */
+  async acquire(): Promise<number> {
     const turn = this.#lastTurn
       .then(() => (this.#gapMs > 0 ? this.#pause(this.#gapMs) : undefined))
       .then(() => this.#blocked);
@@ -65,7 +65,7 @@ export class Throttle {
     this.#waits += 1;
     this.#waitedMs += waitMs;
     this.#round += 1;
-    this.#tell(waitMs);
+    this.#notify(waitMs);
     this.#blocked = this.#pause(waitMs);
     return true;
   }

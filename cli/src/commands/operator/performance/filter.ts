@@ -15,7 +15,7 @@ import { type ConfirmedCall, confirm, isScript, yesFlag } from '../../../input/c
 import { table } from '../../../output/table.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { requestData } from '../dr/long-work.ts';
-import { printTyped } from './answer.ts';
+import { printTyped } from './print-typed.ts';
 
 const FILTERS = 'sys/replication/performance/primary/paths-filter';
 

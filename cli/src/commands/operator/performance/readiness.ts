@@ -3,7 +3,7 @@ import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { checksText } from '../dr/responses.ts';
-import { printTyped } from './answer.ts';
+import { printTyped } from './print-typed.ts';
 
 export const performanceReadiness = command({
   name: 'operator performance readiness',

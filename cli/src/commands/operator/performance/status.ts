@@ -13,7 +13,7 @@ import { lagText, PERFORMANCE_STATUS } from '../../../client/performance-status.
 import { command } from '../../../command.ts';
 import { table } from '../../../output/table.ts';
 import { optionalRow, optionalTimeRow, type Rows } from '../dr/rows.ts';
-import { printTyped } from './answer.ts';
+import { printTyped } from './print-typed.ts';
 
 export const performanceStatus = command({
   name: 'operator performance status',

@@ -4,7 +4,7 @@ import { lagText } from '../../../client/performance-status.ts';
 import { command } from '../../../command.ts';
 import { columns, table } from '../../../output/table.ts';
 import { autoFailoverRows } from '../dr/auto-failover/print.ts';
-import { printTyped } from './answer.ts';
+import { printTyped } from './print-typed.ts';
 
 export const performanceTopology = command({
   name: 'operator performance topology',

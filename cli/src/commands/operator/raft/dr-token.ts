@@ -8,7 +8,10 @@ import { DR_TOKEN_FLAG, type DrTokenCall, drTokenOf, isBatchToken } from '../dr/
 
 export const drTokenFlag = flags({ 'dr-token': DR_TOKEN_FLAG });
 
-/** A primary ignores the token in the body. If it refuses the caller's own, a batch token takes that one's place. */
+/**
+ * Writes to `path` with the DR operation token in the body, which a primary ignores. If it refuses the caller's own token, a
+ * batch token is used instead.
+ */
 export async function writeWithDrToken(
   call: DrTokenCall,
   path: string,
@@ -23,8 +26,11 @@ export async function writeWithDrToken(
   });
 }
 
-/** Reads `path`; with a DR operation token by the update that a DR secondary or a fenced primary takes instead of a read. */
-export async function askWithDrToken(call: DrTokenCall, path: string): Promise<Secret | undefined> {
+/**
+ * Reads `path`. With a DR operation token it sends an update, which a DR secondary or a fenced primary accepts in place of a
+ * read.
+ */
+export async function readWithDrToken(call: DrTokenCall, path: string): Promise<Secret | undefined> {
   const client = await call.connect();
   const token = await drTokenOf(call);
   const sent = token || client.settings.token;

@@ -6,7 +6,7 @@ import { goValue } from '../../../output/go-format.ts';
 import { printSecret, printWarnings } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, isMap, mapOf, textOf } from '../../../output/tree.ts';
-import { askWithDrToken, drTokenFlag } from './dr-token.ts';
+import { drTokenFlag, readWithDrToken } from './dr-token.ts';
 
 export const listPeers = command({
   name: 'operator raft list-peers',
@@ -22,7 +22,7 @@ Usage: {program} operator raft list-peers [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const asked = askWithDrToken(call, 'sys/storage/raft/configuration');
+    const asked = readWithDrToken(call, 'sys/storage/raft/configuration');
     const secret = await orFail('Error reading the raft cluster configuration', asked);
     if (secret === undefined) throw new Failure(2, 'No raft cluster configuration found');
     if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);

@@ -2,7 +2,7 @@
 import { Failure } from '../../../../failure.ts';
 import type { Host } from '../../../../host.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
-import { wrongPlace } from '../../../../input/json-place.ts';
+import { syntaxErrorPosition } from '../../../../input/json-position.ts';
 import { readTextFile } from '../../../../input/text-file.ts';
 
 /** "-" is the standard input. Throws Failure 1 with the cause, and without the content. */
@@ -15,7 +15,7 @@ export async function readJsonFile<T>(host: Host, path: string, parse: (text: st
     if (error instanceof Failure) throw error;
     const cause =
       error instanceof SyntaxError
-        ? `invalid JSON (${wrongPlace(text) ?? 'unexpected end of input'})`
+        ? `invalid JSON (${syntaxErrorPosition(text) ?? 'unexpected end of input'})`
         : fileCause(error);
     throw new Failure(1, `Error reading ${path}: ${cause}`);
   }

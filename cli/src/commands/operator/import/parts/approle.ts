@@ -3,44 +3,44 @@ import { createHmac } from 'node:crypto';
 import { approleRole } from '@holdfast/api/endpoints/approle';
 import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';
 import { numberOf, type TreeMap, textOf } from '../../../../output/tree.ts';
-import { pick, plus, without } from '../members.ts';
+import { pick, plus, without } from '../fields.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, listed, named, withCappedPeriod } from '../settings.ts';
+import type { Item, MountContext, Section } from '../section.ts';
+import { bodyOf, namedSection, readListed, withCappedPeriod } from '../settings.ts';
 
 const NS_PER_S = 1e9;
 
-export async function* approle(place: Place): AsyncIterable<Section> {
-  const roles = named(place, approleRole);
-  yield { ...roles, load: (name) => roleOf(place, name) };
-  if (place.raw === undefined) return;
-  for (const role of await roles.names()) yield secretIds(place, place.raw, role);
+export async function* approle(context: MountContext): AsyncIterable<Section> {
+  const roles = namedSection(context, approleRole);
+  yield { ...roles, load: (name) => roleOf(context, name) };
+  if (context.raw === undefined) return;
+  for (const role of await roles.names()) yield secretIds(context, context.raw, role);
 }
 
-async function roleOf(place: Place, name: string): Promise<Item | undefined> {
-  const { source, target, report } = place;
-  const path = `${place.mount}role/${name}`;
-  const role = await listed(place, `role/${name}`);
+async function roleOf(context: MountContext, name: string): Promise<Item | undefined> {
+  const { source, target, report } = context;
+  const path = `${context.mount}role/${name}`;
+  const role = await readListed(context, `role/${name}`);
   if (role === undefined) return undefined;
-  if (place.raw === undefined && (await source.list(`${path}/secret-id`)).length > 0) {
+  if (context.raw === undefined && (await source.list(`${path}/secret-id`)).length > 0) {
     report.note(
       `${path}/secret-id`,
       'secret IDs are not readable; generate new ones, register known ones at custom-secret-id, or use -source-raw',
     );
   }
-  const content = plus(await withCappedPeriod(place, role, name), {
+  const content = plus(await withCappedPeriod(context, role, name), {
     role_id: (await source.read(`${path}/role-id`))?.get('role_id'),
   });
-  const body = bodyOf(place, approleRole, path, content);
+  const body = bodyOf(context, approleRole, path, content);
   return {
     content,
     write: (present) => target.write(path, present ? without(body, ['local_secret_ids']) : body),
   };
 }
 
-/** Named by their accessors. */
-function secretIds({ target, mount }: Place, raw: RawStorage, role: string): Section {
+/** The secret IDs of a role, named by their accessors. */
+function secretIds({ target, mount }: MountContext, raw: RawStorage, role: string): Section {
   const folder = `role/${role}/secret-id-accessor/`;
   const found = new Map<string, TreeMap>();
   return {

@@ -9,18 +9,18 @@ import {
   awsAuthStsRole,
 } from '@holdfast/api/endpoints/aws-auth';
 import { sysImportAwsInstance, sysImportAwsRole } from '@holdfast/api/endpoints/sys-import';
-import { pick, plus } from '../members.ts';
+import { pick, plus } from '../fields.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, listed, named, restricting, single } from '../settings.ts';
+import type { Item, MountContext, Section } from '../section.ts';
+import { bodyOf, namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
 const ACCESS_LIST = 'identity-accesslist/';
 const RAW_DENY_LIST = 'blacklist/roletag/';
 
-export function* awsAuth(place: Place): Iterable<Section> {
-  const { source, raw, report, mount } = place;
+export function* awsAuth(context: MountContext): Iterable<Section> {
+  const { source, raw, report, mount } = context;
   yield restricting(
-    single(place, awsAuthClient, async (config) => {
+    singleSection(context, awsAuthClient, async (config) => {
       if (!config.get('access_key')) return config;
       if (raw === undefined)
         report.note(
@@ -31,38 +31,43 @@ export function* awsAuth(place: Place): Iterable<Section> {
     }),
   );
   // It decides which entity a login gets.
-  yield restricting(single(place, awsAuthIdentity));
-  yield single(place, awsAuthAccessListSettings[0]);
-  yield single(place, awsAuthDenyListSettings[0]);
-  yield { ...named(place, awsAuthCertificate), names: () => source.list(`${mount}config/certificates/`) };
-  yield named(place, awsAuthStsRole, (role) => plus(role, { external_id: role.get('external_id') ?? '' }));
-  yield restricting(accessList(place));
+  yield restricting(singleSection(context, awsAuthIdentity));
+  yield singleSection(context, awsAuthAccessListSettings[0]);
+  yield singleSection(context, awsAuthDenyListSettings[0]);
+  yield {
+    ...namedSection(context, awsAuthCertificate),
+    names: () => source.list(`${mount}config/certificates/`),
+  };
+  yield namedSection(context, awsAuthStsRole, (role) =>
+    plus(role, { external_id: role.get('external_id') ?? '' }),
+  );
+  yield restricting(accessList(context));
   // Without the keys of the roles no old tag is valid here.
-  if (raw !== undefined) yield restricting(denyList(place, raw));
-  yield { ...named(place, awsAuthRole), load: (name) => roleOf(place, name) };
+  if (raw !== undefined) yield restricting(denyList(context, raw));
+  yield { ...namedSection(context, awsAuthRole), load: (name) => roleOf(context, name) };
 }
 
-async function roleOf(place: Place, name: string): Promise<Item | undefined> {
-  const { target, raw, report, mount } = place;
+async function roleOf(context: MountContext, name: string): Promise<Item | undefined> {
+  const { target, raw, report, mount } = context;
   const path = `${mount}role/${name}`;
-  const role = await listed(place, `role/${name}`);
+  const role = await readListed(context, `role/${name}`);
   if (role === undefined) return undefined;
   if (role.get('role_tag') && raw === undefined)
     report.note(path, 'the key of its role tags is not readable; generate new tags, or use -source-raw');
   const content = plus(role, { hmac_key: (await raw?.json(`role/${name}`))?.get('hmac_key') });
-  const body = plus(bodyOf(place, sysImportAwsRole, path, content), { mount, name });
+  const body = plus(bodyOf(context, sysImportAwsRole, path, content), { mount, name });
   return { content, write: () => target.write('sys/import/aws-role', body) };
 }
 
-function accessList(place: Place): Section {
-  const { source, target, mount } = place;
+function accessList(context: MountContext): Section {
+  const { source, target, mount } = context;
   // Logins and renewals change the times on both servers.
   const lasting = ['client_nonce', 'disallow_reauthentication', 'pending_time'];
   return {
     folder: ACCESS_LIST,
     names: () => source.list(mount + ACCESS_LIST),
     async load(id) {
-      const entry = await listed(place, ACCESS_LIST + id);
+      const entry = await readListed(context, ACCESS_LIST + id);
       if (entry === undefined) return undefined;
       const body = plus(pick(entry, Object.keys(sysImportAwsInstance.fields)), { mount, instance_id: id });
       return { content: pick(entry, lasting), write: () => target.write('sys/import/aws-instance', body) };
@@ -75,7 +80,7 @@ function accessList(place: Place): Section {
 }
 
 /** Named by their tags in base64url, because a tag may contain slashes. */
-function denyList({ source, target, mount }: Place, raw: RawStorage): Section {
+function denyList({ source, target, mount }: MountContext, raw: RawStorage): Section {
   const folder = 'roletag-denylist/';
   return {
     folder,

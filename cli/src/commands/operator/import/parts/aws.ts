@@ -1,20 +1,20 @@
 /** The AWS secrets engine. An import changes nothing in AWS. */
 import { awsLeaseConfig, awsRole, awsRootConfig, awsStaticRole } from '@holdfast/api/endpoints/aws';
 import type { TreeMap } from '../../../../output/tree.ts';
-import { pick, plus, without } from '../members.ts';
-import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, listed, named, restricting, single } from '../settings.ts';
+import { pick, plus, without } from '../fields.ts';
+import type { Item, MountContext, Section } from '../section.ts';
+import { bodyOf, namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
 /** How Vault shows a role with the deprecated `policy`. */
 const LEGACY_TYPES = 'iam_user,federation_token';
 
 /** Without its root configuration a role would use this server's own credentials. */
-export function* aws(place: Place): Iterable<Section> {
-  yield restricting(single(place, awsRootConfig, (shown) => rootOf(place, shown)));
-  yield restricting(single(place, awsLeaseConfig));
-  yield { ...named(place, awsRole), load: (name) => roleOf(place, name) };
-  yield named(place, awsStaticRole, async (role, name) => {
-    const { source, report, mount } = place;
+export function* aws(context: MountContext): Iterable<Section> {
+  yield restricting(singleSection(context, awsRootConfig, (shown) => rootOf(context, shown)));
+  yield restricting(singleSection(context, awsLeaseConfig));
+  yield { ...namedSection(context, awsRole), load: (name) => roleOf(context, name) };
+  yield namedSection(context, awsStaticRole, async (role, name) => {
+    const { source, report, mount } = context;
     report.note(
       `${mount}static-roles/${name}`,
       "both servers now rotate this access key; stop the source server's rotation when the clients move",
@@ -27,7 +27,7 @@ export function* aws(place: Place): Iterable<Section> {
 }
 
 /** A rotation on either server would lock the other one out. */
-async function rootOf({ raw, report, mount }: Place, shown: TreeMap): Promise<TreeMap> {
+async function rootOf({ raw, report, mount }: MountContext, shown: TreeMap): Promise<TreeMap> {
   const path = `${mount}config/root`;
   const isScheduled = Boolean(shown.get('rotation_period') || shown.get('rotation_schedule'));
   if (isScheduled)
@@ -45,19 +45,19 @@ async function rootOf({ raw, report, mount }: Place, shown: TreeMap): Promise<Tr
   });
 }
 
-async function roleOf(place: Place, name: string): Promise<Item | undefined> {
-  const path = `${place.mount}roles/${name}`;
-  const content = await listed(place, `roles/${name}`);
+async function roleOf(context: MountContext, name: string): Promise<Item | undefined> {
+  const path = `${context.mount}roles/${name}`;
+  const content = await readListed(context, `roles/${name}`);
   if (content === undefined) return undefined;
-  const body = bodyOf(place, awsRole, path, content);
+  const body = bodyOf(context, awsRole, path, content);
   if (content.get('credential_type') !== LEGACY_TYPES)
-    return { content, write: () => place.target.write(path, body) };
+    return { content, write: () => context.target.write(path, body) };
   return {
     content,
     async write() {
       // Only `policy` gives a role both types. It grants nothing, so the role is never without its limits.
-      await place.target.write(path, { policy: '{}' });
-      await place.target.write(path, without(body, ['credential_type']));
+      await context.target.write(path, { policy: '{}' });
+      await context.target.write(path, without(body, ['credential_type']));
     },
   };
 }

@@ -8,22 +8,34 @@ import {
 import { detailsInUse } from '@holdfast/api/import-database';
 import { howToInstall } from '@holdfast/api/known-plugins';
 import { mapOf, textOf } from '../../../../output/tree.ts';
-import { plus, without } from '../members.ts';
-import type { Item, Place, Section } from '../section.ts';
-import { bodyOf, HIDDEN, listed, named, ROTATED_TWICE } from '../settings.ts';
+import { plus, without } from '../fields.ts';
+import type { Item, MountContext, Section } from '../section.ts';
+import { bodyOf, HIDDEN, namedSection, ROTATED_TWICE, readListed } from '../settings.ts';
 
-export function* database(place: Place): Iterable<Section> {
+export function* database(context: MountContext): Iterable<Section> {
   const lacking = new Set<string>();
-  yield { ...named(place, databaseConnection), load: (name) => connectionOf(place, name, lacking) };
-  yield named(place, databaseRole, (role) => (lacking.has(textOf(role.get('db_name'))) ? undefined : role));
-  yield { ...named(place, databaseStaticRole), load: (name) => staticRoleOf(place, name, lacking) };
+  yield {
+    ...namedSection(context, databaseConnection),
+    load: (name) => connectionOf(context, name, lacking),
+  };
+  yield namedSection(context, databaseRole, (role) =>
+    lacking.has(textOf(role.get('db_name'))) ? undefined : role,
+  );
+  yield {
+    ...namedSection(context, databaseStaticRole),
+    load: (name) => staticRoleOf(context, name, lacking),
+  };
 }
 
 /** Adds a connection of an unknown plugin to `lacking`. */
-async function connectionOf(place: Place, name: string, lacking: Set<string>): Promise<Item | undefined> {
-  const { target, report, raw } = place;
-  const path = `${place.mount}config/${name}`;
-  const shown = await listed(place, `config/${name}`);
+async function connectionOf(
+  context: MountContext,
+  name: string,
+  lacking: Set<string>,
+): Promise<Item | undefined> {
+  const { target, report, raw } = context;
+  const path = `${context.mount}config/${name}`;
+  const shown = await readListed(context, `config/${name}`);
   if (shown === undefined) return undefined;
   if (!DATABASE_PLUGINS.some((plugin) => plugin === shown.get('plugin_name'))) {
     lacking.add(name);
@@ -51,7 +63,7 @@ async function connectionOf(place: Place, name: string, lacking: Set<string>): P
     'plugin_version',
     'running_plugin_version',
   ]);
-  const content = plus(bodyOf(place, databaseConnection, path, new Map([...details, ...settings])), {
+  const content = plus(bodyOf(context, databaseConnection, path, new Map([...details, ...settings])), {
     root_rotation_statements: shown.get('root_credentials_rotate_statements'),
   });
   return {
@@ -61,24 +73,24 @@ async function connectionOf(place: Place, name: string, lacking: Set<string>): P
         path,
         plus(content, { password: raw || present ? undefined : HIDDEN, verify_connection: false }),
       );
-      // Stored first, so that its roles come along while the report tells of a database out of reach.
+      // It is stored first, so that its roles are imported even if the report says that the database is unreachable.
       if (raw && shown.get('verify_connection')) await target.write(path, { verify_connection: true });
     },
   };
 }
 
 async function staticRoleOf(
-  place: Place,
+  context: MountContext,
   name: string,
   lacking: ReadonlySet<string>,
 ): Promise<Item | undefined> {
-  const { source, target, report, mount } = place;
+  const { source, target, report, mount } = context;
   const path = `${mount}static-roles/${name}`;
-  const role = await listed(place, `static-roles/${name}`);
+  const role = await readListed(context, `static-roles/${name}`);
   if (role === undefined || lacking.has(textOf(role.get('db_name')))) return undefined;
   report.note(path, ROTATED_TWICE);
   const settings = bodyOf(
-    place,
+    context,
     databaseStaticRole,
     path,
     without(role, ['last_vault_rotation', 'next_vault_rotation']),
@@ -90,7 +102,7 @@ async function staticRoleOf(
     content,
     async write() {
       await target.write(path, plus(content, { skip_import_rotation: true }));
-      // The setting has done its work, and reads as it did.
+      // The setting has taken effect. Restore the value that the source shows.
       await target.write(path, { skip_import_rotation: role.get('skip_import_rotation') ?? false });
     },
   };

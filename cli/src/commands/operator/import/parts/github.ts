@@ -1,29 +1,35 @@
 /** The github auth method. */
 import { githubConfig } from '@holdfast/api/endpoints/github';
 import { textOf } from '../../../../output/tree.ts';
-import type { Item, Place, Section } from '../section.ts';
-import { listed, restricting, single } from '../settings.ts';
+import type { Item, MountContext, Section } from '../section.ts';
+import { readListed, restricting, singleSection } from '../settings.ts';
 
-/** A member logs in without its mappings too, and so without what their policies deny: the configuration comes last. */
-export function* github(place: Place): Iterable<Section> {
+/**
+ * The configuration is imported last: a member could otherwise log in without its mappings, and so without the denials in their
+ * policies.
+ */
+export function* github(context: MountContext): Iterable<Section> {
   for (const folder of ['map/teams/', 'map/users/']) {
     yield restricting({
       folder,
-      names: () => place.source.list(place.mount + folder),
-      load: (name) => mappingOf(place, folder, name),
+      names: () => context.source.list(context.mount + folder),
+      load: (name) => mappingOf(context, folder, name),
     });
   }
-  yield single(place, githubConfig);
+  yield singleSection(context, githubConfig);
 }
 
 /** Vault stores every field of a write, and uses only `value`. */
-async function mappingOf(place: Place, folder: string, name: string): Promise<Item | undefined> {
-  const mapping = await listed(place, folder + name);
+async function mappingOf(context: MountContext, folder: string, name: string): Promise<Item | undefined> {
+  const mapping = await readListed(context, folder + name);
   if (mapping === undefined) return undefined;
   const value = textOf(mapping.get('value'));
-  place.holds.checkPolicies(new Map([['policies', value.split(',').map((policy) => policy.trim())]]));
+  context.holds.checkPolicies(new Map([['policies', value.split(',').map((policy) => policy.trim())]]));
   // The list has the name in lower case, and Terraform compares it as it was written.
   const written = textOf(mapping.get('key'));
   const key = written.toLowerCase() === name ? written : name;
-  return { content: [key, value], write: () => place.target.write(place.mount + folder + key, { value }) };
+  return {
+    content: [key, value],
+    write: () => context.target.write(context.mount + folder + key, { value }),
+  };
 }

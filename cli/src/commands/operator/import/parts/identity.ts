@@ -3,13 +3,13 @@
 import type { Endpoint } from '@holdfast/api';
 import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
-import { pick, plus, without } from '../members.ts';
-import type { Place, Section } from '../section.ts';
-import { checkSettings, listed, named, single } from '../settings.ts';
+import { pick, plus, without } from '../fields.ts';
+import type { MountContext, Section } from '../section.ts';
+import { checkSettings, namedSection, readListed, singleSection } from '../settings.ts';
 import { mfa } from './mfa.ts';
 import { deploymentIssuer, oidcProvider } from './oidc-provider.ts';
 
-/** Members of an entity or a group that follow from other items. */
+/** The fields of an entity or a group that are derived from other items. */
 const DERIVED = [
   'direct_group_ids',
   'group_ids',
@@ -19,34 +19,34 @@ const DERIVED = [
   'namespace_id',
 ];
 
-export function* identity(place: Place): Iterable<Section> {
-  yield members(place, 'entity/id/', sysImportEntity);
-  yield members(place, 'group/id/', sysImportGroup);
-  yield* mfa(place);
-  yield single(place, identityOidcConfig, async (config) =>
-    plus(config, { issuer: config.get('issuer') || (await deploymentIssuer(place)) || undefined }),
+export function* identity(context: MountContext): Iterable<Section> {
+  yield members(context, 'entity/id/', sysImportEntity);
+  yield members(context, 'group/id/', sysImportGroup);
+  yield* mfa(context);
+  yield singleSection(context, identityOidcConfig, async (config) =>
+    plus(config, { issuer: config.get('issuer') || (await deploymentIssuer(context)) || undefined }),
   );
-  yield { ...named(place, identityOidcKey), isBuiltIn: (name) => name === 'default' };
-  yield named(place, identityOidcRole, (role, name) => {
-    place.report.note(
+  yield { ...namedSection(context, identityOidcKey), isBuiltIn: (name) => name === 'default' };
+  yield namedSection(context, identityOidcRole, (role, name) => {
+    context.report.note(
       `identity/oidc/role/${name}`,
       'a new key pair signs its identity tokens; services must fetch the keys from this server',
     );
     return role;
   });
-  yield* oidcProvider(place);
+  yield* oidcProvider(context);
 }
 
-function members(place: Place, folder: string, endpoint: Endpoint): Section {
-  const { source, target, mount } = place;
+function members(context: MountContext, folder: string, endpoint: Endpoint): Section {
+  const { source, target, mount } = context;
   return {
     folder,
     names: () => source.list(mount + folder),
     async load(id) {
-      const shown = await listed(place, folder + id);
+      const shown = await readListed(context, folder + id);
       if (shown === undefined) return undefined;
       const kind = { ...endpoint, backend: 'identity', path: folder };
-      checkSettings(place, kind, mount + folder + id, without(shown, DERIVED));
+      checkSettings(context, kind, mount + folder + id, without(shown, DERIVED));
       const content = pick(shown, Object.keys(endpoint.fields));
       const write = async (): Promise<unknown> =>
         (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();

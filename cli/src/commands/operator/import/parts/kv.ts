@@ -1,4 +1,4 @@
-/** KV of both versions. */
+/** Imports KV engines of both versions. */
 import { hash } from 'node:crypto';
 import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
 import { parseBody } from '../../../../client/secret.ts';
@@ -6,49 +6,49 @@ import { compactJson } from '../../../../output/json.ts';
 import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import { type Item, isExcluded, type Place, type Section } from '../section.ts';
+import { type Item, isExcluded, type MountContext, type Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
-import { listed, restricting, single } from '../settings.ts';
+import { readListed, restricting, singleSection } from '../settings.ts';
 
-/** A request goes out once it has so much. */
-const SENT_LETTERS = 256 * 1024;
-const SENT_VERSIONS = 256;
+/** A request is sent once it has this many characters. */
+const REQUEST_LENGTH_MAX = 256 * 1024;
+const REQUEST_VERSIONS_MAX = 256;
 
-export function* kvVersion1(place: Place): Iterable<Section> {
+export function* kvVersion1(context: MountContext): Iterable<Section> {
   yield {
     folder: '',
-    names: () => pathsBelow(place, place.mount),
+    names: () => pathsBelow(context, context.mount),
     async load(path) {
-      const content = await listed(place, path);
-      return content && { content, write: () => place.target.write(place.mount + path, content) };
+      const content = await readListed(context, path);
+      return content && { content, write: () => context.target.write(context.mount + path, content) };
     },
   };
 }
 
-export function* kvVersion2(place: Place): Iterable<Section> {
-  yield restricting(single(place, kvV2Config));
+export function* kvVersion2(context: MountContext): Iterable<Section> {
+  yield restricting(singleSection(context, kvV2Config));
   yield {
     folder: 'metadata/',
-    names: () => pathsBelow(place, `${place.mount}metadata/`),
-    load: (path) => secretOf(place, path),
+    names: () => pathsBelow(context, `${context.mount}metadata/`),
+    load: (path) => secretOf(context, path),
   };
 }
 
-/** Fails as a whole with any of its folders: a part of the paths would make the others look deleted. */
-async function pathsBelow(place: Place, root: string): Promise<readonly string[]> {
+/** Lists all paths below `root`. It fails if any folder does, because a partial list would make the other paths look deleted. */
+async function pathsBelow(context: MountContext, root: string): Promise<readonly string[]> {
   const paths: string[] = [];
   const list = async (folder: string): Promise<readonly string[]> => {
-    const names = await place.source.list(root + folder).catch((error: unknown) => {
+    const names = await context.source.list(root + folder).catch((error: unknown) => {
       throw error instanceof ItemFailure
         ? new ItemFailure(
-            `${error.message}; -exclude=${place.report.fullPath(root + folder)} skips that folder`,
+            `${error.message}; -exclude=${context.report.fullPath(root + folder)} skips that folder`,
           )
         : error;
     });
     for (const name of names) if (!name.endsWith('/')) paths.push(folder + name);
-    place.report.progress(`${root}: ${paths.length} found`);
+    context.report.progress(`${root}: ${paths.length} found`);
     return names
-      .filter((name) => name.endsWith('/') && !isExcluded(place, root + folder + name))
+      .filter((name) => name.endsWith('/') && !isExcluded(context, root + folder + name))
       .map((name) => folder + name);
   };
   for (let folders = ['']; folders.length > 0; ) folders = (await inParallel(folders, list)).flat();
@@ -56,39 +56,42 @@ async function pathsBelow(place: Place, root: string): Promise<readonly string[]
 }
 
 /** The metadata changes with every write, so a later run reads the data of changed secrets only. */
-async function secretOf(place: Place, path: string): Promise<Item | undefined> {
-  const metadata = await listed(place, `metadata/${path}`);
+async function secretOf(context: MountContext, path: string): Promise<Item | undefined> {
+  const metadata = await readListed(context, `metadata/${path}`);
   if (metadata === undefined) return undefined;
   const kept = [...mapOf(metadata.get('versions'))].filter(
     ([, version]) => mapOf(version).get('destroyed') !== true,
   );
   const deletions = kept.map(([, version]) => Date.parse(textOf(mapOf(version).get('deletion_time'))));
-  if (place.raw === undefined && deletions.some((time) => time <= Date.now())) {
-    place.report.note(
-      `${place.mount}metadata/${path}`,
+  if (context.raw === undefined && deletions.some((time) => time <= Date.now())) {
+    context.report.note(
+      `${context.mount}metadata/${path}`,
       'the data of deleted versions is not readable, so they are imported as destroyed; undelete them there, or use -source-raw',
     );
   }
   const newestFirst = kept.map(([number]) => number).sort((a, b) => Number(b) - Number(a));
   return {
-    content: [metadata, place.readsRaw && deletions.some(Number.isFinite)],
-    write: () => send(place, path, metadata, newestFirst),
+    content: [metadata, context.readsRaw && deletions.some(Number.isFinite)],
+    write: () => send(context, path, metadata, newestFirst),
   };
 }
 
 async function send(
-  place: Place,
+  context: MountContext,
   path: string,
   metadata: TreeMap,
   numbers: readonly string[],
 ): Promise<void> {
-  const { mount, target } = place;
+  const { mount, target } = context;
   const waiting = [...numbers];
   do {
     const documents = new Map<string, Tree>();
-    for (let letters = 0; waiting.length > 0 && letters < SENT_LETTERS && documents.size < SENT_VERSIONS; ) {
+    for (
+      let letters = 0;
+      waiting.length > 0 && letters < REQUEST_LENGTH_MAX && documents.size < REQUEST_VERSIONS_MAX;
+    ) {
       const number = waiting.shift() ?? '';
-      const document = await documentOf(place, path, number, metadata);
+      const document = await documentOf(context, path, number, metadata);
       if (document !== undefined) documents.set(number, document);
       letters += compactJson(document ?? null).length;
     }
@@ -97,7 +100,7 @@ async function send(
 }
 
 async function documentOf(
-  { source, mount, raw }: Place,
+  { source, mount, raw }: MountContext,
   path: string,
   version: string,
   metadata: TreeMap,
@@ -109,7 +112,7 @@ async function documentOf(
   return raw && storedDocument(raw, path, version);
 }
 
-/** A version stands at the salted hash of its path and number. It is a protocol buffer whose first field is the JSON. */
+/** A version is stored under the salted hash of its path and number. It is a protocol buffer whose first field is the JSON. */
 async function storedDocument(raw: RawStorage, path: string, version: string): Promise<Tree> {
   const folder = (await raw.list('')).find((name) => /^[0-9a-f-]{36}\/$/.test(name)) ?? '';
   const salted = hash('sha256', `${await raw.bytes(`${folder}salt`)}${path}|${version}`);

@@ -1,4 +1,4 @@
-/** The auth methods but AppRole. */
+/** Imports the token, userpass, JWT, Kubernetes and cert auth methods. */
 import { randomBytes } from 'node:crypto';
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
 import { certCertificate, certConfig, certRevocationList } from '@holdfast/api/endpoints/cert';
@@ -8,39 +8,39 @@ import { userpassUser } from '@holdfast/api/endpoints/userpass';
 import { firstKeys } from '@holdfast/api/import-ignored';
 import { NEEDS_OID, NO_CEL } from '@holdfast/api/import-rule';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
-import { pick, plus } from '../members.ts';
-import type { Item, Place, Section } from '../section.ts';
+import { pick, plus } from '../fields.ts';
+import type { Item, MountContext, Section } from '../section.ts';
 import {
   bodyOf,
   HIDDEN,
   leaveAll,
-  listed,
-  named,
+  namedSection,
+  readListed,
   restricting,
-  single,
+  singleSection,
   withCappedPeriod,
 } from '../settings.ts';
 import { isSourceHoldfast } from './policies.ts';
 
-export function* token(place: Place): Iterable<Section> {
-  // A read leaves these out while they are empty, and a write without them keeps what was.
-  yield named(
-    place,
+export function* token(context: MountContext): Iterable<Section> {
+  // A read omits these while they are empty, and a write without them keeps the previous values.
+  yield namedSection(
+    context,
     tokenRole,
     (role) => new Map([['token_bound_cidrs', []], ['token_num_uses', 0], ...role]),
   );
 }
 
-export function* userpass(place: Place): Iterable<Section> {
-  yield { ...named(place, userpassUser), load: (name) => userOf(place, name) };
+export function* userpass(context: MountContext): Iterable<Section> {
+  yield { ...namedSection(context, userpassUser), load: (name) => userOf(context, name) };
 }
 
-export async function* jwt(place: Place): AsyncIterable<Section> {
-  const { raw, report, mount } = place;
-  yield single(place, jwtConfig, async (shown) => {
-    const config = await withTrustedKeys(place, shown, 'jwt_validation_pubkeys');
+export async function* jwt(context: MountContext): AsyncIterable<Section> {
+  const { raw, report, mount } = context;
+  yield singleSection(context, jwtConfig, async (shown) => {
+    const config = await withTrustedKeys(context, shown, 'jwt_validation_pubkeys');
     const provider = mapOf(config.get('provider_config'));
-    if (provider.get('provider') === 'azure' && provider.get('fetch_groups') && !place.fromHoldfast)
+    if (provider.get('provider') === 'azure' && provider.get('fetch_groups') && !context.fromHoldfast)
       report.note(`${mount}config`, NEEDS_OID);
     const isGoogle = provider.get('provider') === 'gsuite';
     const hasClient = Boolean(config.get('oidc_client_id'));
@@ -61,14 +61,14 @@ export async function* jwt(place: Place): AsyncIterable<Section> {
     );
     return plus(config, { oidc_client_secret: HIDDEN });
   });
-  yield named(place, jwtRole, (role, name) => withCappedPeriod(place, role, name));
-  await leaveAll(place, 'cel/role/', NO_CEL);
+  yield namedSection(context, jwtRole, (role, name) => withCappedPeriod(context, role, name));
+  await leaveAll(context, 'cel/role/', NO_CEL);
 }
 
-export function* kubernetes(place: Place): Iterable<Section> {
-  const { raw, report, mount } = place;
-  yield single(place, kubernetesConfig, async (shown) => {
-    const config = await withTrustedKeys(place, shown, 'pem_keys');
+export function* kubernetes(context: MountContext): Iterable<Section> {
+  const { raw, report, mount } = context;
+  yield singleSection(context, kubernetesConfig, async (shown) => {
+    const config = await withTrustedKeys(context, shown, 'pem_keys');
     if (config.get('token_reviewer_jwt_set') === false) return config;
     if (raw === undefined)
       report.note(
@@ -77,33 +77,36 @@ export function* kubernetes(place: Place): Iterable<Section> {
       );
     return plus(config, { token_reviewer_jwt: (await raw?.json('config'))?.get('token_reviewer_jwt') });
   });
-  yield named(place, kubernetesRole, (role, name) =>
-    withCappedPeriod(place, plus(role, { audience: role.get('audience') ?? '' }), name),
+  yield namedSection(context, kubernetesRole, (role, name) =>
+    withCappedPeriod(context, plus(role, { audience: role.get('audience') ?? '' }), name),
   );
 }
 
-export function* cert(place: Place): Iterable<Section> {
-  // A size of 0 was never chosen, and no write takes it.
+export function* cert(context: MountContext): Iterable<Section> {
+  // A size of 0 means unset, and no write accepts it.
   yield restricting(
-    single(place, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0))),
+    singleSection(context, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0))),
   );
-  yield restricting({ ...named(place, certRevocationList), load: (name) => revocationListOf(place, name) });
-  yield named(place, certCertificate);
+  yield restricting({
+    ...namedSection(context, certRevocationList),
+    load: (name) => revocationListOf(context, name),
+  });
+  yield namedSection(context, certCertificate);
 }
 
-/** With only those public keys in `field` that the source trusts. */
-async function withTrustedKeys(place: Place, config: TreeMap, field: string): Promise<TreeMap> {
+/** Returns `config` with only those public keys in `field` that the source trusts. */
+async function withTrustedKeys(context: MountContext, config: TreeMap, field: string): Promise<TreeMap> {
   const notes: string[] = [];
   const keys = firstKeys(field, textsOf(config.get(field)), (text) => notes.push(text));
-  if (notes.length === 0 || (await isSourceHoldfast(place))) return config;
-  for (const note of notes) place.report.note(`${place.mount}config`, note);
+  if (notes.length === 0 || (await isSourceHoldfast(context))) return config;
+  for (const note of notes) context.report.note(`${context.mount}config`, note);
   return plus(config, { [field]: keys });
 }
 
-/** The old server keeps the address of a list, or else just its serial numbers. */
-async function revocationListOf(place: Place, name: string): Promise<Item | undefined> {
-  const { target, mount } = place;
-  const list = await listed(place, `crls/${name}`);
+/** The source stores the URL of a CRL, or else only its serial numbers. */
+async function revocationListOf(context: MountContext, name: string): Promise<Item | undefined> {
+  const { target, mount } = context;
+  const list = await readListed(context, `crls/${name}`);
   if (list === undefined) return undefined;
   const url = mapOf(list.get('cdp')).get('url');
   if (url) return { content: url, write: () => target.write(`${mount}crls/${name}`, { url }) };
@@ -114,22 +117,22 @@ async function revocationListOf(place: Place, name: string): Promise<Item | unde
   };
 }
 
-async function userOf(place: Place, name: string): Promise<Item | undefined> {
-  const path = `${place.mount}users/${name}`;
-  const user = await listed(place, `users/${name}`);
+async function userOf(context: MountContext, name: string): Promise<Item | undefined> {
+  const path = `${context.mount}users/${name}`;
+  const user = await readListed(context, `users/${name}`);
   if (user === undefined) return undefined;
-  const stored = await place.raw?.json(`user/${name}`);
+  const stored = await context.raw?.json(`user/${name}`);
   const hash = Buffer.from(textOf(stored?.get('PasswordHash')), 'base64').toString() || undefined;
   if (hash === undefined)
-    place.report.note(
+    context.report.note(
       path,
       'the password is not readable, so the user needs a new one; -source-raw imports it',
     );
-  const body = bodyOf(place, userpassUser, path, user);
+  const body = bodyOf(context, userpassUser, path, user);
   return {
     content: [user, hash ?? ''],
     write: (present) =>
-      place.target.write(
+      context.target.write(
         path,
         plus(body, { password_hash: hash ?? (present ? undefined : hashOfNoPassword()) }),
       ),

@@ -6,45 +6,45 @@ import {
   sysImportMfaSecret,
 } from '@holdfast/api/endpoints/sys-import';
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
-import { without } from '../members.ts';
+import { without } from '../fields.ts';
 import { checkEnforcement } from '../operators.ts';
 import { RawStorage } from '../raw-storage.ts';
-import { isExcluded, type Place, type Section } from '../section.ts';
+import { isExcluded, type MountContext, type Section } from '../section.ts';
 import { depthOf, ItemFailure } from '../server.ts';
-import { type Adapt, bodyOf, listed } from '../settings.ts';
+import { type Adapt, bodyOf, readListed } from '../settings.ts';
 import { enrollments } from './mfa-enrollments.ts';
 
 const METHODS = 'mfa/method/totp/';
-/** No server answers at this path. It names the secrets in reports and for -exclude. */
+/** No server serves this path. It only names the secrets in reports and for -exclude. */
 const SECRETS = 'mfa/secret/';
 
-export function* mfa(place: Place): Iterable<Section> {
-  yield totpMethods(place);
-  if (place.readsRaw) yield secrets(place);
-  yield withIds(place, 'mfa/login-enforcement/', sysImportMfaEnforcement, (shown, name) =>
-    enforcement(place, shown, name),
+export function* mfa(context: MountContext): Iterable<Section> {
+  yield totpMethods(context);
+  if (context.readsRaw) yield secrets(context);
+  yield withIds(context, 'mfa/login-enforcement/', sysImportMfaEnforcement, (shown, name) =>
+    enforcement(context, shown, name),
   );
 }
 
-function withIds(place: Place, folder: string, endpoint: Endpoint, adapt: Adapt): Section {
-  const { source, target, mount } = place;
+function withIds(context: MountContext, folder: string, endpoint: Endpoint, adapt: Adapt): Section {
+  const { source, target, mount } = context;
   return {
     folder,
     names: () => source.list(mount + folder),
     async load(name) {
-      const shown = await listed(place, folder + name);
+      const shown = await readListed(context, folder + name);
       const adapted = shown && (await adapt(without(shown, ['namespace_id', 'namespace_path']), name));
       if (adapted === undefined) return undefined;
-      const content = bodyOf(place, endpoint, mount + folder + name, adapted);
+      const content = bodyOf(context, endpoint, mount + folder + name, adapted);
       return { content, write: () => target.write(`sys/${endpoint.path}`, content) };
     },
   };
 }
 
 /** A namespace also lists the methods of its ancestors. It gets a copy only of those that it does not inherit here. */
-function totpMethods(place: Place): Section {
-  const { target, mount } = place;
-  const section = withIds(place, METHODS, sysImportMfaMethod, (shown, id) => method(place, shown, id));
+function totpMethods(context: MountContext): Section {
+  const { target, mount } = context;
+  const section = withIds(context, METHODS, sysImportMfaMethod, (shown, id) => method(context, shown, id));
   const read = (id: string) => target.read(mount + METHODS + id);
   const isInherited = (shown: TreeMap | undefined) =>
     shown !== undefined && depthOf(shown.get('namespace_path')) < depthOf(target.namespace);
@@ -64,20 +64,24 @@ function totpMethods(place: Place): Section {
   };
 }
 
-/** For a user whose secret stays behind, self-enrollment would make the password enough. */
-function method(place: Place, shown: TreeMap, id: string): TreeMap {
+/** For a user whose secret is not imported, self-enrollment would make the password enough. */
+function method(context: MountContext, shown: TreeMap, id: string): TreeMap {
   const settings = new Map([...shown, ['method_name', textOf(shown.get('name'))]]);
-  if (place.readsRaw) return settings;
+  if (context.readsRaw) return settings;
   const enrolls = shown.get('enable_self_enrollment') === true;
-  place.report.note(
-    place.mount + METHODS + id,
+  context.report.note(
+    context.mount + METHODS + id,
     `${enrolls ? 'self-enrollment is turned off, and ' : ''}its users cannot log in until they have new secrets; generate those, or use -source-raw`,
   );
   return settings.set('enable_self_enrollment', false);
 }
 
-async function enforcement(place: Place, shown: TreeMap, name: string): Promise<TreeMap | undefined> {
-  const { source, target, report, mount } = place;
+async function enforcement(
+  context: MountContext,
+  shown: TreeMap,
+  name: string,
+): Promise<TreeMap | undefined> {
+  const { source, target, report, mount } = context;
   const path = `${mount}mfa/login-enforcement/${name}`;
   const totp = await source.list(mount + METHODS);
   const named = textsOf(shown.get('mfa_method_ids'));
@@ -85,7 +89,7 @@ async function enforcement(place: Place, shown: TreeMap, name: string): Promise<
     (id) =>
       totp.includes(id) &&
       !report.isMissing(mount + METHODS + id) &&
-      !isExcluded(place, mount + METHODS + id),
+      !isExcluded(context, mount + METHODS + id),
   );
   if (ids.length === 0) return report.leave(path, 'none of its MFA methods is imported');
   if (ids.length < named.length) report.note(path, 'it accepts only those of its methods that are imported');
@@ -94,7 +98,7 @@ async function enforcement(place: Place, shown: TreeMap, name: string): Promise<
     if ((await source.read(mount + METHODS + id))?.get('enable_self_enrollment') === true)
       throw new ItemFailure(`without ${missing}, a password would be enough to enroll again`);
   }
-  const { operators } = place.holds;
+  const { operators } = context.holds;
   if (operators) checkEnforcement(operators, shown);
   // A mount that this server had before the import has another accessor.
   const accessors = new Set(textsOf(shown.get('auth_method_accessors')));
@@ -111,7 +115,7 @@ async function enforcement(place: Place, shown: TreeMap, name: string): Promise<
 }
 
 /** An entity may also be enrolled in the methods of its namespace's ancestors. */
-async function usableMethods({ source, mount }: Place): Promise<readonly string[]> {
+async function usableMethods({ source, mount }: MountContext): Promise<readonly string[]> {
   const ids = new Set<string>();
   let server = source.root();
   for (const name of ['', ...(source.namespace.match(/[^/]+\//g) ?? [])]) {
@@ -122,8 +126,8 @@ async function usableMethods({ source, mount }: Place): Promise<readonly string[
 }
 
 /** Each is named `<entity>/<method>`. */
-function secrets(place: Place): Section {
-  const { source, target, report, mount, storage = '' } = place;
+function secrets(context: MountContext): Section {
+  const { source, target, report, mount, storage = '' } = context;
   const keys = new RawStorage(source, `${storage}sys/mfa/totpkeys/`);
   const enrolled = new Map<string, TreeMap>();
   const write = (name: string, secret: TreeMap = new Map()) => {
@@ -134,7 +138,7 @@ function secrets(place: Place): Section {
   return {
     folder: SECRETS,
     async names() {
-      const methods = await usableMethods(place);
+      const methods = await usableMethods(context);
       if (methods.length === 0) return [];
       const stored = new Set<string>();
       for (const id of methods) for (const entity of await keys.list(id)) stored.add(`${entity}/${id}`);

@@ -6,37 +6,37 @@ import {
 } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { sysImportOidcClient } from '@holdfast/api/endpoints/sys-import';
 import { textOf } from '../../../../output/tree.ts';
-import { plus } from '../members.ts';
-import type { Place, Section } from '../section.ts';
-import { bodyOf, listed, named } from '../settings.ts';
+import { plus } from '../fields.ts';
+import type { MountContext, Section } from '../section.ts';
+import { bodyOf, namedSection, readListed } from '../settings.ts';
 
-export function* oidcProvider(place: Place): Iterable<Section> {
-  const assignments = named(place, identityOidcAssignment);
+export function* oidcProvider(context: MountContext): Iterable<Section> {
+  const assignments = namedSection(context, identityOidcAssignment);
   yield {
     ...assignments,
     names: async () => (await assignments.names()).filter((name) => name !== 'allow_all'),
   };
-  yield named(place, identityOidcScope);
-  yield clients(place);
-  yield providers(place);
+  yield namedSection(context, identityOidcScope);
+  yield clients(context);
+  yield providers(context);
 }
 
 /** The public address of a generated deployment, which survives a failover. Elsewhere '', which stands for the api_addr. */
-export async function deploymentIssuer({ holds, target, mount }: Place): Promise<string> {
+export async function deploymentIssuer({ holds, target, mount }: MountContext): Promise<string> {
   return holds.operators ? textOf((await target.read(`${mount}oidc/config`))?.get('issuer')) : '';
 }
 
-function clients(place: Place): Section {
-  const { source, target, mount, report } = place;
+function clients(context: MountContext): Section {
+  const { source, target, mount, report } = context;
   const folder = 'oidc/client/';
   return {
     folder,
     names: () => source.list(mount + folder),
     async load(name) {
-      const content = await listed(place, folder + name);
+      const content = await readListed(context, folder + name);
       if (content === undefined) return undefined;
       const path = mount + folder + name;
-      const body = plus(bodyOf(place, sysImportOidcClient, path, content), { name });
+      const body = plus(bodyOf(context, sysImportOidcClient, path, content), { name });
       report.note(
         path,
         'a new key pair signs its ID tokens; the application must fetch the keys from this server',
@@ -50,22 +50,22 @@ function clients(place: Place): Section {
  * A read shows the whole issuer URL, whether or not somebody has set its address. The source's own address becomes this
  * server's; any other is kept.
  */
-function providers(place: Place): Section {
-  const section = named(place, identityOidcProvider, async (provider, name) => {
+function providers(context: MountContext): Section {
+  const section = namedSection(context, identityOidcProvider, async (provider, name) => {
     const address = addressOf(textOf(provider.get('issuer')));
-    const isOwn = address === '' || address === (await sourceAddress(place));
+    const isOwn = address === '' || address === (await sourceAddress(context));
     if (!isOwn)
-      place.report.note(
+      context.report.note(
         `identity/oidc/provider/${name}`,
         `its issuer stays at ${address}; point that address at this server, or change "issuer"`,
       );
-    return plus(provider, { issuer: isOwn ? await deploymentIssuer(place) : address });
+    return plus(provider, { issuer: isOwn ? await deploymentIssuer(context) : address });
   });
   return { ...section, isBuiltIn: (name) => name === 'default' };
 }
 
 /** The api_addr of the source. Identity tokens show it unless they have an issuer of their own. */
-async function sourceAddress({ source, mount }: Place): Promise<string> {
+async function sourceAddress({ source, mount }: MountContext): Promise<string> {
   const hasIssuer = textOf((await source.read(`${mount}oidc/config`))?.get('issuer')) !== '';
   return addressOf(
     textOf(

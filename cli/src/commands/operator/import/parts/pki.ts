@@ -12,23 +12,23 @@ import {
 import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-revocation';
 import { NO_CEL } from '@holdfast/api/import-rule';
 import { numberOf, textOf } from '../../../../output/tree.ts';
-import { pick, plus, without } from '../members.ts';
-import type { Item, Place, Section } from '../section.ts';
+import { pick, plus, without } from '../fields.ts';
+import type { Item, MountContext, Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
-import { bodyOf, leaveAll, listed, named, reference, single } from '../settings.ts';
+import { bodyOf, leaveAll, namedSection, readListed, referenceSection, singleSection } from '../settings.ts';
 
-/** Members of an issuer that other sections bring about. */
+/** The fields of an issuer that result from other sections. */
 const DERIVED = ['ca_chain', 'key_id', 'revoked', 'revocation_time', 'revocation_time_rfc3339'];
 /** The OID of the extension "CRL number" in DER, and the tag of its value. */
 const CRL_NUMBER = '0603551d1404';
 
-export async function* pki(place: Place): AsyncIterable<Section> {
-  const { source, target, report, mount } = place;
+export async function* pki(context: MountContext): AsyncIterable<Section> {
+  const { source, target, report, mount } = context;
   for (const endpoint of [...pkiConfigCluster, ...pkiConfigUrls, ...pkiConfigCrl])
-    yield single(place, endpoint);
+    yield singleSection(context, endpoint);
   for (const endpoint of pkiConfigAutoTidy) {
     // The longer of OpenBao's two buffers applies to all certificates.
-    yield single(place, endpoint, (config) => {
+    yield singleSection(context, endpoint, (config) => {
       const [ofRevoked, rest] = [
         config.get('revoked_safety_buffer'),
         without(config, ['revoked_safety_buffer']),
@@ -38,12 +38,12 @@ export async function* pki(place: Place): AsyncIterable<Section> {
         : rest;
     });
   }
-  yield { folder: 'key/', names: () => source.list(`${mount}keys`), load: (id) => keyOf(place, id) };
+  yield { folder: 'key/', names: () => source.list(`${mount}keys`), load: (id) => keyOf(context, id) };
   const issuers = await source.list(`${mount}issuers`);
   yield {
     folder: 'issuer/',
     names: async () => issuers,
-    load: (id) => issuerOf(place, id),
+    load: (id) => issuerOf(context, id),
     present: (id) => target.read(`${mount}issuer/${id}`).then((issuer) => issuer && without(issuer, DERIVED)),
   };
   if (issuers.length === 0 && (await source.read(`${mount}config/issuers`)) === undefined) {
@@ -53,14 +53,14 @@ export async function* pki(place: Place): AsyncIterable<Section> {
     );
   }
   for (const endpoint of [...pkiConfigIssuers, ...pkiConfigKeys]) {
-    yield reference(place, endpoint, 'default');
+    yield referenceSection(context, endpoint, 'default');
   }
-  yield certificates(place);
-  yield revokedIssuers(place, issuers);
-  for (const endpoint of pkiRole) yield named(place, endpoint);
-  await leaveAll(place, 'cel/roles/', NO_CEL);
+  yield certificates(context);
+  yield revokedIssuers(context, issuers);
+  for (const endpoint of pkiRole) yield namedSection(context, endpoint);
+  await leaveAll(context, 'cel/roles/', NO_CEL);
   for (const endpoint of pkiConfigAcme) {
-    yield single(place, endpoint, (config) => {
+    yield singleSection(context, endpoint, (config) => {
       if (config.get('enabled'))
         report.note(
           `${mount}acme`,
@@ -71,10 +71,10 @@ export async function* pki(place: Place): AsyncIterable<Section> {
   }
 }
 
-async function keyOf(place: Place, id: string): Promise<Item | undefined> {
-  const { target, report, mount, raw } = place;
+async function keyOf(context: MountContext, id: string): Promise<Item | undefined> {
+  const { target, report, mount, raw } = context;
   const path = `${mount}key/${id}`;
-  const shown = await listed(place, `key/${id}`);
+  const shown = await readListed(context, `key/${id}`);
   if (shown === undefined) return undefined;
   if (shown.has('managed_key_id'))
     return report.leave(path, 'the key is in an HSM or a KMS; create a new issuer here');
@@ -96,18 +96,18 @@ async function keyOf(place: Place, id: string): Promise<Item | undefined> {
   return { content, write: () => target.write('sys/import/pki-key', plus(content, { mount, id })) };
 }
 
-async function issuerOf(place: Place, id: string): Promise<Item | undefined> {
-  const { target, mount } = place;
-  const issuer = await listed(place, `issuer/${id}`);
+async function issuerOf(context: MountContext, id: string): Promise<Item | undefined> {
+  const { target, mount } = context;
+  const issuer = await readListed(context, `issuer/${id}`);
   if (issuer === undefined) return undefined;
-  // The key of such an issuer stays behind.
+  // The key of such an issuer is not imported.
   const isForeign = textOf(issuer.get('revocation_signature_algorithm')).startsWith('MLDSA');
   const settings = without(issuer, isForeign ? [...DERIVED, 'revocation_signature_algorithm'] : DERIVED);
   const signsLists = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
-  const number = signsLists ? await crlNumber(place, id) : 0;
+  const number = signsLists ? await crlNumber(context, id) : 0;
   const path = `${mount}issuer/${id}`;
   const [body = settings] = pkiIssuer.map((endpoint) =>
-    bodyOf(place, endpoint, path, without(settings, ['certificate', 'issuer_id'])),
+    bodyOf(context, endpoint, path, without(settings, ['certificate', 'issuer_id'])),
   );
   return {
     content: [settings, number],
@@ -127,8 +127,11 @@ async function issuerOf(place: Place, id: string): Promise<Item | undefined> {
   };
 }
 
-/** Relying parties take a list with a lower number for an old one. Complete and delta lists share their numbers. */
-async function crlNumber({ source, mount }: Place, id: string): Promise<number> {
+/**
+ * Returns the source's CRL number, because relying parties treat a CRL with a lower number as outdated. Complete and delta CRLs
+ * share their numbers.
+ */
+async function crlNumber({ source, mount }: MountContext, id: string): Promise<number> {
   let highest = 0;
   for (const path of ['crl', 'crl/delta']) {
     const pem = textOf((await source.read(`${mount}issuer/${id}/${path}`))?.get('crl'));
@@ -144,8 +147,8 @@ async function crlNumber({ source, mount }: Place, id: string): Promise<number> 
   return highest;
 }
 
-function certificates(place: Place): Section {
-  const { source, target, mount } = place;
+function certificates(context: MountContext): Section {
+  const { source, target, mount } = context;
   return {
     folder: 'cert/',
     async names() {
@@ -153,7 +156,7 @@ function certificates(place: Place): Section {
       return [...new Set(serials.map((serial) => serial.replaceAll('-', ':')))];
     },
     async load(serial) {
-      const stored = await listed(place, `cert/${serial}`);
+      const stored = await readListed(context, `cert/${serial}`);
       if (stored === undefined) return undefined;
       const seconds = numberOf(stored.get('revocation_time'));
       const content = {
@@ -171,7 +174,7 @@ function certificates(place: Place): Section {
 }
 
 /** After all issuers, so that the CRL of each parent gets them. */
-function revokedIssuers({ source, target, mount }: Place, ids: readonly string[]): Section {
+function revokedIssuers({ source, target, mount }: MountContext, ids: readonly string[]): Section {
   return {
     folder: 'issuer/',
     kind: 'revoked',

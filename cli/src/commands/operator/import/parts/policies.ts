@@ -4,12 +4,12 @@ import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpo
 import { isSet } from '@holdfast/api/import-rule';
 import { type PolicySemantics, vaultSemantics } from '@holdfast/api/policy-semantics';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
-import { plus, without } from '../members.ts';
+import { plus, without } from '../fields.ts';
 import { checkDefaultPolicy } from '../operators.ts';
 import { ACL } from '../policy-rules.ts';
-import type { Item, Place, Section } from '../section.ts';
+import type { Item, MountContext, Section } from '../section.ts';
 import { ItemFailure, type Server } from '../server.ts';
-import { bodyOf, listed, named } from '../settings.ts';
+import { bodyOf, namedSection, readListed } from '../settings.ts';
 
 const FOLDER = 'policies/acl/';
 /** Nobody can write these. */
@@ -19,42 +19,43 @@ const REVISION = ['modified', 'version'];
 /** Every node then answers 200. */
 const ANY_NODE = { standbyok: 'true', perfstandbyok: 'true' };
 
-export function* policies(place: Place): Iterable<Section> {
+export function* policies(context: MountContext): Iterable<Section> {
   let ofSource: Promise<PolicySemantics | undefined> | undefined;
   yield {
     folder: FOLDER,
-    names: async () => (await place.source.list(ACL)).filter((name) => !FIXED_POLICIES.includes(name)),
+    names: async () => (await context.source.list(ACL)).filter((name) => !FIXED_POLICIES.includes(name)),
     async load(name) {
-      const policy = await listed(place, FOLDER + name);
+      const policy = await readListed(context, FOLDER + name);
       if (policy === undefined) return undefined;
-      if (place.fromHoldfast || policy.has('closed')) return itemOf(place, name, chosen(policy), 'holdfast');
-      if (policy.has('version')) return itemOf(place, name, without(policy, REVISION), 'openbao');
-      ofSource ??= semanticsOf(place.source);
+      if (context.fromHoldfast || policy.has('closed'))
+        return itemOf(context, name, chosen(policy), 'holdfast');
+      if (policy.has('version')) return itemOf(context, name, without(policy, REVISION), 'openbao');
+      ofSource ??= semanticsOf(context.source);
       const semantics = await ofSource;
       if (semantics === undefined)
-        place.report.note(
+        context.report.note(
           ACL + name,
           'sys/health or sys/version-history is not readable, so the source product is unknown; if it is Vault, write the policy with semantics=vault',
         );
-      return itemOf(place, name, policy, semantics ?? 'holdfast');
+      return itemOf(context, name, policy, semantics ?? 'holdfast');
     },
     async present(name) {
-      const policy = await place.target.read(ACL + name);
+      const policy = await context.target.read(ACL + name);
       return policy && chosen(policy);
     },
     isBuiltIn: (name) => name === 'default',
   };
-  yield named(place, sysPoliciesPasswordName);
+  yield namedSection(context, sysPoliciesPasswordName);
 }
 
 /** The semantics are no part of `content`, so a policy that an older version imported stays as it is until the source changes it. */
 async function itemOf(
-  place: Place,
+  context: MountContext,
   name: string,
   content: TreeMap,
   semantics: PolicySemantics,
 ): Promise<Item> {
-  const { target, report, holds } = place;
+  const { target, report, holds } = context;
   const [path, text] = [ACL + name, textOf(content.get('policy'))];
   const { inspectPolicy } = await import('@holdfast/server/inspect');
   const { unenforced, differences } = inspectPolicy(text, semantics);
@@ -66,7 +67,7 @@ async function itemOf(
   if (restricts && !(await obeysSettings(target)))
     throw new ItemFailure('this server would ignore its expiration or cas_required; upgrade this server');
   if (holds.operators && name === 'default') await checkDefaultPolicy(holds.operators, target, text);
-  const body = plus(bodyOf(place, sysPoliciesAclName, path, content), {
+  const body = plus(bodyOf(context, sysPoliciesAclName, path, content), {
     semantics: content.get('semantics') ?? semantics,
   });
   for (const note of differences) report.note(path, note);
@@ -94,7 +95,7 @@ function chosen(policy: TreeMap): TreeMap {
 }
 
 /** Unlike `fromHoldfast`, also for release 0.1.0 and for a token without sudo. */
-export async function isSourceHoldfast({ fromHoldfast, source }: Place): Promise<boolean> {
+export async function isSourceHoldfast({ fromHoldfast, source }: MountContext): Promise<boolean> {
   return (
     fromHoldfast ||
     (await source.visible(`${ACL}default`)).has('closed') ||
@@ -120,7 +121,10 @@ async function semanticsOf(source: Server): Promise<PolicySemantics | undefined>
   }
 }
 
-/** Holdfast's version history names its own releases. At the first API level, nothing in an ordinary policy tells it from Vault. */
+/**
+ * Whether the version history names Holdfast's releases. At the first API level, nothing in an ordinary policy distinguishes it
+ * from Vault.
+ */
 async function namesReleases(source: Server): Promise<boolean> {
   const history = await source.root().visible('sys/version-history', { list: 'true' });
   return [...mapOf(history.get('key_info')).values()].some((level) => mapOf(level).has('releases'));

@@ -1,28 +1,28 @@
-/** SSH roles, and the authority of Vault or the issuers of OpenBao. Only sys/raw shows their private keys. */
+/** SSH roles, and the CA of Vault or the issuers of OpenBao. Only sys/raw shows their private keys. */
 import { randomUUID } from 'node:crypto';
 import { sshConfigCa, sshConfigIssuers, sshRole, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
 import type { Tree } from '../../../../output/tree.ts';
-import type { Place, Section } from '../section.ts';
-import { listed, named, reference, single } from '../settings.ts';
+import type { MountContext, Section } from '../section.ts';
+import { namedSection, readListed, referenceSection, singleSection } from '../settings.ts';
 
 const HIDDEN_KEY =
   'the private key is not readable, so the CA cannot sign here; write your copy to issuers/import, or use -source-raw';
 
-export async function* ssh(place: Place): AsyncIterable<Section> {
-  yield named(place, sshRole);
-  yield reference(place, sshZeroAddress, 'roles');
-  const ids = await place.source.list(`${place.mount}issuers`);
-  yield issuers(place, ids);
-  yield ids.length > 0 ? reference(place, sshConfigIssuers, 'default') : authority(place);
+export async function* ssh(context: MountContext): AsyncIterable<Section> {
+  yield namedSection(context, sshRole);
+  yield referenceSection(context, sshZeroAddress, 'roles');
+  const ids = await context.source.list(`${context.mount}issuers`);
+  yield issuers(context, ids);
+  yield ids.length > 0 ? referenceSection(context, sshConfigIssuers, 'default') : caSection(context);
 }
 
-function issuers(place: Place, ids: readonly string[]): Section {
-  const { target, mount } = place;
+function issuers(context: MountContext, ids: readonly string[]): Section {
+  const { target, mount } = context;
   return {
     folder: 'issuer/',
     names: async () => ids,
     async load(id) {
-      const content = await keyAt(place, `issuer/${id}`, `config/issuer/${id}`, 'private_key');
+      const content = await keyAt(context, `issuer/${id}`, `config/issuer/${id}`, 'private_key');
       return (
         content && { content, write: () => target.write('sys/import/ssh-issuer', { ...content, mount, id }) }
       );
@@ -30,13 +30,13 @@ function issuers(place: Place, ids: readonly string[]): Section {
   };
 }
 
-function authority(place: Place): Section {
-  const { target, mount } = place;
+function caSection(context: MountContext): Section {
+  const { target, mount } = context;
   return {
-    ...single(place, sshConfigCa),
+    ...singleSection(context, sshConfigCa),
     isBuiltIn: () => false,
     async load(path) {
-      const content = await keyAt(place, path, 'config/ca_private_key', 'key');
+      const content = await keyAt(context, path, 'config/ca_private_key', 'key');
       return (
         content && {
           content,
@@ -51,20 +51,20 @@ function authority(place: Place): Section {
   };
 }
 
-/** The private half is `member` of the storage's `entry`. */
+/** Reads a key pair. The private key is the field `field` of the storage entry `entry`. */
 async function keyAt(
-  place: Place,
+  context: MountContext,
   path: string,
   entry: string,
-  member: string,
+  field: string,
 ): Promise<Record<string, Tree | undefined> | undefined> {
-  const { raw, report, mount } = place;
-  const shown = await listed(place, path);
+  const { raw, report, mount } = context;
+  const shown = await readListed(context, path);
   return (
     shown && {
       name: shown.get('issuer_name'),
       public_key: shown.get('public_key'),
-      private_key: raw ? (await raw.json(entry)).get(member) : report.note(mount + path, HIDDEN_KEY),
+      private_key: raw ? (await raw.json(entry)).get(field) : report.note(mount + path, HIDDEN_KEY),
     }
   );
 }

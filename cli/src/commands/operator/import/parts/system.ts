@@ -1,12 +1,12 @@
-/** The settings below sys/, and what no import brings. */
+/** Imports the settings below sys/, and reports what no import can copy. */
 import { ABSENT_PATHS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
 import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
-import { pick, plus, without } from '../members.ts';
-import { isExcluded, type Place, type Run, type Section, type Sections } from '../section.ts';
+import { pick, plus, without } from '../fields.ts';
+import { isExcluded, type MountContext, type Run, type Section, type Sections } from '../section.ts';
 import type { Server } from '../server.ts';
-import { named, single } from '../settings.ts';
+import { namedSection, singleSection } from '../settings.ts';
 
 /** Lists of things that Holdfast lacks. */
 const LACKING: readonly string[] = [
@@ -21,7 +21,7 @@ const LACKING: readonly string[] = [
 const NEW_SALT =
   'the device gets a new salt, so its hashes differ; searching earlier audit logs needs sys/audit-hash of the source server';
 
-/** Settings of the whole server go only from one root namespace to the other. */
+/** Server-wide settings are imported only from one root namespace to the other. */
 export function settingsOf({ source, target, report }: Run): Sections {
   if (source.namespace === '') return target.namespace === '' ? serverSettings : leaveServerSettings;
   report.note(
@@ -31,31 +31,31 @@ export function settingsOf({ source, target, report }: Run): Sections {
   return () => [];
 }
 
-function* leaveServerSettings(place: Place): Iterable<Section> {
+function* leaveServerSettings(context: MountContext): Iterable<Section> {
   const reason = 'it applies to the whole server, so it is not imported into a namespace';
-  for (const section of serverSettings(place)) {
+  for (const section of serverSettings(context)) {
     // Every server has a quota configuration.
     if (section.kind === sysQuotasConfig.path) continue;
-    yield { ...section, load: async (name) => place.report.leave(`sys/${section.folder}${name}`, reason) };
+    yield { ...section, load: async (name) => context.report.leave(`sys/${section.folder}${name}`, reason) };
   }
 }
 
-function* serverSettings(place: Place): Iterable<Section> {
-  const cors = single(place, sysConfigCors, (config) => without(config, ['enabled']));
+function* serverSettings(context: MountContext): Iterable<Section> {
+  const cors = singleSection(context, sysConfigCors, (config) => without(config, ['enabled']));
   yield {
     ...cors,
-    names: async () => ((await place.source.read('sys/config/cors'))?.get('enabled') ? cors.names() : []),
+    names: async () => ((await context.source.read('sys/config/cors'))?.get('enabled') ? cors.names() : []),
   };
-  yield uiHeaders(place);
-  yield auditedHeaders(place);
-  yield auditDevices(place);
-  yield single(place, sysQuotasConfig);
+  yield uiHeaders(context);
+  yield auditedHeaders(context);
+  yield auditDevices(context);
+  yield singleSection(context, sysQuotasConfig);
 }
 
-/** Those that a namespace sets itself. Their paths are relative to it. */
-export function* quotas(place: Place): Iterable<Section> {
-  yield named(place, sysQuotasRateLimit);
-  yield named(place, sysQuotasLeaseCount, (quota) => without(quota, ['counter']));
+/** The quotas that a namespace sets itself. Their paths are relative to it. */
+export function* quotas(context: MountContext): Iterable<Section> {
+  yield namedSection(context, sysQuotasRateLimit);
+  yield namedSection(context, sysQuotasLeaseCount, (quota) => without(quota, ['counter']));
 }
 
 export function reportCredentials({ report }: Run): void {
@@ -69,7 +69,7 @@ export function reportCredentials({ report }: Run): void {
   );
 }
 
-export async function reportTheRest(run: Run): Promise<void> {
+export async function reportUnsupported(run: Run): Promise<void> {
   const { source, report } = run;
   for (const path of LACKING) {
     const absent = findAbsent(ABSENT_PATHS, path, '/');
@@ -79,7 +79,7 @@ export async function reportTheRest(run: Run): Promise<void> {
   }
 }
 
-function uiHeaders({ source, target }: Place): Section {
+function uiHeaders({ source, target }: MountContext): Section {
   const folder = 'config/ui/headers/';
   return {
     folder,
@@ -91,32 +91,32 @@ function uiHeaders({ source, target }: Place): Section {
   };
 }
 
-function auditedHeaders(place: Place): Section {
+function auditedHeaders(context: MountContext): Section {
   const folder = 'config/auditing/request-headers/';
   const rows = async (server: Server) => mapOf((await server.read(`sys/${folder}`))?.get('headers'));
   return {
-    ...inOneRead(place, folder, rows),
+    ...inOneRead(context, folder, rows),
     async load(name) {
-      const content = mapOf((await rows(place.source)).get(name));
-      return { content, write: () => place.target.write(`sys/${folder}${name}`, content) };
+      const content = mapOf((await rows(context.source)).get(name));
+      return { content, write: () => context.target.write(`sys/${folder}${name}`, content) };
     },
   };
 }
 
-function auditDevices(place: Place): Section {
+function auditDevices(context: MountContext): Section {
   const rows = async (server: Server) => mapOf(await server.read('sys/audit'));
   return {
-    ...inOneRead(place, 'audit/', rows),
+    ...inOneRead(context, 'audit/', rows),
     async load(name) {
       const path = `sys/audit/${name}`;
-      const content = mapOf((await rows(place.source)).get(name));
-      place.report.note(path, NEW_SALT);
+      const content = mapOf((await rows(context.source)).get(name));
+      context.report.note(path, NEW_SALT);
       const options = mapOf(content.get('options'));
       const dropped = ['format', 'prefix'].filter(
         (option) => options.has(option) && (option !== 'format' || options.get(option) !== 'json'),
       );
       for (const option of dropped)
-        place.report.note(
+        context.report.note(
           path,
           `imported without the option ${option}: it logs each entry as a line of JSON`,
         );
@@ -126,8 +126,8 @@ function auditDevices(place: Place): Section {
       return {
         content,
         async write(present) {
-          if (present !== undefined) await place.target.delete(path);
-          await place.target.write(path, body);
+          if (present !== undefined) await context.target.delete(path);
+          await context.target.write(path, body);
         },
       };
     },
@@ -136,7 +136,7 @@ function auditDevices(place: Place): Section {
 
 /** For items that have no list and no read of their own. */
 function inOneRead(
-  { source, target }: Place,
+  { source, target }: MountContext,
   folder: string,
   rows: (server: Server) => Promise<TreeMap>,
 ): Omit<Section, 'load'> {

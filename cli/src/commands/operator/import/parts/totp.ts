@@ -1,12 +1,12 @@
 /** TOTP keys, which only sys/raw shows. */
 import { totpKey } from '@holdfast/api/endpoints/totp';
-import { pick } from '../members.ts';
-import type { Place, Section } from '../section.ts';
-import { named } from '../settings.ts';
+import { pick } from '../fields.ts';
+import type { MountContext, Section } from '../section.ts';
+import { namedSection } from '../settings.ts';
 
-export function* totp(place: Place): Iterable<Section> {
-  const { raw, report, mount } = place;
-  yield named(place, totpKey, async (shown, name) => {
+export function* totp(context: MountContext): Iterable<Section> {
+  const { raw, report, mount } = context;
+  yield namedSection(context, totpKey, async (shown, name) => {
     if (raw === undefined)
       return report.leave(
         `${mount}keys/${name}`,

@@ -1,28 +1,28 @@
-/** Transit keys. Each arrives as a backup: from sys/raw, from the old server's own backup, or made of its exports. */
+/** Transit keys. Each is imported as a key backup: read from sys/raw, taken by the source, or assembled from its exports. */
 
 import { transitCacheConfig, transitConfigKeys, transitKey } from '@holdfast/api/endpoints/transit-keys';
 import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import { isMap, mapOf, numberOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
-import { plus, without } from '../members.ts';
-import type { Item, Place, Section } from '../section.ts';
-import { listed, named, restricting, single } from '../settings.ts';
+import { plus, without } from '../fields.ts';
+import type { Item, MountContext, Section } from '../section.ts';
+import { namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
 /** A backup notes its time in the key. */
 const EVENTS = ['backup_info', 'restore_info'];
 /** The scheme of every convergent key since Vault 0.10.2. */
 const CONVERGENT_VERSION = 3;
 
-export function* transit(place: Place): Iterable<Section> {
-  const { target, mount } = place;
-  const keys = named(place, transitKey);
-  yield restricting(single(place, transitConfigKeys));
-  yield single(place, transitCacheConfig);
+export function* transit(context: MountContext): Iterable<Section> {
+  const { target, mount } = context;
+  const keys = namedSection(context, transitKey);
+  yield restricting(singleSection(context, transitConfigKeys));
+  yield singleSection(context, transitCacheConfig);
   yield {
     ...keys,
-    // The folder holds the old server's key for wrapping.
+    // The folder holds the source's wrapping key.
     names: async () => (await keys.names()).filter((name) => !name.endsWith('/')),
-    load: (name) => keyOf(place, name),
+    load: (name) => keyOf(context, name),
     async present(name) {
       const key = await target.read(`${mount}keys/${name}`);
       return key && without(key, EVENTS);
@@ -34,10 +34,10 @@ export function* transit(place: Place): Iterable<Section> {
   };
 }
 
-async function keyOf(place: Place, name: string): Promise<Item | undefined> {
-  const { target, report, mount, raw } = place;
+async function keyOf(context: MountContext, name: string): Promise<Item | undefined> {
+  const { target, report, mount, raw } = context;
   const path = `${mount}keys/${name}`;
-  const key = await listed(place, `keys/${name}`);
+  const key = await readListed(context, `keys/${name}`);
   if (key === undefined) return undefined;
   if (raw === undefined && key.get('soft_deleted'))
     return report.leave(path, 'the key is soft-deleted; restore it there, or use -source-raw');
@@ -61,7 +61,7 @@ async function keyOf(place: Place, name: string): Promise<Item | undefined> {
         min_available_version: isPartial ? key.get('min_decryption_version') : undefined,
       });
       await target.write(`${mount}restore/${name}`, {
-        backup: await backupOf(place, name, shown),
+        backup: await backupOf(context, name, shown),
         force: true,
       });
       if (key.get('soft_deleted')) await target.delete(`${path}/soft-delete`);
@@ -69,8 +69,8 @@ async function keyOf(place: Place, name: string): Promise<Item | undefined> {
   };
 }
 
-async function backupOf(place: Place, name: string, key: TreeMap): Promise<string> {
-  const { source, mount, raw } = place;
+async function backupOf(context: MountContext, name: string, key: TreeMap): Promise<string> {
+  const { source, mount, raw } = context;
   const encoded = (backup: Readonly<Record<string, Tree>>): string =>
     Buffer.from(
       compactJson({ ...backup, migrated: { restore_info: key.get('restore_info') ?? null } }),
@@ -86,7 +86,7 @@ async function backupOf(place: Place, name: string, key: TreeMap): Promise<strin
     return encoded(Object.fromEntries(mapOf(parseBody(Buffer.from(backup, 'base64').toString()))));
   }
   const policy = plus(key, {
-    keys: await exportedVersions(place, name, key),
+    keys: await exportedVersions(context, name, key),
     kdf: key.get('kdf') === 'hkdf_sha256' ? 1 : 0,
     convergent_version: key.get('convergent_encryption_version') ?? -1,
     auto_rotate_period: numberOf(key.get('auto_rotate_period')) * 1e9,
@@ -96,7 +96,11 @@ async function backupOf(place: Place, name: string, key: TreeMap): Promise<strin
   return encoded({ policy });
 }
 
-async function exportedVersions({ source, mount }: Place, name: string, key: TreeMap): Promise<TreeMap> {
+async function exportedVersions(
+  { source, mount }: MountContext,
+  name: string,
+  key: TreeMap,
+): Promise<TreeMap> {
   const exported = async (part: string) =>
     mapOf((await source.read(`${mount}export/${part}-key/${name}`))?.get('keys'));
   const hmacKeys = await exported('hmac');

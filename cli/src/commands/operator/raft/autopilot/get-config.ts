@@ -1,11 +1,11 @@
-/** `operator raft autopilot get-config`: when a node counts as unhealthy or dead. */
+/** `operator raft autopilot get-config`: shows the limits after which a node counts as unhealthy or dead. */
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { goValue } from '../../../../output/go-format.ts';
 import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
-import { askWithDrToken, drTokenFlag } from '../dr-token.ts';
+import { drTokenFlag, readWithDrToken } from '../dr-token.ts';
 
 /** Settings by their titles in the table. */
 const TITLES = {
@@ -33,7 +33,7 @@ Usage: {program} operator raft autopilot get-config [options]
   async run(call) {
     exactly(0, call.args);
     const path = 'sys/storage/raft/autopilot/configuration';
-    const asked = askWithDrToken(call, path);
+    const asked = readWithDrToken(call, path);
     const data = (await orFail('Error reading the autopilot configuration', asked))?.data;
     if (data === undefined) throw new Failure(2, 'data from server response is empty');
     if (call.terminal.format !== 'table') return printTree(call.terminal, data);

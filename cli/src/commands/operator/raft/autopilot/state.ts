@@ -17,9 +17,9 @@ import {
   textOf,
   textsOf,
 } from '../../../../output/tree.ts';
-import { askWithDrToken, drTokenFlag } from '../dr-token.ts';
+import { drTokenFlag, readWithDrToken } from '../dr-token.ts';
 
-/** Members of a node: the server's name, the name in json and yaml, and the title in text. */
+/** The fields of a node: the name in the API, the name in JSON and YAML output, and the title in text. */
 const SERVER = [
   ['id', 'ID', ''],
   ['name', 'Name', 'Name'],
@@ -78,7 +78,7 @@ Usage: {program} operator raft autopilot state [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const asked = askWithDrToken(call, 'sys/storage/raft/autopilot/state');
+    const asked = readWithDrToken(call, 'sys/storage/raft/autopilot/state');
     const data = (await orFail('Error checking autopilot state', asked))?.data;
     if (data === undefined)
       throw new Failure(2, 'Error checking autopilot state: data from server response is empty');
@@ -90,7 +90,7 @@ Usage: {program} operator raft autopilot state [options]
   },
 });
 
-/** The struct of Vault's Go client, whose members json and yaml show. */
+/** The struct of Vault's Go client, whose fields json and yaml show. */
 function stateStruct(data: TreeMap): Struct {
   const servers = sortedEntries(mapOf(data.get('servers'))).map(([id, server]): [string, Tree] => [
     id,

@@ -6,7 +6,7 @@ import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import type { Terminal } from '../../../../terminal.ts';
 
-/** 2 after a failure, and with blockers. */
+/** Prints the report. The exit code is 2 after a failure, and with blockers. */
 export function printConversion(terminal: Terminal, status: ConversionStatus): ExitCode {
   const { state, message, report } = status;
   if (terminal.format !== 'table') printTree(terminal, status);
@@ -53,11 +53,12 @@ export function section(title: string, lines: readonly string[]): readonly strin
   return lines.length === 0 ? [] : [[title, ...lines.map(printable)].join('\n  ')];
 }
 
+/** Returns the line "and N more", or none. */
 export function more(count: number): readonly string[] {
   return count > 0 ? [`and ${count} more`] : [];
 }
 
-/** The users of the source chose the paths. */
+/** Escapes control characters, because the source's users chose the paths. */
 export function printable(value: string | number): string {
   return String(value).replace(/\p{Cc}/gu, (character) => encodeURIComponent(character));
 }

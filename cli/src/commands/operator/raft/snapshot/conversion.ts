@@ -53,7 +53,7 @@ export async function completeDryRun(session: Session, first: ConversionStatus):
   }
 }
 
-/** Waits until the restore has completed or needs key shares, and gives what to tell the operator. It needs no token. */
+/** Waits until the restore has completed or needs key shares, and returns the message for the operator. It needs no token. */
 export async function followRestore({ client, host, program }: Session): Promise<string> {
   const report = `"${program} operator raft snapshot restore -status"`;
   for (const show = messagesTo(host); ; await pause(POLL_MS)) {
@@ -91,7 +91,7 @@ function askKey(
   );
 }
 
-/** Writes a message unless it repeats the last one. */
+/** Returns a function that prints a message unless it repeats the last one. */
 export function messagesTo({ stderr }: Host): (message: string) => void {
   let last = '';
   return (message) => {

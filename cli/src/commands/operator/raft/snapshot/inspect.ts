@@ -1,4 +1,4 @@
-/** `operator raft snapshot inspect FILE`: whether a snapshot is whole, and what is in it. No server is asked. */
+/** `operator raft snapshot inspect FILE`: checks a snapshot's integrity and lists its contents. It contacts no server. */
 import { createReadStream } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
 import { command } from '../../../../command.ts';

@@ -1,8 +1,8 @@
-/** What the commands for snapshots share. */
+/** Helpers for the snapshot commands: the file argument, and transfer progress. */
 import { Failure } from '../../../../failure.ts';
 import type { Host } from '../../../../host.ts';
 
-/** The file that is named. Throws Failure 1 in Vault's words. */
+/** Returns the single file argument. Throws Failure 1 with Vault's message. */
 export function oneFile(args: readonly string[], missing: string): string {
   if (args.length !== 1) throw new Failure(1, `Incorrect arguments (expected 1, got ${args.length})`);
   const file = (args[0] ?? '').trim();
@@ -10,17 +10,17 @@ export function oneFile(args: readonly string[], missing: string): string {
   return file;
 }
 
-/** Between two changes of the line, in bytes: a person sees it move. */
+/** The number of bytes between two updates of the progress line. */
 const STEP_BYTES = 4 * 1024 * 1024;
 
 export type Progress = {
-  /** So many bytes more. */
+  /** Adds to the number of bytes transferred. */
   add(bytes: number): void;
-  /** Takes the line away. */
+  /** Clears the line. */
   end(): void;
 };
 
-/** One line on a terminal that says how far a transfer is; nothing where nobody looks. `total` 0 is unknown. */
+/** Shows a transfer's progress on one terminal line, and nothing without a terminal. A `total` of 0 means unknown. */
 export function progressOf(host: Host, what: string, total: number): Progress {
   if (!host.stderr.isTerminal) return { add: () => undefined, end: () => undefined };
   let done = 0;
@@ -47,7 +47,7 @@ const UNITS: readonly (readonly [string, number])[] = [
   ['B', 1],
 ];
 
-/** With one decimal at most: `1.5KB`. */
+/** Formats a size with at most one decimal: `1.5KB`. */
 export function byteSize(bytes: number): string {
   const unit = UNITS.find(([, size]) => bytes >= size);
   return unit === undefined ? '0' : `${(bytes / unit[1]).toFixed(1).replace(/\.0$/, '')}${unit[0]}`;

@@ -1,4 +1,4 @@
-/** Where a new file may take the place of an old one by a rename. A link stays a link. */
+/** Finds the file that a rename may replace, so that a symbolic link stays a link. */
 import { lstat, readlink, realpath } from 'node:fs/promises';
 import { dirname, isAbsolute } from 'node:path';
 

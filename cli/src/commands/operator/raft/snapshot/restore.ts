@@ -1,4 +1,4 @@
-/** `operator raft snapshot restore FILE`: brings a server back to the state in a snapshot. */
+/** `operator raft snapshot restore FILE`: restores a cluster to the state in a snapshot. */
 import { createReadStream } from 'node:fs';
 import { CONVERSION_PATH, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import { OVERRIDES } from '@holdfast/api/overrides';
@@ -161,7 +161,7 @@ async function cancelConversion(client: Client, terminal: Terminal): Promise<Exi
   return 0;
 }
 
-/** What to say when it is done. Where the server stands is asked before: afterwards nobody knows. */
+/** Returns the success message. The server's state is read before the restore, because it cannot be determined afterwards. */
 async function doneText(client: Client, path: string, force: boolean): Promise<string> {
   if (force) {
     return 'Success! Restored the snapshot. Only the unseal keys of the snapshot are valid now; if the server is sealed, unseal it with them. A DR secondary uses the previous keys until it has caught up. If the keys of the snapshot have leaked, rekey now.';

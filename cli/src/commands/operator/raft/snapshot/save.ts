@@ -1,4 +1,4 @@
-/** `operator raft snapshot save FILE`: everything that a server stores, checked as it arrives. */
+/** `operator raft snapshot save FILE`: downloads a snapshot of all data, and verifies it as it arrives. */
 import { type FileHandle, open, rename, unlink } from 'node:fs/promises';
 import { messageOf } from '@holdfast/api/values';
 import { command } from '../../../../command.ts';
@@ -52,7 +52,7 @@ async function save(path: string, source: AsyncIterable<Uint8Array>, progress: P
   const file = await open(written, special ? 'w' : 'wx', 0o600).catch(cannotOpen);
   try {
     const { inspectSnapshot } = await import('@holdfast/server/snapshot/inspect');
-    await inspectSnapshot(kept(source, file, progress));
+    await inspectSnapshot(teeToFile(source, file, progress));
     if (!special) await file.sync();
     await file.close();
     if (!special) await rename(written, replaced);
@@ -63,8 +63,8 @@ async function save(path: string, source: AsyncIterable<Uint8Array>, progress: P
   }
 }
 
-/** Writes what passes through. */
-async function* kept(
+/** Writes each chunk to `file` and passes it on. */
+async function* teeToFile(
   source: AsyncIterable<Uint8Array>,
   file: FileHandle,
   progress: Progress,

@@ -13,7 +13,7 @@ import { progressOf } from './one-file.ts';
 
 export type SourceFile = AsyncDisposable & { readonly path: string; readonly size: number };
 
-/** Throws Failure 2. */
+/** Opens a snapshot file. Throws Failure 2. */
 export function sourceFile(path: string): Promise<SourceFile> {
   return openSource(path).catch((error: unknown) => {
     if (error instanceof Failure) throw error;
@@ -36,7 +36,7 @@ export function sendFile(
     .finally(() => progress.end());
 }
 
-/** A pipe gives its bytes once, so they go into a private file first. So does the directory of Vault's file storage. */
+/** A pipe can be read only once, so it is first copied to a private file. So is the directory of Vault's file storage. */
 async function openSource(path: string): Promise<SourceFile> {
   const there = await stat(path);
   if (there.isFile()) return { path, size: there.size, [Symbol.asyncDispose]: async () => undefined };
@@ -51,7 +51,7 @@ async function openSource(path: string): Promise<SourceFile> {
   }
 }
 
-/** Whether it is of Vault or OpenBao. */
+/** Whether it is a Vault or OpenBao snapshot. */
 export async function isForeign({ path }: SourceFile): Promise<boolean> {
   const { readSnapshotMeta, SNAPSHOT_ID } = await import('@holdfast/server/snapshot/open');
   const meta = await readSnapshotMeta(createReadStream(path));

@@ -1,4 +1,4 @@
-/** Parts of what a server answers. */
+/** Helpers that select, merge and compare the fields of a response. */
 import { isSet } from '@holdfast/api/import-rule';
 import { compactJson } from '../../../output/json.ts';
 import type { Struct, TreeMap } from '../../../output/tree.ts';
@@ -11,14 +11,14 @@ export function without(data: TreeMap, names: readonly string[]): TreeMap {
   return new Map([...data].filter(([name]) => !names.includes(name)));
 }
 
-/** `data` with those members of `more` that are defined. */
+/** Returns `data` with the defined fields of `more` added. */
 export function plus(data: TreeMap, more: Struct): TreeMap {
   const all = new Map(data);
   for (const [name, value] of Object.entries(more)) if (value !== undefined) all.set(name, value);
   return all;
 }
 
-/** Ignores the order of the fields, and those that are empty. */
+/** Whether two maps are equal, ignoring the order of fields and empty fields. */
 export function isSame(a: TreeMap, b: TreeMap): boolean {
   const settings = (item: TreeMap) =>
     compactJson(new Map([...item].filter(([, value]) => isSet(value)).sort(([x], [y]) => (x < y ? -1 : 1))));

@@ -1,4 +1,4 @@
-/** Where a text stops being JSON. The parser's own message quotes the text, which may hold secrets. */
+/** Finds the position of a JSON syntax error. The parser's own message quotes the text, which may contain secrets. */
 import { positionWithInvisible } from '@holdfast/api/invisible';
 
 const TOKEN =
@@ -7,20 +7,20 @@ const TOKEN =
 
 type Expected = 'value' | 'value or ]' | 'key' | 'key or }' | 'colon' | 'more';
 
-/** `line 2, column 7` of the first letter that cannot stand there; undefined when the text ends too early. */
-export function wrongPlace(json: string): string | undefined {
+/** Returns `line 2, column 7` for the first invalid character; undefined when the text ends too early. */
+export function syntaxErrorPosition(json: string): string | undefined {
   const open: string[] = [];
   let expected: Expected = 'value';
   for (let at = 0; ; at = TOKEN.lastIndex) {
     TOKEN.lastIndex = at;
     const token = TOKEN.exec(json);
     const next: Expected | undefined = token === null ? undefined : after(expected, token, open);
-    if (next === undefined) return placeOf(json, at);
+    if (next === undefined) return positionOf(json, at);
     expected = next;
   }
 }
 
-/** What may follow `token`; undefined when it may not stand there. Keeps the brackets that are open. */
+/** Returns what may follow `token`; undefined when the token is not allowed there. Tracks the open brackets in `open`. */
 function after(expected: Expected, token: RegExpExecArray, open: string[]): Expected | undefined {
   const [, mark, text] = token;
   if (expected === 'colon') return mark === ':' ? 'value' : undefined;
@@ -39,7 +39,7 @@ function after(expected: Expected, token: RegExpExecArray, open: string[]): Expe
   return mark === '{' ? 'key or }' : 'value or ]';
 }
 
-function placeOf(json: string, from: number): string | undefined {
+function positionOf(json: string, from: number): string | undefined {
   const at = from + (/^[ \t\r\n]*/.exec(json.slice(from))?.[0].length ?? 0);
   if (at >= json.length) return undefined;
   const before = json.slice(0, at).split('\n');

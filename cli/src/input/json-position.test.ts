@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { wrongPlace } from './json-place.ts';
+import { syntaxErrorPosition } from './json-position.ts';
 
 test('the first letter that cannot stand there is found', () => {
   for (const [json, place] of [
@@ -22,12 +22,12 @@ test('the first letter that cannot stand there is found', () => {
     ['', undefined],
     [' \n', undefined],
   ] as const) {
-    assert.equal(wrongPlace(json), place, json);
+    assert.equal(syntaxErrorPosition(json), place, json);
   }
 });
 
 test('a text that is JSON has its wrong place at the end', () => {
   for (const json of ['{"a": [1, {"b": null}, "\\u00e9"], "c": {}}', '[]', ' -1.5e3 ', 'true']) {
-    assert.equal(wrongPlace(json), undefined, json);
+    assert.equal(syntaxErrorPosition(json), undefined, json);
   }
 });

@@ -3,12 +3,12 @@ import type { BaseCall } from '../../../command.ts';
 import { toPlain } from '../dr/responses.ts';
 import { printResponse } from '../dr/rows.ts';
 
-/** As `printResponse`, for a response whose type `T` the API declares. */
+/** Like `printResponse`, for a response whose type `T` the API declares. */
 export async function printTyped<T>(
   call: BaseCall,
   failure: string,
-  answer: Promise<Secret | undefined>,
+  response: Promise<Secret | undefined>,
   paragraphs: (data: T) => readonly (string | false)[],
 ): Promise<T> {
-  return toPlain<T>(await printResponse(call, failure, answer, (data) => paragraphs(toPlain<T>(data))));
+  return toPlain<T>(await printResponse(call, failure, response, (data) => paragraphs(toPlain<T>(data))));
 }

@@ -1,4 +1,4 @@
-/** One run, from the checks to the report. */
+/** Runs one import, from the checks to the report. */
 
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
@@ -13,18 +13,18 @@ import {
   holdForMfa,
   holdForSentinel,
 } from './holds.ts';
-import { bringMounts } from './mounts.ts';
-import { bringNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
+import { importMounts } from './mounts.ts';
+import { importNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
 import { identity } from './parts/identity.ts';
 import { policies } from './parts/policies.ts';
-import { quotas, reportCredentials, reportTheRest, settingsOf } from './parts/system.ts';
+import { quotas, reportCredentials, reportUnsupported, settingsOf } from './parts/system.ts';
 import { storageOf } from './raw-storage.ts';
-import { type Refused, reconcile, settle } from './reconcile.ts';
+import { type Refused, reconcile, retryRefused } from './reconcile.ts';
 import { Report } from './report.ts';
-import { isExcluded, type Options, type Place, type Run, type Sections } from './section.ts';
+import { isExcluded, type MountContext, type Options, type Run, type Sections } from './section.ts';
 import { ItemFailure, Server } from './server.ts';
 
-/** Only Holdfast answers at this path. */
+/** Only Holdfast serves this path. */
 const EMPTY_JOURNAL = 'sys/import/journal/none';
 const RAW_OF_HOLDFAST =
   '-source-raw reads only the storage of Vault and OpenBao. Copy a Holdfast cluster with a snapshot or by DR replication.';
@@ -33,7 +33,12 @@ const NO_DESTINATION =
 const SOURCE_TLS =
   'The source server has its own TLS flags: -source-ca-cert for its CA, -source-tls-server-name for its name.';
 
-export async function moveIn(call: BaseCall, from: Client, to: Client, options: Options): Promise<ExitCode> {
+export async function runImport(
+  call: BaseCall,
+  from: Client,
+  to: Client,
+  options: Options,
+): Promise<ExitCode> {
   const tell = (line: string) => void call.host.stderr.write(`${line}\n`);
   const source = Server.of(from, 'the source server', tell, options.sourceRate);
   const target = Server.of(to, 'this server', tell);
@@ -59,10 +64,10 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
   });
   try {
     reportCredentials(run);
-    await bringAll(run);
+    await importTree(run);
     // Last, because quotas and audit devices would slow the run.
-    await bring(builtIn(run, 'sys/'), settingsOf(run));
-    await bring(builtIn(run, 'sys/'), quotas);
+    await importSections(builtIn(run, 'sys/'), settingsOf(run));
+    await importSections(builtIn(run, 'sys/'), quotas);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     report.fail(
@@ -73,50 +78,50 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
   return report.print();
 }
 
-function builtIn(run: Run, mount: string): Place {
+function builtIn(run: Run, mount: string): MountContext {
   return { ...run, mount, uuid: run.isPlanned ? undefined : mount, raw: undefined };
 }
 
-/** A namespace, then its descendants, whose groups may have its entities as members. */
-async function bringAll(run: Run): Promise<void> {
-  await reportTheRest(run);
+/** Imports a namespace, then its descendants, whose groups may have its entities as members. */
+async function importTree(run: Run): Promise<void> {
+  await reportUnsupported(run);
   await holdForSentinel(run);
-  await bring(builtIn(run, 'sys/'), policies);
+  await importSections(builtIn(run, 'sys/'), policies);
   holdForDefaultPolicy(run);
-  const mounts = await bringMounts(builtIn(run, 'sys/'));
-  // Before the auth methods can log anybody in: a first login would make a second entity.
-  await bring(builtIn(run, 'identity/'), identity);
+  const mounts = await importMounts(builtIn(run, 'sys/'));
+  // Before the auth methods can log anybody in: a first login would create a second entity.
+  await importSections(builtIn(run, 'identity/'), identity);
   await holdForIdentity(run);
   await holdForMfa(run);
-  for (const { place, sections } of mounts) await bring(place, sections);
+  for (const { place: context, sections } of mounts) await importSections(context, sections);
   holdDescendantsForMfa(run);
-  for (const name of await bringNamespaces(builtIn(run, 'sys/')))
+  for (const name of await importNamespaces(builtIn(run, 'sys/')))
     await run.report.attempt(name, async () => {
       const child = await runBelow(run, name);
-      await bringAll(child);
-      await bring(builtIn(child, 'sys/'), quotas);
+      await importTree(child);
+      await importSections(builtIn(child, 'sys/'), quotas);
     });
 }
 
-async function bring(place: Place, sections: Sections): Promise<void> {
-  if (isExcluded(place, place.mount)) return;
+async function importSections(context: MountContext, sections: Sections): Promise<void> {
+  if (isExcluded(context, context.mount)) return;
   const refused: (readonly Refused[])[] = [];
-  await place.report.attempt(place.mount, async () => {
-    for await (const section of sections(place)) {
-      const again = await reconcile(place, section);
+  await context.report.attempt(context.mount, async () => {
+    for await (const section of sections(context)) {
+      const again = await reconcile(context, section);
       if (section.restrictsMount) {
-        await settle(again);
-        const [missing] = place.report.missingBelow(place.mount + (section.folder || section.kind));
-        if (missing !== undefined) place.holds.hold(place.mount, missing);
+        await retryRefused(again);
+        const [missing] = context.report.missingBelow(context.mount + (section.folder || section.kind));
+        if (missing !== undefined) context.holds.hold(context.mount, missing);
       } else {
         refused.push(again);
       }
     }
   });
-  await settle(refused.flat());
+  await retryRefused(refused.flat());
 }
 
-/** Who the server is: the ID of its cluster, and the origin of the namespace. */
+/** Identifies a server by its cluster ID and the origin of the namespace. */
 async function identify(server: Server): Promise<{ readonly cluster: string; readonly origin: string }> {
   const status = await server.read('sys/seal-status');
   if (status?.get('sealed') === true) throw new RequestError('the server is sealed');
@@ -133,7 +138,7 @@ async function isHoldfast(server: Server): Promise<boolean> {
   }
 }
 
-/** Gives how this cluster was set up; '' after a plain initialization. */
+/** Checks both servers, and returns how the target cluster was set up; '' after a plain initialization. */
 async function check(
   { source, target, origin, readsRaw }: Omit<Run, 'storage' | 'holds' | 'guards'>,
   cluster: string,
