@@ -8,17 +8,18 @@ import type { Env } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { createScope, type Scope, withDeadline } from '../../base/scope.ts';
 
-/** After that the active node answers sooner, ms. */
+/** Time limit of a catch-up, ms. After that it is faster to forward the read to the active node. */
 const CATCH_UP_MS_MAX = 2000;
 /**
- * Busy clients send their next request as soon as they have an answer. So a catch-up waits for as many reads as the last one
- * saw, for as long as they keep arriving. Without that, they split into groups that each pay for their own. It waits in steps,
- * because a step that the thread spends on the last round's answers sees no arrivals.
+ * The step in which a catch-up waits for more reads. Busy clients send their next request as soon as they have a response. So a
+ * catch-up waits for as many reads as the last one saw, for as long as they keep arriving. Without that, they split into groups
+ * that each pay for their own. It waits in steps, because a step that the thread spends on the last round's responses sees no
+ * arrivals.
  */
 const GATHER_STEP_MS = 2;
 const GATHER_STEPS_MAX = 8;
 const QUIET_STEPS_MAX = 2;
-/** Fewer concurrent reads never wait for each other. */
+/** With fewer concurrent reads than this, none waits for another. */
 const GATHERED_MIN = 4;
 /** After a longer pause the last catch-up says nothing about the load, ms. */
 const BUSY_MS_MAX = 50;
@@ -39,7 +40,7 @@ export class CatchUps<T> {
     this.#catchUp = catchUp;
   }
 
-  /** Rejects when the catch-up fails, or takes longer than CATCH_UP_MS_MAX. */
+  /** Joins the next catch-up. Rejects if it fails, or takes longer than CATCH_UP_MS_MAX. */
   join(reads = 1): Promise<T> {
     const round = this.#next ?? this.#schedule();
     round.members += reads;

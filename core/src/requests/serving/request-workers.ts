@@ -7,7 +7,7 @@ import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import type { Gate } from '../kernel/routing/gate.ts';
 import type { ServingScope } from './serving-scope.ts';
 
-/** The source of a standby node's reads. One call of `catchUp` may stand for several `reads`. */
+/** The source of a standby node's reads. One call of `catchUp` may cover several `reads`. */
 export type StandbySource = Pick<ReadSource, 'confirm'> & { catchUp(reads: number): Promise<void> };
 
 /** An active node, or a standby node that serves reads. */

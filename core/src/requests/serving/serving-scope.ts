@@ -26,14 +26,14 @@ export type ServingDeps = Omit<ExternalRunnerDeps, 'env'> & {
   readonly supervisor?: Supervisor;
 };
 
-/** A scope does not follow these. A standby node or a worker stops serving when one changes, until it has loaded it. */
+/** Keys that a scope does not reload by itself. A standby node or a worker stops serving when one changes, until it has loaded it. */
 export const LOADED_KEYS: ReadonlySet<string> = new Set([KEYRING_KEY, SET_KEYRING_KEY, PERFORMANCE_ROLE_KEY]);
 
 const MOUNT_TABLES = /^(?:shared|local)\/core\/(?:mounts|auth)/;
 
 export class ServingScope {
   readonly edge: EdgeSettings;
-  /** They end with the scope. */
+  /** The mount instances, which end with the scope. */
   readonly mounts: MountInstances;
   readonly epochs: Core['epochs'];
   readonly #core: Core;
@@ -41,7 +41,7 @@ export class ServingScope {
   readonly #supervisor: Supervisor | undefined;
   readonly #unwatch: () => void;
 
-  /** If that fails, nothing of it is left running. */
+  /** Starts a scope. If that fails, nothing of it is left running. */
   static async start(deps: ServingDeps): Promise<ServingScope> {
     const serving = new ServingScope(deps);
     try {
@@ -80,7 +80,7 @@ export class ServingScope {
     return this.#scope.signal;
   }
 
-  /** For changes that another node or thread has made, which may have disabled a mount. */
+  /** Rechecks the mount instances after changes by another node or thread, which may have disabled a mount. */
   recheckMounts(keys: readonly string[]): void {
     if (keys.some((key) => MOUNT_TABLES.test(key))) this.mounts.recheck();
   }

@@ -1,9 +1,9 @@
 /**
- * A standby node that serves reads. It runs a serving scope while its cluster has the active role, and says of each request
- * whether the data here is as new as the active node's.
+ * A standby node that serves reads. It runs a serving scope while its cluster has the active role, and checks for each request
+ * that the data here is as new as the active node's.
  *
- * A catch-up reads the head of the WAL and the DR role row together, because that row is in no WAL entry. After a change of a role
- * or of a keyring, requests go to the active node until the next `refresh` has loaded it.
+ * A catch-up reads the head of the WAL and the DR role row together, because that row is in no WAL entry. After a change of a
+ * role or of a keyring, requests go to the active node until the next `refresh` has loaded it.
  */
 
 import { type Bytes, EMPTY, equalConstantTime } from '../../base/bytes.ts';
@@ -55,7 +55,7 @@ export class StandbyReads implements ReadSource {
   #changes = 0;
   #replacements = 0;
   #isPartial = false;
-  /** Why the log last said that this node serves no reads; '' after it said that it does. */
+  /** The last logged reason why this node serves no reads; '' after it logged that it does. */
   #logged: string | undefined;
 
   constructor(deps: StandbyDeps, follower: Follower) {
@@ -123,7 +123,7 @@ export class StandbyReads implements ReadSource {
     await this.#leave({ kind: 'closed' });
   }
 
-  /** Gives the stored form of the DR role row. */
+  /** Catches up with the storage, and returns the stored form of the DR role row. */
   async #readStorage(): Promise<Bytes> {
     const { clock, metrics } = this.#deps.core.env;
     const begun = clock.monotonic();

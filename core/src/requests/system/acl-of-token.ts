@@ -9,7 +9,10 @@ import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { Core } from '../kernel/core.ts';
 
-/** What `find` gives in the namespace of `tx`, or else a token from outside whose entity is in a group that counts there. */
+/**
+ * Looks a token up with `find` in the namespace of `tx`. Failing that, returns a token of another namespace whose entity is in a
+ * group that applies there.
+ */
 export async function tokenOrGuest(
   tx: ReadTx,
   core: Core,
@@ -44,7 +47,7 @@ export async function aclOfToken(
       },
     };
   } catch (error) {
-    // The question was about the token: its owner's state must not look like the caller's lack of rights.
+    // The request was about another token, so its owner's state must not look like the caller's lack of rights.
     if (error instanceof Refusal && error.status === 403) throw badRequest('invalid token');
     throw error;
   }

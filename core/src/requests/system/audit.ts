@@ -31,7 +31,7 @@ export const auditPathRoute = withSubject(
       const entry = newAuditEntry(env, { path, type, description, local, options: { ...options } });
       lineOptions(entry.options);
       await addAuditEntry(tx, entry);
-      // The test line is an effect that a run after a conflict repeats; a second test line does no harm.
+      // A retry after a conflict writes the test line again, which does no harm.
       await core.audit.prepare(entry);
       return warned(ignoredOptions(type, entry.options));
     },

@@ -1,4 +1,4 @@
-/** sys/capabilities-accessor: of the token behind an accessor. */
+/** sys/capabilities-accessor: the capabilities of the token behind an accessor. */
 import { sysCapabilitiesAccessor } from '@holdfast/api/endpoints/sys-capabilities';
 import { badRequest } from '../../base/refusal.ts';
 import { lookupByAccessor } from '../../model/tokens/lookup.ts';

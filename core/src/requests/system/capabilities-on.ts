@@ -1,4 +1,4 @@
-/** The answer that the three capabilities endpoints share. */
+/** Builds the response of the three capabilities endpoints. */
 
 import { CAPABILITY_PATHS_MAX } from '../../base/limits.ts';
 import type { Slot } from '../../base/memory.ts';
@@ -42,7 +42,7 @@ export async function capabilitiesOn(
   for (const path of paths) {
     if (path === '') throw badRequest('missing path');
     data[path] =
-      (await throughGroups(call, token, path, below)) ?? acl.capabilities(await asHandled(call, path));
+      (await throughGroups(call, token, path, below)) ?? acl.capabilities(await policyPathOf(call, path));
     await pace();
   }
   const [only] = paths;
@@ -50,7 +50,10 @@ export async function capabilitiesOn(
   return { data, topLevel: true };
 }
 
-/** For a path in another namespace than the token's, whose groups may have its entity. `acls` are by namespace ID. */
+/**
+ * Returns the capabilities on a path in another namespace than the token's, whose groups may include its entity. `acls` are by
+ * namespace ID.
+ */
 async function throughGroups(
   call: Call,
   token: TokenEntry,
@@ -65,15 +68,18 @@ async function throughGroups(
   const tx = inNamespace(call.tx, namespace);
   const acl = acls.get(namespaceId(namespace)) ?? (await callerOf(tx, core.memory, token, '', core.env)).acl;
   acls.set(namespaceId(namespace), acl);
-  return acl.capabilities(await asHandled({ ...call, tx }, rest));
+  return acl.capabilities(await policyPathOf({ ...call, tx }, rest));
 }
 
-/** `path`, which may lead into a descendant namespace, as policies would be asked about a request for it. */
-export async function asHandled({ tx, core }: Pick<Call, 'tx' | 'core'>, path: string): Promise<AccessPath> {
+/** Normalizes `path`, which may lead into a descendant namespace, as the policy check of a request for it would. */
+export async function policyPathOf(
+  { tx, core }: Pick<Call, 'tx' | 'core'>,
+  path: string,
+): Promise<AccessPath> {
   const { chain, rest } = await descend(tx, tx.namespace, path);
   const below = chain.at(-1);
   if (below !== undefined) {
-    const asked = await asHandled({ tx: inNamespace(tx, below), core }, rest);
+    const asked = await policyPathOf({ tx: inNamespace(tx, below), core }, rest);
     return askedFromAbove(asked, path.slice(0, path.length - rest.length));
   }
   const match = await routeAt({ tx, core }, path);

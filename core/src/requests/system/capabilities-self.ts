@@ -1,4 +1,4 @@
-/** sys/capabilities-self: of the calling token. */
+/** sys/capabilities-self: the capabilities of the calling token. */
 
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
 import { permissionDenied } from '../../base/refusal.ts';
@@ -13,7 +13,7 @@ export const capabilitiesSelfRoute = systemRoute(sysCapabilitiesSelf, {
     if (caller === undefined) throw permissionDenied();
     const given = descendantNamed(fields.namespace);
     if (given === '') return capabilitiesOn({ tx, fields, core }, caller.token, caller.acl);
-    // An unknown namespace gets the same answer, so that nobody learns names.
+    // An unknown namespace gets the same response, so that its name is not revealed.
     const below = await namespaceAt(tx, given);
     const acl = aclBelow(caller.acl, given);
     if (below) return capabilitiesOn({ tx: inNamespace(tx, below), fields, core }, caller.token, acl);

@@ -1,4 +1,4 @@
-/** sys/capabilities: of a token that is given. */
+/** sys/capabilities: the capabilities of a given token. */
 import { sysCapabilities } from '@holdfast/api/endpoints/sys-capabilities';
 import { badRequest } from '../../base/refusal.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';

@@ -6,7 +6,7 @@ import { decodeShare } from '../../storage/seal/share-text.ts';
 import { systemRoute } from '../kernel/core.ts';
 import { exportsOf, operatorOf } from './export/access.ts';
 
-/** Key holders read it on a terminal. */
+/** Only printable ASCII, because key holders read the address on a terminal. */
 const ADDRESS = /^https?:\/\/[!-~]{1,255}$/;
 
 export const exportRoute = systemRoute(sysExport, {

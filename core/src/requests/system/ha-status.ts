@@ -20,7 +20,7 @@ const read: SystemHandler<typeof sysHaStatus> = async (context) => {
   return { data: { nodes: nodes.map((row) => redactedRow(row, redacted)) }, topLevel: true };
 };
 
-/** It would show an anonymous caller what sys/leader and sys/health hide. */
+/** Redacts a row, which would otherwise show an anonymous caller what sys/leader and sys/health hide. */
 function redactedRow(row: Json, redacted: readonly string[]): Json {
   return {
     ...row,
@@ -32,7 +32,7 @@ function redactedRow(row: Json, redacted: readonly string[]): Json {
   };
 }
 
-/** Going by the servers leaves out the heartbeat of a node that was removed. */
+/** Builds the row of a Raft server. Iterating over the servers leaves out the heartbeat of a node that was removed. */
 function raftRowOf(core: Core, server: RaftServer, members: readonly Member[]): readonly Json[] {
   const member = heartbeatOf(server, members);
   if (member === undefined) return [];

@@ -1,3 +1,4 @@
+/** sys/health: the state of this node as an HTTP status, for load balancers and probes. */
 import type { Fields, NodeState } from '@holdfast/api';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import { parseBool } from '@holdfast/api/values';
@@ -13,10 +14,10 @@ import { mayBeReplaced, type Standing, standingOf } from './standing.ts';
 type HealthFields = Fields<typeof sysHealth>;
 type HealthState = NodeState | 'performance-standby' | 'ha-unhealthy' | 'removed';
 
-/** A Raft standby without an active node for so long is unhealthy, ms. A takeover is shorter. */
+/** A Raft standby without an active node for this long is unhealthy, ms. A takeover is shorter. */
 const HA_SILENCE_MS_MAX = 5000;
 
-/** Each state's status and the parameters that replace it; the first one given counts. */
+/** The status code of each state, and the query parameters that override it. The first one that is given applies. */
 const CODES: {
   readonly [state in HealthState]: {
     readonly status: number;
@@ -28,8 +29,8 @@ const CODES: {
   standby: { status: 429, fields: ['standbycode'] },
   'performance-standby': { status: 473, fields: ['performancestandbycode'] },
   'dr-secondary': { status: 472, fields: ['drsecondarycode'] },
-  // It refuses everything else too, so load balancers must send no client here. Those that ask to reach DR secondaries or
-  // sealed nodes are there for operators, who have to reach this one to demote it.
+  // A fenced cluster refuses all other requests, so load balancers must send no client here. Those that route to DR secondaries
+  // or sealed nodes are meant for operators, who have to reach this cluster to demote it.
   fenced: { status: 503, fields: ['fencedcode', 'drsecondarycode', 'sealedcode'] },
   active: { status: 200, fields: ['activecode'] },
   'ha-unhealthy': { status: 474, fields: ['haunhealthycode'] },
@@ -49,7 +50,7 @@ const CODE_FIELDS = [
   'unfitcode',
 ] as const;
 
-/** Empty is false: load balancers ask for `/v1/sys/health?standbyok`. Undefined when the text is no boolean. */
+/** Parses a flag, or returns undefined if it is not a boolean. Empty is false: load balancers ask for `/v1/sys/health?standbyok`. */
 function flagValue(flag = ''): boolean | undefined {
   return flag === '' ? false : parseBool(flag.toLowerCase());
 }
@@ -65,10 +66,11 @@ function check(fields: HealthFields): void {
 }
 
 /**
- * A standby passes for what its cluster is when that is no place for clients, or when the caller takes one for as good. A
- * node without its database passes for a sealed one: probes that ask whether it lives take both.
+ * Returns the state whose status code this node reports. A standby node reports its cluster's state if the cluster serves no
+ * clients, or if the caller accepts standby nodes. A node without its database reports `sealed`, because liveness probes accept
+ * both.
  */
-function passesFor(core: Core, standing: Standing, fields: HealthFields): HealthState {
+function reportedState(core: Core, standing: Standing, fields: HealthFields): HealthState {
   const { state, performanceStandby, servesReads } = standing;
   if (core.stoppingAs?.() !== undefined) return state;
   if (core.raftLifecycle === undefined) {
@@ -79,7 +81,7 @@ function passesFor(core: Core, standing: Standing, fields: HealthFields): Health
     if (state === 'standby' && core.ha.activeSeenAgoMs?.() !== undefined && !isConnected(core))
       return 'ha-unhealthy';
   }
-  const cluster = clusterPassesFor(core, state);
+  const cluster = reportedClusterState(core, state);
   if (state !== 'standby' || cluster !== 'active') return cluster;
   if (servesReads) return flagValue(fields.perfstandbyok) ? 'active' : 'performance-standby';
   return flagValue(fields.standbyok) || (performanceStandby && flagValue(fields.perfstandbyok))
@@ -87,8 +89,11 @@ function passesFor(core: Core, standing: Standing, fields: HealthFields): Health
     : 'standby';
 }
 
-/** By what clients get there: a former primary forwards their requests, and one that is out of service refuses them. */
-function clusterPassesFor(core: Core, state: NodeState): NodeState {
+/**
+ * Returns the cluster's state as clients experience it: a former primary forwards their requests, and one that is out of service
+ * refuses them.
+ */
+function reportedClusterState(core: Core, state: NodeState): NodeState {
   const cluster = clusterState(core);
   if (cluster === 'dr-secondary' && core.replication.forwarding.overlaps()) return 'active';
   if (cluster === 'active' && isAwaitingData(core.barrier.ledger)) return 'sealed';
@@ -116,7 +121,7 @@ function raftFields(core: Core, { standby }: Standing): Json {
   };
 }
 
-/** A DR secondary has the role of its primary stored, and does not run it. */
+/** Returns the performance replication mode to report. A DR secondary has the role of its primary stored, and does not run it. */
 function performanceMode(core: Core): string {
   const { performance } = core.replication;
   if (clusterState(core) !== 'active') return 'disabled';
@@ -124,7 +129,7 @@ function performanceMode(core: Core): string {
   return core.nodeState() === 'standby' ? performance.mode() : performance.reportedMode();
 }
 
-/** For clients that choose among several addresses. A standby node may not know the latest epoch yet. */
+/** The DR epoch, for clients that choose among several addresses. A standby node may not know the latest epoch yet. */
 function epochFields({ replication, barrier }: Core): Json {
   const setId = replication.drSetId();
   const epoch = setId === undefined ? undefined : barrier.ledger.epochs().at(-1);
@@ -171,7 +176,9 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   const standing = standingOf(core);
   if (!standing.sealed) core.replication.forwarding.noteHealthCheck();
   const state =
-    isUnsure && !standing.sealed && !standing.standby ? 'ha-unhealthy' : passesFor(core, standing, fields);
+    isUnsure && !standing.sealed && !standing.standby
+      ? 'ha-unhealthy'
+      : reportedState(core, standing, fields);
   const { status, fields: names } = CODES[state];
   const first =
     state === 'standby' && standing.performanceStandby ? fields.performancestandbycode : undefined;

@@ -38,7 +38,10 @@ function byName({ jobs }: Env): readonly [string, Readonly<JobStatus>][] {
   return [...named].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** Only messages that were written for people are shown. Any other may quote its input, and a URL may hold credentials. */
+/**
+ * Returns the error text to show. Only messages that were written for users are shown: any other may quote its input, and a URL
+ * may hold credentials.
+ */
 function redacted(error: unknown): string {
   if (!(error instanceof Fault || error instanceof Refusal)) return 'see the server log';
   return error.message.replace(/:\/\/(?:\S*@)?([^\s/?]*)\S*/g, '://$1').slice(0, ERROR_LENGTH_MAX);

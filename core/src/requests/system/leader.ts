@@ -9,7 +9,7 @@ const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   const isUnsure = await mayBeReplaced(core);
   const { sealed, standby, performanceStandby, activeSince } = standingOf(core);
   const leader = standby ? core.ha.leader() : undefined;
-  // Vault knows no leader while sealed, but says so only where there could be one.
+  // A sealed Vault knows no leader, but reports that as an error only if HA is enabled.
   if (sealed && config.haEnabled) throw sealedRefusal();
   const active = config.haEnabled && activeSince !== undefined && !isUnsure;
   const lastWal = sealed || standby ? undefined : core.replication.health()['last_wal'];

@@ -5,7 +5,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
 
-/** With the aliases of Vault's configuration. */
+/** Log levels by name, with the aliases of Vault's configuration. */
 const LEVELS: ReadonlyMap<string, LogLevel> = new Map<string, LogLevel>([
   ['trace', 'trace'],
   ['debug', 'debug'],
@@ -17,7 +17,7 @@ const LEVELS: ReadonlyMap<string, LogLevel> = new Map<string, LogLevel>([
   ['error', 'error'],
 ]);
 
-/** undefined when there is none of that name. */
+/** Parses a log level; undefined for an unknown name. */
 export function logLevelOf(text: string): LogLevel | undefined {
   return LEVELS.get(text.trim().toLowerCase());
 }

@@ -10,7 +10,7 @@ const PROMETHEUS_ACCEPT = /^application\/openmetrics-text|prometheus\/telemetry/
 
 const read: SystemHandler<typeof sysMetrics> = async (context) => {
   const { core, fields, request } = context;
-  if (!request.listener.unauthenticatedMetrics) await closed(context);
+  if (!request.listener.unauthenticatedMetrics) await requireAuthentication(context);
   const accepted = PROMETHEUS_ACCEPT.test(request.headers['accept'] ?? '');
   const format = fields.format || (accepted ? 'prometheus' : '');
   if (format !== '' && format !== 'prometheus') {
@@ -22,8 +22,8 @@ const read: SystemHandler<typeof sysMetrics> = async (context) => {
   return { raw: { contentType, bytes: utf8(text) } };
 };
 
-/** Without the listener's switch it is an ordinary endpoint. */
-async function closed(context: SystemContext): Promise<void> {
+/** Requires a token, as for an ordinary endpoint. It applies unless the listener allows unauthenticated metrics. */
+async function requireAuthentication(context: SystemContext): Promise<void> {
   switch (clusterState(context.core)) {
     case 'uninitialized':
     case 'sealed':

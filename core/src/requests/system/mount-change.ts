@@ -15,7 +15,7 @@ import { serial } from '../kernel/matrix/serial.ts';
 import { mountDeps } from '../kernel/mounts/deps.ts';
 import { type PluginTrial, tryPlugin } from '../kernel/plugins/trial.ts';
 
-/** A warning makes the response 200 with a body, as Vault answers an upgrade of kv. */
+/** A planned change of a mount. A warning makes the response a 200 with a body, as in Vault after an upgrade of kv. */
 export type MountChange = {
   readonly before?: MountEntry;
   readonly mount: MountEntry;
@@ -24,9 +24,9 @@ export type MountChange = {
   readonly notices?: readonly string[];
 };
 
-type Place = Pick<SystemContext, 'tx' | 'core' | 'isGrantedByRoot' | 'sharesCredentials'>;
+type MountCall = Pick<SystemContext, 'tx' | 'core' | 'isGrantedByRoot' | 'sharesCredentials'>;
 
-export function changingMount<Call extends Place>(
+export function changingMount<Call extends MountCall>(
   plan: (call: Call) => Promise<MountChange>,
 ): (call: Call) => Promise<Response> {
   const admitted = async (call: Call) => {
@@ -36,7 +36,7 @@ export function changingMount<Call extends Place>(
     const ofAdmission = await admitPlugins({ ...call, mount }, entering);
     return { ...planned, notices: [...notices, ...ofAdmission, ...ineffectiveSettings(mount, before)] };
   };
-  /** Undefined when it needs another trial than the one that has `passed`. */
+  /** Applies the change. Returns undefined if it needs another trial than the one that has `passed`. */
   const change = async (call: Call, passed?: PluginTrial): Promise<Response | undefined> => {
     const { tx, core } = call;
     const writing = writingOf(mountDeps(core));
@@ -52,10 +52,10 @@ export function changingMount<Call extends Place>(
     withSystemExternalCall({
       tryLocal: (call: Call) => change(call),
       prepare: async (call: Call) => trialFor(call, await admitted(call)),
-      async call(trial, world) {
+      async call(trial, external) {
         if (trial === undefined) return {};
         const { kind, name } = trial.entry;
-        const result = await tryPlugin(trial, world);
+        const result = await tryPlugin(trial, external);
         if (result instanceof PluginFailure)
           throw badRequest(`plugin "${name}" failed to start: ${result.message}`);
         if (result.kind !== kind)
@@ -75,7 +75,7 @@ export function changingMount<Call extends Place>(
 }
 
 async function trialFor(
-  { tx, core }: Place,
+  { tx, core }: MountCall,
   { before, mount }: MountChange,
 ): Promise<PluginTrial | undefined> {
   const { plugin, options, namespace } = mount;

@@ -27,7 +27,7 @@ export function configLists(config: MountConfig): Json {
   };
 }
 
-/** What was said of locking out users; 0 and false where nothing was. Empty for a mount that was never tuned so. */
+/** The user lockout settings, with 0 and false for those that are unset. Empty for a mount whose lockout was never tuned. */
 export function lockoutInfo({ userLockout }: MountConfig): Json {
   if (userLockout === undefined) return {};
   return {
@@ -67,7 +67,7 @@ export function mountInfo(mount: MountEntry, running?: CatalogEntry): Json {
   };
 }
 
-/** Mounts that every cluster has are made without options; for all others no options are an empty map. */
+/** The options to show. Built-in mounts are created without options; any other mount without options shows an empty map. */
 export function shownOptions({ type, options }: MountEntry): MountEntry['options'] {
   return options ?? (BUILT_IN.has(type) ? null : {});
 }

@@ -1,6 +1,6 @@
 /**
- * Answers that show whole mount tables. Small tables are read in the transaction of the request. Large ones are read and
- * written in steps beside it, straight into bytes: no step can enumerate an object of 100,000 members in time.
+ * Responses that list whole mount tables. Small tables are read in the request's transaction. Large ones are read outside it in
+ * steps and serialized straight to bytes, because enumerating an object of 100,000 fields would block the thread for too long.
  */
 
 import type { Endpoint } from '@holdfast/api';
@@ -23,45 +23,48 @@ import { eachMount } from '../../model/mounts/walk.ts';
 import { envelope } from '../kernel/response/envelope.ts';
 
 export type Listing = {
-  /** One table, whose mounts are the members of `data` and stand beside it too; or tables by their names in `data`. */
+  /**
+   * One table, whose mounts are the fields of `data` and are repeated at the top level; or several tables by their names in
+   * `data`.
+   */
   readonly tables: MountTable | Readonly<Record<string, MountTable>>;
-  /** Has every mount that `shown` shows; absent: all. */
+  /** Must include every mount that `shown` shows. If absent, all mounts are read. */
   readonly selection?: Selection;
   /** Undefined leaves the mount out. */
   readonly shown: (mount: MountEntry, running: CatalogEntry | undefined) => Json | undefined;
 };
 
-type Question = { readonly listing: Listing; readonly request: Request };
+type ListingInput = { readonly listing: Listing; readonly request: Request };
 
-/** Letters that are turned into bytes at a time. */
-const PART_LETTERS: number = 32 * 1024;
+/** The number of characters that are encoded to bytes at a time. */
+const PART_CHARACTERS: number = 32 * 1024;
 
 export function mountListing<E extends Endpoint>(listingOf: (call: Context<E>) => Listing): Handler<E> {
-  return withExternalCall<E, Question, Response>({
-    tryLocal: (call) => smallAnswer(call, listingOf(call)),
+  return withExternalCall<E, ListingInput, Response>({
+    tryLocal: (call) => smallResponse(call, listingOf(call)),
     prepare: async (call) => ({ listing: listingOf(call), request: call.request }),
-    call: largeAnswer,
+    call: largeResponse,
     handle: async (_call, response) => response,
   });
 }
 
 type Reader = Pick<Context, 'tx' | 'env'>;
 
-async function smallAnswer(call: Reader, listing: Listing): Promise<Response | undefined> {
+async function smallResponse(call: Reader, listing: Listing): Promise<Response | undefined> {
   if (typeof listing.tables === 'string') {
-    const data = await smallMembers(call, listing.tables, listing);
+    const data = await smallFields(call, listing.tables, listing);
     return data && { data, topLevel: true };
   }
   const data: Record<string, Json> = {};
   for (const [name, table] of Object.entries(listing.tables)) {
-    const members = await smallMembers(call, table, listing);
-    if (members === undefined) return undefined;
-    data[name] = members;
+    const fields = await smallFields(call, table, listing);
+    if (fields === undefined) return undefined;
+    data[name] = fields;
   }
   return { data };
 }
 
-async function smallMembers(
+async function smallFields(
   { tx, env }: Reader,
   table: MountTable,
   { shown }: Listing,
@@ -69,41 +72,47 @@ async function smallMembers(
   const pace = paceOf(env);
   const mounts = await smallTable(tx, table);
   if (mounts === undefined) return undefined;
-  const members: Record<string, Json> = {};
+  const fields: Record<string, Json> = {};
   for (const mount of mounts.filter(({ namespace }) => sameNamespace(namespace, tx.namespace))) {
     const info = (await isHidden(tx, mount))
       ? undefined
       : shown(mount, mount.plugin && (await runningPlugin(tx, mount)));
-    if (info !== undefined) members[mount.path] = info;
+    if (info !== undefined) fields[mount.path] = info;
     await pace();
   }
-  return members;
+  return fields;
 }
 
-async function largeAnswer({ listing, request }: Question, world: ExternalContext): Promise<Response> {
+async function largeResponse(
+  { listing, request }: ListingInput,
+  external: ExternalContext,
+): Promise<Response> {
   const topLevel = typeof listing.tables === 'string';
-  const members = await writtenData(world, listing);
-  const data = [utf8('{'), ...members, utf8('}')];
+  const fields = await writtenData(external, listing);
+  const data = [utf8('{'), ...fields, utf8('}')];
   if (data.reduce((bytes, part) => bytes + part.length, 0) <= ENTRY_BYTES_MAX) {
     return { data: JSON.parse(text(concat(...data))), ...(topLevel && { topLevel }) };
   }
-  // A wrapped answer is one entry, and the kernel sends bytes as they are.
+  // A wrapped response must fit in one entry, and the kernel sends raw bytes unchanged.
   if (request.wrapTtlMs)
     throw new Refusal(413, `a response of more than ${ENTRY_BYTES_MAX} bytes cannot be wrapped`);
-  const beside = topLevel ? [...members, utf8(',')] : [];
+  const beside = topLevel ? [...fields, utf8(',')] : [];
   const parts = [utf8('{'), ...beside, utf8('"data":'), ...data, utf8(`,${restOfEnvelope(request)}}\n`)];
   return {
-    raw: { contentType: 'application/json', bytes: await runPaced(concatInSteps(parts), paceOf(world.env)) },
+    raw: {
+      contentType: 'application/json',
+      bytes: await runPaced(concatInSteps(parts), paceOf(external.env)),
+    },
   };
 }
 
-/** The members of `data` as JSON, without the braces around them. */
-async function writtenData(world: ExternalContext, listing: Listing): Promise<readonly Bytes[]> {
-  if (typeof listing.tables === 'string') return writtenMounts(world, listing.tables, listing);
+/** The fields of `data` as JSON, without the braces around them. */
+async function writtenData(external: ExternalContext, listing: Listing): Promise<readonly Bytes[]> {
+  if (typeof listing.tables === 'string') return writtenMounts(external, listing.tables, listing);
   let parts: readonly Bytes[] = [];
   for (const [name, table] of Object.entries(listing.tables)) {
     const opening = utf8(`${parts.length === 0 ? '' : ','}${JSON.stringify(name)}:{`);
-    parts = [...parts, opening, ...(await writtenMounts(world, table, listing)), utf8('}')];
+    parts = [...parts, opening, ...(await writtenMounts(external, table, listing)), utf8('}')];
   }
   return parts;
 }
@@ -122,14 +131,14 @@ async function writtenMounts(
     if (info === undefined) continue;
     part += `${separator}${JSON.stringify(mount.path)}:${JSON.stringify(info)}`;
     separator = ',';
-    if (part.length < PART_LETTERS) continue;
+    if (part.length < PART_CHARACTERS) continue;
     parts.push(utf8(part));
     part = '';
   }
   return [...parts, utf8(part)];
 }
 
-/** The members of the envelope besides `data`, as JSON. */
+/** The fields of the envelope besides `data`, as JSON. */
 function restOfEnvelope(request: Request): string {
   const whole = envelope({
     requestId: request.id,

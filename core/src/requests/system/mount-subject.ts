@@ -1,4 +1,7 @@
-/** The mounts that requests below sys/ name, for a performance secondary and its primary. */
+/**
+ * Finds the subject of a request below sys/: the mounts that it names. A performance secondary and its primary use it to decide
+ * where the request runs.
+ */
 
 import type { Request } from '../../model/logical/request.ts';
 import { LOCAL_SUBJECT, type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
@@ -12,7 +15,10 @@ type Enabling = {
   readonly fields: { readonly path: string; readonly local: boolean | undefined };
 };
 
-/** Of enabling and disabling a mount. A local mount in the way of a shared one refuses it here, where it is known. */
+/**
+ * The subject of a request that enables or disables a mount. If a local mount is in the way of a shared one, the request is
+ * refused here, where that mount is known.
+ */
 export function subjectInTable(table: MountTable): (call: Enabling) => Promise<Subject> {
   return async ({ tx, request, fields }) => {
     const path = mountPath(fields.path);
@@ -28,7 +34,7 @@ export async function subjectAt(tx: ReadTx, path: string): Promise<Subject> {
   return subjectOfMounts((await findMount(tx, mountPath(path)))?.mount);
 }
 
-/** Of the requests with a field `mount`. */
+/** The subject of a request with a field `mount`. */
 export function subjectOfField(call: {
   readonly tx: ReadTx;
   readonly fields: { readonly mount: string };

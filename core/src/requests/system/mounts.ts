@@ -23,7 +23,7 @@ import { checkDurabilityCaller } from './mounts/tune.ts';
 
 type Call = SystemContext<typeof sysMount>;
 
-/** The members of a mount request for the table of secrets engines or of auth methods. */
+/** The fields of a mount request for the table of secrets engines or of auth methods. */
 export async function mountInput(
   {
     isGrantedByRoot,
@@ -83,7 +83,7 @@ async function secretsOfMount({ tx, fields, core }: Call) {
   };
 }
 
-/** The secrets end before the answer, as in Vault. An engine that cannot revoke keeps its data for the expiry job. */
+/** The secrets are revoked before the response, as in Vault. An engine that cannot revoke keeps its data for the expiry job. */
 const unmount = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
   async tryLocal(context) {
@@ -91,13 +91,13 @@ const unmount = withExternalCall({
     return secrets.length > 0 ? undefined : remove(context as Call);
   },
   prepare: (context) => secretsOfMount(context as Call),
-  async call(order, world) {
-    await revokeAwaited(order, world, async () => 'stop');
+  async call(order, external) {
+    await revokeAwaited(order, external, async () => 'stop');
     return { uuid: order.uuid };
   },
   async handle(context, { uuid }: { readonly uuid: string | undefined }) {
     const call = context as Call;
-    // Another request may have removed the mount during the wait, and a third one made a new one at its path.
+    // Another request may have removed the mount during the wait, and a third one created a new one at its path.
     const mount = await mountToRemove(call.tx, 'mounts', call.fields.path);
     return mount?.uuid === uuid ? remove(call) : NO_CONTENT;
   },

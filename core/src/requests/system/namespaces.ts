@@ -42,7 +42,7 @@ const FIRST_USE =
   'This is the first namespace. From now on a request that names an unknown namespace gets status 404; until now it was served from the root namespace';
 const UNKNOWN = 'The namespace does not exist, so nothing was deleted';
 const STILL_DELETING = 'The namespace no longer serves requests. Its deletion continues in the background';
-/** A caller waits for the secrets of so many mounts, and for so many steps of the deletion. */
+/** A caller waits for the secrets of at most this many mounts, and for AWAITED_STEPS_MAX steps of the deletion. */
 const AWAITED_MOUNTS_MAX = 20;
 const AWAITED_STEPS_MAX = 100;
 
@@ -110,7 +110,7 @@ async function patch(call: Call): Promise<Response> {
   return { data: shown(entry) };
 }
 
-/** Refusal 400 while it has children that stay. */
+/** Throws Refusal 400 if the namespace has children that are not being deleted. */
 async function mustBeLeaf(tx: ReadTx, entry: NamespaceEntry): Promise<void> {
   for (const name of await childNames(tx, entry)) {
     if (!(await childNamespace(tx, entry, name))?.isDeleting)
@@ -118,7 +118,7 @@ async function mustBeLeaf(tx: ReadTx, entry: NamespaceEntry): Promise<void> {
   }
 }
 
-async function askDeletion(call: Call) {
+async function prepareDeletion(call: Call) {
   const { tx, core } = call;
   const entry = await childNamespace(tx, tx.namespace, nameIn(call));
   const secrets: SecretLease[] = [];
@@ -135,14 +135,14 @@ async function askDeletion(call: Call) {
   return { core, secrets, id: entry.id };
 }
 
-/** The mark comes first, so that nothing new is issued meanwhile. */
+/** Deletes a namespace. It is marked first, so that nothing new is issued meanwhile. */
 async function runDeletion(
-  order: Awaited<ReturnType<typeof askDeletion>>,
-  world: ExternalContext,
+  deletion: Awaited<ReturnType<typeof prepareDeletion>>,
+  external: ExternalContext,
 ): Promise<Response> {
-  const { core, id } = order;
+  const { core, id } = deletion;
   if (id === undefined) return warned([UNKNOWN]);
-  await world.writeAll(async (tx) => {
+  await external.writeAll(async (tx) => {
     const entry = await namespaceById(tx, id);
     if (entry === undefined) return;
     await mustBeLeaf(tx, entry);
@@ -158,9 +158,9 @@ async function runDeletion(
       inside: await deletedInside(tx, entry, paceOf(core.env)),
     });
   });
-  await revokeAwaited(order, world, async () => 'stop');
-  for (let steps = 0; steps < AWAITED_STEPS_MAX && !world.signal.aborted; steps++) {
-    const result = await world.writeAll((tx) => deletionStep(tx, mountDeps(core), id));
+  await revokeAwaited(deletion, external, async () => 'stop');
+  for (let steps = 0; steps < AWAITED_STEPS_MAX && !external.signal.aborted; steps++) {
+    const result = await external.writeAll((tx) => deletionStep(tx, mountDeps(core), id));
     if (result === 'done') return NO_CONTENT;
     if (result === 'waits') break;
   }
@@ -169,7 +169,7 @@ async function runDeletion(
 
 const remove = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  prepare: (context) => askDeletion(context as Call),
+  prepare: (context) => prepareDeletion(context as Call),
   call: runDeletion,
   handle: async (_context, response: Response) => response,
 });

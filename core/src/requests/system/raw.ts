@@ -1,4 +1,4 @@
-/** sys/raw: entries of the storage as they are behind the encryption, when the configuration opens them. */
+/** sys/raw: direct access to decrypted storage entries, if the configuration enables it. */
 import { sysRaw } from '@holdfast/api/endpoints/sys-raw';
 import { text as decode, fromBase64Lines, toBase64, utf8 } from '../../base/bytes.ts';
 import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
@@ -11,7 +11,10 @@ type Call = SystemContext<typeof sysRaw>;
 
 const CLASSES: readonly string[] = ['local/', 'shared/'];
 
-/** The key that is meant. Refusal 404 while the endpoint is closed, 400 for keys that a mistake would cost the cluster. */
+/**
+ * Returns the storage key of the request. Throws Refusal 404 while the endpoint is disabled, or 400 for keys where a mistake
+ * would destroy the cluster.
+ */
 function keyOf({ core, fields }: Call): string {
   if (!core.config.rawStorageEndpoint) throw new Refusal(404, 'unsupported path');
   const key = fields.path.replace(/\/+$/, '');

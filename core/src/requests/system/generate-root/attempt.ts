@@ -12,8 +12,8 @@ const NO_ROOT_TOKEN =
 const attempt = attemptHandlers('generate-root', (core) => core.ceremonies.generateRoot);
 
 /**
- * A cluster that writes nothing stores no root token. It says so before key holders hand in their keys, and names the
- * token that they can make.
+ * A cluster that accepts no writes cannot store a root token. It refuses before key holders submit their keys, and names the
+ * token that they can generate instead.
  */
 const handlers: typeof attempt = {
   ...attempt,

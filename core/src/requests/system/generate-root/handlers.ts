@@ -60,7 +60,7 @@ export function updateHandler(group: OpenableGroup, find: FindCeremony): UpdateH
   };
 }
 
-/** The same answers in the usual envelope, as OpenBao gives them at its own path. */
+/** Wraps a handler's response in the usual envelope, as OpenBao does at its own path. */
 export function inEnvelope<C>(handler: (context: C) => Promise<Response>): (context: C) => Promise<Response> {
   return async (context) => {
     const { bare, ...others } = await handler(context);

@@ -12,7 +12,7 @@ import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { serial } from '../../kernel/matrix/serial.ts';
 import { mountDeps } from '../../kernel/mounts/deps.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { idOf, placeAt } from './given.ts';
+import { idOf, mountViewAt } from './given.ts';
 
 export const accessorRoute = withSubject(
   systemRoute(sysImportAccessor, { update: serial(update) }),
@@ -20,7 +20,7 @@ export const accessorRoute = withSubject(
 );
 
 async function update({ tx, core, fields }: SystemContext<typeof sysImportAccessor>): Promise<Response> {
-  const { mount } = await placeAt(tx, fields.mount);
+  const { mount } = await mountViewAt(tx, fields.mount);
   const accessor = idOf(fields.accessor);
   const owner = await mountByAccessorInCluster(tx, accessor);
   if (owner === undefined) await storeMount(tx, { ...mount, accessor }, writingOf(mountDeps(core)));

@@ -7,12 +7,12 @@ import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { placeAt, timeOf } from './given.ts';
+import { mountViewAt, timeOf } from './given.ts';
 
 export const awsDeniedTagRoute = withSubject(
   systemRoute(sysImportAwsDeniedTag, {
     async update({ tx, fields }) {
-      const { view } = await placeAt(tx, fields.mount, 'aws-auth');
+      const { view } = await mountViewAt(tx, fields.mount, 'aws-auth');
       putDeniedTag(
         view,
         fields.tag,

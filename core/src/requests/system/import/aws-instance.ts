@@ -6,11 +6,11 @@ import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { idOf, placeAt, timeOf } from './given.ts';
+import { idOf, mountViewAt, timeOf } from './given.ts';
 
 export const awsInstanceRoute = systemRoute(sysImportAwsInstance, {
   async update({ tx, fields }) {
-    const { view } = await placeAt(tx, fields.mount, 'aws-auth', [ACCESS_LIST]);
+    const { view } = await mountViewAt(tx, fields.mount, 'aws-auth', [ACCESS_LIST]);
     putAccessEntry(
       view,
       idOf(fields.instance_id),

@@ -8,12 +8,12 @@ import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { idOf, placeAt } from './given.ts';
+import { idOf, mountViewAt } from './given.ts';
 
 export const awsRoleRoute = withSubject(
   systemRoute(sysImportAwsRole, {
     async update({ tx, env, fields }) {
-      const { view } = await placeAt(tx, fields.mount, 'aws-auth');
+      const { view } = await mountViewAt(tx, fields.mount, 'aws-auth');
       const name = roleName(fields.name);
       const role = roleAfter(undefined, fields, { env, maxLeaseTtlMs: Number.POSITIVE_INFINITY });
       putRole(view, name, {

@@ -9,7 +9,7 @@ import { type Entity, getEntity, saveEntity, sharedEntity } from '../../../model
 import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
-import { idOf, membersOf, timeOf } from './given.ts';
+import { fieldsOf, idOf, timeOf } from './given.ts';
 
 type Named = { readonly [name in 'id' | 'name' | 'creation_time' | 'last_update_time']: string | undefined };
 
@@ -52,7 +52,7 @@ export function identityOf(
 }
 
 export function aliasOf(shown: unknown): Alias {
-  const given = membersOf('an alias', shown, {
+  const given = fieldsOf('an alias', shown, {
     id: 'string',
     name: 'string',
     creation_time: 'string',

@@ -1,4 +1,4 @@
-/** Reads what an import brings from the old server. Every function refuses with 400 what it cannot read. */
+/** Parses the input of an import from the old server. Every function throws Refusal 400 for input that it cannot parse. */
 
 import type { Endpoint, Fields, FieldType } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
@@ -14,14 +14,14 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { validateFields } from '../../kernel/validation/fields.ts';
 
 type Shape = Readonly<Record<string, FieldType>>;
-type Members<S extends Shape> = Fields<
+type ParsedFields<S extends Shape> = Fields<
   Omit<Endpoint, 'fields'> & {
     readonly fields: { readonly [name in keyof S]: { readonly type: S[name]; readonly description: string } };
   }
 >;
 
-/** The mount at `path` with its storage; of any type without `backend`. */
-export async function placeAt(
+/** Returns the mount at `path` with its storage. Without `backend`, it may have any type. */
+export async function mountViewAt(
   tx: Tx,
   path: string,
   backend?: string,
@@ -40,8 +40,8 @@ export function objectOf(what: string, value: unknown): Json {
   return { ...value };
 }
 
-/** The members of an object within a body, converted as the fields of a request are. */
-export function membersOf<const S extends Shape>(what: string, value: unknown, shape: S): Members<S> {
+/** Returns the fields of an object within a body, converted as the fields of a request are. */
+export function fieldsOf<const S extends Shape>(what: string, value: unknown, shape: S): ParsedFields<S> {
   const fields = Object.fromEntries(
     Object.entries(shape).map(([name, type]) => [name, { type, description: '' }]),
   );
@@ -55,10 +55,10 @@ export function membersOf<const S extends Shape>(what: string, value: unknown, s
     freeForm: true,
   };
   // They were just converted by this very shape.
-  return validateFields(endpoint, 'update', {}, objectOf(what, value), {}).fields as Members<S>;
+  return validateFields(endpoint, 'update', {}, objectOf(what, value), {}).fields as ParsedFields<S>;
 }
 
-/** An id or an accessor, which becomes part of storage keys. */
+/** Validates an ID or an accessor, which becomes part of storage keys. */
 export function idOf(given = ''): string {
   if (!/^\w[\w.-]{0,127}$/.test(given))
     throw badRequest('an ID or an accessor must have 1 to 128 letters, digits, "_", "." and "-"');
@@ -70,7 +70,7 @@ export function uuidOf(given: string): string {
   return given;
 }
 
-/** ms since 1970; undefined for never. */
+/** Parses a time to ms since 1970; undefined means never. */
 export function timeOf(given: string | undefined): number | undefined {
   if (!given || given === ZERO_TIME) return undefined;
   const time = /^\d{4}-\d\d-\d\dT[\d:.Z+-]{9,32}$/.test(given) ? Date.parse(given) : Number.NaN;

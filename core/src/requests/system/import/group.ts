@@ -21,7 +21,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { aliasOf, identityOf } from './entity.ts';
 
-/** Two rows each, so that one record holds them. */
+/** Each takes two rows, and all must fit in one WAL entry. */
 const MOVED_MAX = 1000;
 
 export const groupRoute = withSubject(

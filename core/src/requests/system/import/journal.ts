@@ -1,4 +1,4 @@
-/** sys/import/journal. It is replicated, so an import goes on from any machine and after a promotion. */
+/** sys/import/journal. It is replicated, so an import can resume from any machine and after a promotion. */
 import { sysImportJournal } from '@holdfast/api/endpoints/sys-import';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -11,11 +11,11 @@ import { systemRoute } from '../../kernel/core.ts';
 import { idOf } from './given.ts';
 
 const ENTRIES_MAX = 500;
-const ENTRY_LETTERS_MAX = 8192;
+const ENTRY_CHARACTERS_MAX = 8192;
 
 type Entry = readonly [name: string, text: string];
 
-/** An entry stands at the hash of its name, which may be as long as a storage key itself. */
+/** An entry is stored under the hash of its name, which may be as long as a storage key itself. */
 function prefixOf(section: string): string {
   return `shared/import/${idOf(section)}/`;
 }
@@ -46,9 +46,9 @@ export const journalRoute = systemRoute(sysImportJournal, {
     const entries = Object.entries(fields.entries ?? {});
     if (
       entries.length > ENTRIES_MAX ||
-      entries.some(([name, text]) => name.length + text.length > ENTRY_LETTERS_MAX)
+      entries.some(([name, text]) => name.length + text.length > ENTRY_CHARACTERS_MAX)
     ) {
-      throw badRequest(`a request has at most ${ENTRIES_MAX} entries of ${ENTRY_LETTERS_MAX} characters`);
+      throw badRequest(`a request has at most ${ENTRIES_MAX} entries of ${ENTRY_CHARACTERS_MAX} characters`);
     }
     const pace = paceOf(env);
     for (const [name, text] of entries) {

@@ -13,11 +13,11 @@ import { putCertificate } from '../../../backends/engines/pki/stored.ts';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { placeAt, timeOf } from './given.ts';
+import { mountViewAt, timeOf } from './given.ts';
 
 export const pkiCertificateRoute = systemRoute(sysImportPkiCertificate, {
   async update({ tx, env, fields }) {
-    const { view } = await placeAt(tx, fields.mount, 'pki', pkiKeys.localPaths);
+    const { view } = await mountViewAt(tx, fields.mount, 'pki', pkiKeys.localPaths);
     const certificate = certificateIn(fields.certificate);
     const serial = serialHex(certificate.serial);
     const time = timeOf(fields.revocation_time);

@@ -11,12 +11,12 @@ import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { idOf, placeAt } from './given.ts';
+import { idOf, mountViewAt } from './given.ts';
 
 export const pkiIssuerRoute = withSubject(
   systemRoute(sysImportPkiIssuer, {
     async update({ tx, env, fields }) {
-      const { view } = await placeAt(tx, fields.mount, 'pki', pkiKeys.localPaths);
+      const { view } = await mountViewAt(tx, fields.mount, 'pki', pkiKeys.localPaths);
       const id = idOf(fields.id);
       const certificate = certificateIn(fields.certificate);
       if (!certificate.isAuthority) throw badRequest('the certificate is not a CA certificate');

@@ -19,12 +19,12 @@ import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { idOf, placeAt } from './given.ts';
+import { idOf, mountViewAt } from './given.ts';
 
 export const pkiKeyRoute = withSubject(
   systemRoute(sysImportPkiKey, {
     async update({ tx, env, fields, isConversion }) {
-      const { view } = await placeAt(tx, fields.mount, 'pki');
+      const { view } = await mountViewAt(tx, fields.mount, 'pki');
       const place = { view, env };
       const id = idOf(fields.id);
       const known = findKey(await getCatalog(view), id);

@@ -8,12 +8,12 @@ import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { placeAt } from './given.ts';
+import { mountViewAt } from './given.ts';
 
 export const revocationListRoute = withSubject(
   systemRoute(sysImportRevocationList, {
     async update({ tx, env, fields }) {
-      const { view } = await placeAt(tx, fields.mount, 'cert');
+      const { view } = await mountViewAt(tx, fields.mount, 'cert');
       const serials = await groupedSerials(fields.serials ?? [], paceOf(env));
       await putList(
         (work) => work(view),

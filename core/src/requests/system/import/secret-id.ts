@@ -21,12 +21,12 @@ import { mountPath } from '../../../model/mounts/mount-path.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
-import { idOf, placeAt, timeOf } from './given.ts';
+import { idOf, mountViewAt, timeOf } from './given.ts';
 
 export const secretIdRoute = withSubject(
   systemRoute(sysImportSecretId, {
     async update({ tx, env, fields }) {
-      const place = await placeAt(tx, fields.mount, 'approle');
+      const place = await mountViewAt(tx, fields.mount, 'approle');
       const role = await getRole(place.view, fields.role);
       if (role === undefined) throw badRequest(`role "${fields.role}" does not exist`);
       const ids = secretIdsOf(place, role);

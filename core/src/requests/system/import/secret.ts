@@ -12,12 +12,12 @@ import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
 import { type Json, NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { membersOf, objectOf, placeAt, timeOf } from './given.ts';
+import { fieldsOf, mountViewAt, objectOf, timeOf } from './given.ts';
 
 export const secretRoute = withSubject(
   systemRoute(sysImportSecret, {
     async update({ tx, env, useFeature, fields: { mount, path, metadata, documents = {} } }) {
-      const place = { ...(await placeAt(tx, mount, 'kv-v2')), env, useFeature };
+      const place = { ...(await mountViewAt(tx, mount, 'kv-v2')), env, useFeature };
       const history = await historyOf(metadata, paceOf(env));
       await importSecret(place, path, history, await loadHistoryToChange(place, path), async (number) => {
         const document = documents[number];
@@ -31,7 +31,7 @@ export const secretRoute = withSubject(
 );
 
 async function historyOf(metadata: Json, pace: Pace): Promise<History> {
-  const given = membersOf('metadata', metadata, {
+  const given = fieldsOf('metadata', metadata, {
     versions: 'map',
     current_version: 'int',
     oldest_version: 'int',
@@ -69,7 +69,7 @@ async function historyOf(metadata: Json, pace: Pace): Promise<History> {
 }
 
 function versionOf(shown: unknown): Version {
-  const given = membersOf('a version', shown, {
+  const given = fieldsOf('a version', shown, {
     created_time: 'string',
     deletion_time: 'string',
     destroyed: 'bool',
@@ -92,5 +92,5 @@ function authorOf(shown: unknown, field: string) {
   const author = objectOf('metadata', shown)[field];
   return author === null || author === undefined
     ? author
-    : membersOf(field, { author }, { author: 'kvpairs' }).author;
+    : fieldsOf(field, { author }, { author: 'kvpairs' }).author;
 }

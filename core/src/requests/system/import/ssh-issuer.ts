@@ -7,12 +7,12 @@ import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
-import { idOf, placeAt } from './given.ts';
+import { idOf, mountViewAt } from './given.ts';
 
 export const sshIssuerRoute = withSubject(
   systemRoute(sysImportSshIssuer, {
     async update({ tx, env, fields }) {
-      const { view } = await placeAt(tx, fields.mount, 'ssh');
+      const { view } = await mountViewAt(tx, fields.mount, 'ssh');
       const before = await getIssuers(view);
       const publicKey = submittedLine(fields.public_key);
       const halves = fields.private_key

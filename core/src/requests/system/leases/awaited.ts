@@ -1,4 +1,4 @@
-/** Revocations that a caller waits for. The expiry job takes the secrets that are left. */
+/** Synchronous revocations, which a caller waits for. The expiry job revokes the secrets that are left. */
 
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
@@ -12,44 +12,48 @@ import { revokeSecret } from '../../kernel/bulkheads/lease-runner.ts';
 import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 
-/** A caller waits for so many secrets, and so long. */
+/** The maximum number of secrets, and the maximum time, that a caller waits for. */
 export const AWAITED_SECRETS_MAX = 256;
 const AWAITED_MS_MAX = 15_000;
 
-type Order = { readonly core: Core; readonly secrets: readonly SecretLease[]; readonly force?: boolean };
+type Revocations = {
+  readonly core: Core;
+  readonly secrets: readonly SecretLease[];
+  readonly force?: boolean;
+};
 
-/** Those of a mount, also from its former paths. */
+/** Returns the secrets of a mount to revoke synchronously, including those from its former paths. */
 export async function awaitedOfMount(tx: ReadTx, mount: MountEntry): Promise<readonly SecretLease[]> {
   const below = await secretsBelow(tx, mountOwner(mount), mountRequestPath(mount), AWAITED_SECRETS_MAX);
   return awaitedAmong([...below, ...(await secretsLeftBy(tx, mount.uuid, AWAITED_SECRETS_MAX))]);
 }
 
-/** A secret that is still being created cannot be revoked yet. */
+/** Chooses the secrets to revoke synchronously. One that is still being created cannot be revoked yet. */
 export function awaitedAmong(secrets: readonly SecretLease[]): readonly SecretLease[] {
   const made = secrets.filter(({ unconfirmed }) => !unconfirmed);
   return [...new Map(made.map((secret) => [secret.id, secret])).values()].slice(0, AWAITED_SECRETS_MAX);
 }
 
-/** Revokes one secret after the other, and removes its lease. `failed` says what follows when an engine could not. */
+/** Revokes one secret after the other, and removes its lease. `failed` decides what to do when an engine fails. */
 export async function revokeAwaited(
-  { core, secrets, force = false }: Order,
-  world: ExternalContext,
+  { core, secrets, force = false }: Revocations,
+  external: ExternalContext,
   failed: (secret: SecretLease, failure: unknown) => Promise<'stop' | 'remove the lease'>,
 ): Promise<true> {
   if (secrets.length === 0) return true;
   // The write comes first: a primary that may not write revokes nothing, and a crash forgets no revocation.
-  await world.writeAll(async (tx) => {
+  await external.writeAll(async (tx) => {
     for (const { id } of secrets) await claimRevocation(tx, tokenDeps(core), id, force, AWAITED_MS_MAX);
   });
-  const patience = createScope(world.signal);
-  void world.env.timers.sleep(AWAITED_MS_MAX, world.signal).then(patience.end, patience.end);
+  const patience = createScope(external.signal);
+  void external.env.timers.sleep(AWAITED_MS_MAX, external.signal).then(patience.end, patience.end);
   for (const secret of secrets) {
     try {
       await orAborted(revokeSecret(core, secret), patience.signal);
     } catch (failure) {
       if (patience.signal.aborted || (await failed(secret, failure)) === 'stop') break;
     }
-    await world.writeAll((tx) => dropLease(tx, secret.id));
+    await external.writeAll((tx) => dropLease(tx, secret.id));
   }
   return true;
 }

@@ -35,7 +35,10 @@ type RenewFields = {
 
 type Call = SystemContext & { readonly fields: RenewFields };
 
-/** The renewal that the engine was told, or has decided itself. Neither when it need not know. */
+/**
+ * The renewal that the engine was notified of, or the extension that it decided itself. Neither is set if the engine has no
+ * renewal hook.
+ */
 type Outcome = { readonly told?: RenewedLease; readonly extension?: LeaseExtension };
 
 const KEPT_STATUSES: readonly number[] = [400, 412, 429, 503];
@@ -63,34 +66,36 @@ async function renewalOf(call: Call): Promise<SecretRenewal> {
   };
 }
 
-/** The renewal as it would be now, for the engine of the secret. */
-async function ask(call: Call) {
+/** Computes the renewal as it would be now, as input for the secret's engine. */
+async function prepare(call: Call) {
   const { core } = call;
   const renewal = await renewalOf(call);
   const renewed = await renewedLease(call.tx, tokenDeps(core), await idOf(call), renewal);
   return { core, renewed, incrementMs: renewal.incrementMs };
 }
 
-async function reach(
-  { core, renewed, incrementMs }: Awaited<ReturnType<typeof ask>>,
+async function callEngine(
+  { core, renewed, incrementMs }: Awaited<ReturnType<typeof prepare>>,
   { writeAll }: ExternalContext,
 ): Promise<Outcome> {
   const { lease } = renewed;
   const { renew, extend } = engineNamed(core.backends, lease.mountType)?.secrets ?? {};
   if (renew === undefined && extend === undefined) return {};
   await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
-  const tell = async (world: ExternalContext): Promise<Outcome> => {
-    if (extend !== undefined) return { extension: await extend(lease, incrementMs, world) };
-    await renew?.(lease.internal, lease.expireTime, world);
+  const notifyEngine = async (external: ExternalContext): Promise<Outcome> => {
+    if (extend !== undefined) return { extension: await extend(lease, incrementMs, external) };
+    await renew?.(lease.internal, lease.expireTime, external);
     return { told: renewed };
   };
-  // What an engine notes of the new end is part of the renewal.
-  return (await externalRunnerForLease(core, lease)).reach(tell, { isCovered: true }).catch(notRenewed);
+  // What an engine stores about the new expiry is part of the renewal.
+  return (await externalRunnerForLease(core, lease))
+    .reach(notifyEngine, { isCovered: true })
+    .catch(notRenewed);
 }
 
 /**
- * Vault answers 400 whatever has kept the engine from renewing, and only then does Spring Vault fetch a new secret. A request
- * that was throttled, or has met a node that does not serve, keeps its status: it may be sent again.
+ * Converts an engine's failure to a 400. Vault returns 400 for any failed renewal, and only then does Spring Vault fetch a new
+ * secret. A request that was throttled, or reached a node that does not serve, keeps its status so that it can be retried.
  */
 function notRenewed(error: unknown): never {
   if (!(error instanceof Refusal) || KEPT_STATUSES.includes(error.status)) throw error;
@@ -118,8 +123,8 @@ async function handle(call: Call, { told, extension }: Outcome): Promise<Respons
 }
 
 const update = withExternalCall({
-  prepare: (context) => ask(context as Call),
-  call: reach,
+  prepare: (context) => prepare(context as Call),
+  call: callEngine,
   handle: (context, outcome: Outcome) => handle(context as Call, outcome),
 });
 

@@ -22,7 +22,7 @@ import { revocationRefusal } from './revoke.ts';
 
 type Call = SystemContext & { readonly fields: { readonly prefix: string; readonly sync?: boolean } };
 
-async function ask({ core, tx, fields: { prefix: given, sync = true } }: Call, force: boolean) {
+async function prepare({ core, tx, fields: { prefix: given, sync = true } }: Call, force: boolean) {
   if (given === '') throw badRequest('prefix must be specified');
   const prefix = await storedLeasePrefix(tx, given);
   const owner = namespaceOwner(tx);
@@ -42,17 +42,20 @@ async function leftBelow(tx: ReadTx, given: string): Promise<readonly SecretLeas
   );
 }
 
-async function reach(order: Awaited<ReturnType<typeof ask>>, world: ExternalContext): Promise<string> {
+async function callEngines(
+  order: Awaited<ReturnType<typeof prepare>>,
+  external: ExternalContext,
+): Promise<string> {
   const { core, prefix, force, owner } = order;
-  await revokeAwaited(order, world, async (secret, failure) => {
+  await revokeAwaited(order, external, async (secret, failure) => {
     if (!force) {
-      await world.writeAll(async (tx) => {
+      await external.writeAll(async (tx) => {
         await noteRevokeError(tx, secret.id, failure);
         await revokePrefix(tx, tokenDeps(core), prefix, { force, owner });
       });
       throw revocationRefusal(failure);
     }
-    world.env.log
+    external.env.log
       .named('expiration')
       .write('error', REMOVED_BY_FORCE, { lease_id: secret.id, error: loggedCause(failure) });
     return 'remove the lease';
@@ -60,7 +63,10 @@ async function reach(order: Awaited<ReturnType<typeof ask>>, world: ExternalCont
   return prefix;
 }
 
-/** 204 when all are revoked, 202 when the expiry job goes on with them. `hasRevoked` says that `call` has ended some already. */
+/**
+ * Returns 204 if all are revoked, or 202 if the expiry job continues with them. `hasRevoked` means that the external call has
+ * already revoked some.
+ */
 async function handle(
   { tx, core, fields, markEnded }: Call,
   prefix: string,
@@ -89,11 +95,11 @@ export function revokeBelow({ force }: { readonly force: boolean }) {
   // The kernel passes a SystemContext to every sys route.
   return withExternalCall({
     async tryLocal(context) {
-      const { secrets, prefix } = await ask(context as Call, force);
+      const { secrets, prefix } = await prepare(context as Call, force);
       return secrets.length > 0 ? undefined : handle(context as Call, prefix, force, false);
     },
-    prepare: (context) => ask(context as Call, force),
-    call: reach,
+    prepare: (context) => prepare(context as Call, force),
+    call: callEngines,
     handle: (context, prefix: string) => handle(context as Call, prefix, force, true),
   });
 }

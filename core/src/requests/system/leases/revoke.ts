@@ -45,25 +45,27 @@ function idOf({ tx, fields }: Call): Promise<string> {
 }
 
 /** The secret that the caller waits for, and what revokes it. */
-async function ask(call: Call) {
+async function prepare(call: Call) {
   const lease = await getLease(call.tx, tokenDeps(call.core), await idOf(call));
   const waits = call.fields.sync && lease?.kind === 'secret' && !lease.unconfirmed;
   return { core: call.core, secret: waits ? lease : undefined };
 }
 
-async function reach(
-  { core, secret }: Awaited<ReturnType<typeof ask>>,
-  world: ExternalContext,
+async function callEngine(
+  { core, secret }: Awaited<ReturnType<typeof prepare>>,
+  external: ExternalContext,
 ): Promise<SecretLease | undefined> {
   if (secret === undefined) return undefined;
-  await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, EXTERNAL_CALL_MS_MAX));
+  await external.writeAll((tx) =>
+    claimRevocation(tx, tokenDeps(core), secret.id, false, EXTERNAL_CALL_MS_MAX),
+  );
   try {
     const revoked = stopwatch(core.env, 'vault.expire.revoke');
     await revokeSecret(core, secret);
     revoked();
   } catch (failure) {
-    // The expiry job goes on trying.
-    await world.writeAll(async (tx) => {
+    // The expiry job keeps retrying.
+    await external.writeAll(async (tx) => {
       await noteRevokeError(tx, secret.id, failure);
       await revokeLease(tx, tokenDeps(core), secret.id);
     });
@@ -99,8 +101,8 @@ async function refusePrefix(tx: ReadTx, id: string): Promise<void> {
 }
 
 const update = withExternalCall({
-  prepare: (context) => ask(context as Call),
-  call: reach,
+  prepare: (context) => prepare(context as Call),
+  call: callEngine,
   handle: (context, revoked: SecretLease | undefined) => handle(context as Call, revoked),
 });
 

@@ -43,7 +43,10 @@ export async function tuning(tx: ReadTx, core: Core, path: string): Promise<Resp
   };
 }
 
-/** A synchronous mount can hold up every revocation of a token, so it is a matter for those who run the cluster. */
+/**
+ * Checks that the caller may set `durability`. A synchronous mount can delay every token revocation, so only the cluster's
+ * operators may.
+ */
 export async function checkDurabilityCaller(
   { isGrantedByRoot }: Pick<Call, 'isGrantedByRoot'>,
   durability: unknown,

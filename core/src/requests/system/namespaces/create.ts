@@ -24,7 +24,7 @@ import { mountDeps } from '../../kernel/mounts/deps.ts';
 
 /** Leaves room for the path of a mount and of a secret. */
 const PATH_CHARACTERS_MAX = 1024;
-/** Even among a million namespaces only one draw in 900 is taken. */
+/** Attempts to find a free ID. Even among a million namespaces only one random ID in 900 is taken. */
 const ID_DRAWS_MAX = 8;
 
 /** A child of the namespace of `tx`, with an ID that no other has. */
@@ -55,7 +55,7 @@ export async function isIdFree(tx: ReadTx, entry: NamespaceEntry): Promise<boole
   return true;
 }
 
-/** `tx` is in the parent. Refusal 400 when a mount has the name, or the version gate is closed. */
+/** Creates a namespace. `tx` is in the parent. Throws Refusal 400 if a mount has the name, or the version gate is closed. */
 export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void> {
   await refuseMountAt(tx, nameOf(entry));
   await core.replication.versionGate.use(tx, 'namespaces');

@@ -30,7 +30,7 @@ import { mustBeInRoot, registering, wrongKindText } from './registration.ts';
 
 type Call = SystemContext<typeof sysPluginsCatalogEntry>;
 type KindCall = SystemContext<typeof sysPluginsCatalogOfType>;
-type Place = Pick<Call, 'tx' | 'core'>;
+type CatalogCall = Pick<Call, 'tx' | 'core'>;
 type State = { readonly state?: string; readonly reason?: string };
 type External = CatalogEntry & State;
 
@@ -39,7 +39,7 @@ const IN_USE =
   'The plugin was in use. Its mounts and database connections keep their data and leases, but need a registered version to work.';
 
 /** A read that shows catalog entries, in the root namespace with their state on this node. */
-function showing<C extends Place>(
+function showing<C extends CatalogCall>(
   entriesOf: (call: C) => Promise<readonly CatalogEntry[]>,
   shown: (call: C, entries: readonly External[]) => Json,
 ) {
@@ -49,9 +49,9 @@ function showing<C extends Place>(
       return entries.length === 0 || call.tx.namespace ? { data: shown(call, entries) } : undefined;
     },
     prepare: async (call: C) => ({ core: call.core, entries: await entriesOf(call) }),
-    async call({ core, entries }, world) {
+    async call({ core, entries }, external) {
       const found: External[] = [];
-      for (const entry of entries) found.push({ ...entry, ...(await stateOf(core, world, entry)) });
+      for (const entry of entries) found.push({ ...entry, ...(await stateOf(core, external, entry)) });
       return found;
     },
     handle: async (call, entries) => ({ data: shown(call, entries) }),
@@ -85,7 +85,7 @@ function idIn({ fields }: Call): PluginId {
 }
 
 const readAll = showing(
-  ({ tx }: Place) => catalogEntries(tx),
+  ({ tx }: CatalogCall) => catalogEntries(tx),
   ({ core }, entries) => {
     const all: readonly (PluginId & Partial<External>)[] = [...builtins(core.backends), ...entries].sort(
       comparePlugins,
@@ -107,8 +107,14 @@ async function readKind({ tx, fields, backends }: KindCall): Promise<Response> {
   };
 }
 
-/** Empty where the built-in plugin answers. It does so for any version, unless an external one has its name. */
-async function entryAsked({ tx, fields: { type, name, version } }: Call): Promise<readonly CatalogEntry[]> {
+/**
+ * Returns the external entry that the request names. Empty if the built-in plugin applies, which it does for any version unless
+ * an external plugin has its name.
+ */
+async function requestedEntries({
+  tx,
+  fields: { type, name, version },
+}: Call): Promise<readonly CatalogEntry[]> {
   const id = { kind: parseKind(type), name, version };
   const entry = await catalogEntry(tx, id);
   if (entry !== undefined) return [entry];
@@ -117,7 +123,7 @@ async function entryAsked({ tx, fields: { type, name, version } }: Call): Promis
   return [];
 }
 
-const readOne = showing(entryAsked, (call, [entry]) => {
+const readOne = showing(requestedEntries, (call, [entry]) => {
   if (entry !== undefined) {
     const { name, sha256, version, state, reason } = entry;
     const { args, command } = call.tx.namespace ? { args: [], command: '' } : entry;
@@ -139,7 +145,7 @@ const readOne = showing(entryAsked, (call, [entry]) => {
   return { args: null, ...BUILT_IN, command: '', name: id.name, sha256: '', version: builtin.version };
 });
 
-/** It is never refused for a plugin in use: this is how an operator stops one that is no longer trusted. */
+/** Removes a catalog entry, even of a plugin in use: this is how an operator stops one that is no longer trusted. */
 async function deregister(call: Call): Promise<Response> {
   mustBeInRoot(call.tx);
   const entry = await catalogEntry(call.tx, idIn(call));
@@ -149,7 +155,7 @@ async function deregister(call: Call): Promise<Response> {
   return warned(warnings);
 }
 
-async function isInUse({ tx, core }: Place, entry: CatalogEntry): Promise<boolean> {
+async function isInUse({ tx, core }: CatalogCall, entry: CatalogEntry): Promise<boolean> {
   if (entry.kind === 'database') return usersOf(core, entry).length > 0;
   const table = entry.kind === 'auth' ? 'auth' : 'mounts';
   for await (const mount of eachPluginMount({ read: (work) => work(tx) }, paceOf(core.env), table))

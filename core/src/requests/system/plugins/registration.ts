@@ -46,9 +46,9 @@ export function registering<C extends Call>(namedBy: (call: C) => Named): (call:
       const entry = parseEntry(named, call.fields);
       return { core: call.core, entry, detects: named.kind === undefined };
     },
-    async call(trial, world) {
-      const inspected = await inspect(trial, world);
-      await keepWorkingEntry(trial.core, world, inspected);
+    async call(trial, external) {
+      const inspected = await inspect(trial, external);
+      await keepWorkingEntry(trial.core, external, inspected);
       return inspected;
     },
     handle: (call: C, inspected: Inspected) => register(call, inspected),
@@ -78,14 +78,14 @@ function parseEntry({ kind, name }: Named, fields: Call['fields']): CatalogEntry
 
 async function inspect(
   { core, entry, detects }: PluginTrial & { readonly detects: boolean },
-  world: ExternalContext,
+  external: ExternalContext,
 ): Promise<Inspected> {
-  const problem = await pluginsOf(world).check(entry);
+  const problem = await pluginsOf(external).check(entry);
   if (problem !== undefined && problem.kind !== 'checksum')
     throw badRequest(`error while validating the command path: ${problem.message}`);
-  let found = await tryPlugin({ core, entry }, world);
+  let found = await tryPlugin({ core, entry }, external);
   if (detects && found instanceof PluginFailure) {
-    const database = await tryPlugin({ core, entry: { ...entry, kind: 'database' } }, world);
+    const database = await tryPlugin({ core, entry: { ...entry, kind: 'database' } }, external);
     if (database instanceof PluginFailure)
       throw badRequest(`unable to determine plugin type: ${found.message}`);
     found = database;
@@ -97,7 +97,7 @@ async function inspect(
   ) {
     const other = await tryPlugin(
       { core, entry: { ...entry, kind: isDatabase ? 'secret' : 'database' } },
-      world,
+      external,
     );
     if (!(other instanceof PluginFailure)) found = other;
   }
@@ -130,17 +130,17 @@ function agreedVersion({ name, version }: CatalogEntry, reported: string): strin
 /** Mounts switch to a new entry at once, so one that cannot start must not replace one that works. */
 async function keepWorkingEntry(
   core: Core,
-  world: ExternalContext,
+  external: ExternalContext,
   { entry, failure }: Inspected,
 ): Promise<void> {
   // A refused setup may only lack the options of a mount.
   if (failure === undefined || failure.kind === 'refused') return;
-  const before = await world.readAll((tx) => catalogEntry(tx, entry));
+  const before = await external.readAll((tx) => catalogEntry(tx, entry));
   if (before === undefined || before.reportedKind || sameJson(before, entry)) return;
   const isRunning = core.mounts.plugins
     .status()
     .some((user) => user.isRunning && sameJson(user.entry, before));
-  if (isRunning || (await pluginsOf(world).check(before)) === undefined)
+  if (isRunning || (await pluginsOf(external).check(before)) === undefined)
     throw badRequest(
       `the registered plugin was not replaced, because the new one cannot run: ${failure.message}`,
     );
@@ -160,7 +160,7 @@ async function register(
   return warned(warnings);
 }
 
-/** For an entry with the name of a built-in plugin. */
+/** A usage hint for an entry with the name of a built-in plugin. */
 function howToUse({ kind, name, version }: CatalogEntry): string {
   if (kind === 'database') return 'Existing connections of the built-in plugin keep it.';
   const kept = 'Existing mounts of the built-in plugin keep it.';

@@ -42,7 +42,10 @@ export function shownSettings(call: ApiLevelContext, policy: StoredPolicy): Json
   );
 }
 
-/** A write resets what it omits, as in OpenBao. Vault's clients know no template settings, so a policy from Vault keeps them. */
+/**
+ * Returns the settings of a write. A write resets what it omits, as in OpenBao. Vault's clients know no template settings, so a
+ * policy from Vault keeps them.
+ */
 export function givenSettings(fields: Fields, before: StoredPolicy | undefined, now: number): PolicySettings {
   const semantics = fields.semantics ? givenSemantics(fields.semantics) : before?.semantics;
   const ofVault = isOfVault(before?.semantics) ? before : { allowsSlashes: true, allowsWildcards: false };
@@ -56,7 +59,10 @@ export function givenSettings(fields: Fields, before: StoredPolicy | undefined, 
   };
 }
 
-/** As in OpenBao, null does not remove an expiration. A closed policy opens only with a new text. */
+/**
+ * Returns the settings after a patch. As in OpenBao, null does not remove an expiration. A closed policy opens only with a new
+ * text.
+ */
 export function patchedSettings(fields: Fields, before: StoredPolicy, now: number): PolicySettings {
   return {
     semantics: fields.semantics ? givenSemantics(fields.semantics) : before.semantics,

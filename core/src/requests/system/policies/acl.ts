@@ -70,7 +70,7 @@ export function policyText(given: string | undefined): string {
   }
 }
 
-/** 204, or 200 with what the client should know. */
+/** Stores a policy. Returns 204, or 200 with warnings. */
 export async function writePolicy(
   call: PolicyCall,
   given: string | undefined,
@@ -92,7 +92,7 @@ export async function writePolicy(
   );
 }
 
-/** The statuses are OpenBao's. */
+/** Patches a policy, with OpenBao's status codes. */
 async function patchPolicy(call: PolicyCall): Promise<Response> {
   const { tx, fields, env } = call;
   const now = env.clock.now();
@@ -105,7 +105,7 @@ async function patchPolicy(call: PolicyCall): Promise<Response> {
   return { status: 200, data: null, warnings: [...warnings, ...invisible] };
 }
 
-/** Gives the warnings about the text. */
+/** Stores a new version, and returns the warnings about its text. */
 async function storeVersion(
   { tx, fields, env, core, useFeature }: PolicyCall,
   before: StoredPolicy | undefined,

@@ -12,7 +12,7 @@ import { compileRules } from '../../../model/policy/rule-index.ts';
 import { templateText } from '../../../model/policy/template.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
-import { asHandled } from '../capabilities-on.ts';
+import { policyPathOf } from '../capabilities-on.ts';
 import { policyText } from './acl.ts';
 import { givenSemantics } from './acl-settings.ts';
 
@@ -26,7 +26,7 @@ export const policiesCheckRoute = systemRoute(sysPoliciesCheck, {
     const live = parsed.rules.filter(({ expireTime = Infinity }) => expireTime > now);
     const rules = await mapPaced(live, pace, (rule) => ({ ...rule, matching }));
     const index = await runPaced(compileRules(rules, undefined), pace);
-    const { capabilities, rule } = explain(index, await asHandled({ tx, core }, path));
+    const { capabilities, rule } = explain(index, await policyPathOf({ tx, core }, path));
     const data: PolicyCheck = {
       capabilities,
       rule: rule?.path ?? null,

@@ -69,7 +69,7 @@ async function update(call: Call): Promise<Response> {
   };
 }
 
-/** NaN for what is no finite number. */
+/** Returns NaN for anything but a finite number. */
 function numberOf(value: unknown): number {
   const number = Number(typeof value === 'string' ? value.trim() || Number.NaN : value);
   return Number.isFinite(number) ? number : Number.NaN;

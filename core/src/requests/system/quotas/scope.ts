@@ -42,13 +42,16 @@ type ScopeFields = {
   readonly inheritable?: boolean | undefined;
 };
 
-/** Of each type. Every owner has its own allowance, so none can use up another's. */
+/** Maximum number of quotas of each type. Every namespace has its own allowance, so none can use up another's. */
 const ROOT_QUOTAS_MAX = 1000;
 const NAMESPACE_QUOTAS_MAX = 100;
 
 const TEXT_CHARACTERS_MAX = 1024;
 
-/** Refusal 400 with Vault's texts. `path` counts from the namespace of `tx`, and may lead into a descendant. */
+/**
+ * Parses the scope of a quota, or throws Refusal 400 with Vault's texts. `path` is relative to the namespace of `tx`, and may
+ * lead into a descendant.
+ */
 export async function scopeOf(
   core: Core,
   tx: ReadTx,
@@ -58,7 +61,7 @@ export async function scopeOf(
   const { role, inheritable } = fields;
   if (Math.max(fields.path.length, role.length) > TEXT_CHARACTERS_MAX)
     throw badRequest(`'path' and 'role' have at most ${TEXT_CHARACTERS_MAX} characters`);
-  const { namespace, inside, found } = await placeOf(tx, fields.path);
+  const { namespace, inside, found } = await resolveQuotaPath(tx, fields.path);
   if (inside !== '' && found === undefined)
     throw await unknownMount(tx, `invalid mount path ${quoted(inside)}`);
   const suffix = found?.rest.replace(/\/$/, '') ?? '';
@@ -107,13 +110,17 @@ export async function omittedScope(
 }
 
 /** Another quota of the same owner with the same path and role. A local one may replace a shared one. */
-export async function rivalOf(tx: ReadTx, type: QuotaType, quota: Quota): Promise<Quota | undefined> {
+export async function conflictingQuota(
+  tx: ReadTx,
+  type: QuotaType,
+  quota: Quota,
+): Promise<Quota | undefined> {
   return (await listQuotas(tx, type)).find(
     (other) => other.name !== quota.name && (other.isLocal || !quota.isLocal) && haveSameTarget(other, quota),
   );
 }
 
-/** A client's write. A quota is local if a performance secondary has set it for a local mount. Returns the warnings. */
+/** Handles a client's write. A quota is local if a performance secondary has set it for a local mount. Returns the warnings. */
 export async function writeQuota<T extends QuotaType>(
   core: Core,
   tx: Tx,
@@ -148,7 +155,7 @@ export async function readWarnings(tx: ReadTx, type: QuotaType, quota: Quota): P
   if (quota.isLocal) return namesakeWarnings(tx, type, quota.name);
   if (await isOfOtherCluster(tx, quota))
     return ['This quota limits a local mount of another cluster, and does not apply here.'];
-  const rival = await rivalOf(tx, type, quota);
+  const rival = await conflictingQuota(tx, type, quota);
   return rival?.isLocal
     ? [`On this cluster the local quota ${quoted(rival.name)} applies in its place.`]
     : [];
@@ -163,14 +170,17 @@ async function namesakeWarnings(tx: ReadTx, type: QuotaType, name: string): Prom
   ];
 }
 
-/** Refusal 400 when the owner has one like it, or too many, and while a node or secondary would ignore it. */
+/**
+ * Stores a quota. Throws Refusal 400 if its namespace has a conflicting one or too many, or while a node or secondary would
+ * ignore it.
+ */
 export async function storeQuota<T extends QuotaType>(
   core: Core,
   tx: Tx,
   type: T,
   quota: Quotas[T],
 ): Promise<void> {
-  const rival = await rivalOf(tx, type, quota);
+  const rival = await conflictingQuota(tx, type, quota);
   if (rival !== undefined)
     throw badRequest(`quota rule with similar properties exists under the name ${quoted(rival.name)}`);
   const names = await tx.list(quotaFolder(type, quota.isLocal));
@@ -192,7 +202,7 @@ export async function subjectOfQuota(
   type: QuotaType,
 ): Promise<Subject> {
   const mountAt = async (given: string) => {
-    const { namespace, found } = await placeOf(tx, given);
+    const { namespace, found } = await resolveQuotaPath(tx, given);
     return found?.mount ?? (namespace && builtinMount(namespace, 'system'));
   };
   const stored = await getQuota(tx, type, fields.name);
@@ -212,7 +222,7 @@ function featureOf({ namespace }: ReadTx, quota: Quotas[QuotaType]): Feature | u
 }
 
 /** The namespace that `given` leads into, the rest with a trailing slash, and its mount. */
-async function placeOf(tx: ReadTx, given: string) {
+async function resolveQuotaPath(tx: ReadTx, given: string) {
   const bare = given.trim().replace(/^\/+|\/+$/g, '');
   const { chain, rest: inside } = await descendShown(tx, tx.namespace, bare === '' ? '' : `${bare}/`);
   const last = chain.at(-1);

@@ -111,7 +111,7 @@ async function copyEntries(
   });
 }
 
-/** Replaces the accessors of its auth methods wherever they stand: in aliases, enforcements and templates. */
+/** Replaces the accessors of its auth methods wherever they occur: in aliases, enforcements and templates. */
 async function accessorRenaming(
   run: Run,
   { past, now }: Pair<NamespaceEntry>,

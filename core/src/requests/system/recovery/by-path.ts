@@ -20,10 +20,10 @@ import type { SystemContext } from '../../kernel/core.ts';
 import { counterpart, tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import {
-  type ItemOrder,
+  type ItemRecovery,
   isFolderName,
   itemAt,
-  itemOrder,
+  itemRecovery,
   notInSnapshot,
   passVersionGate,
   planItem,
@@ -31,20 +31,20 @@ import {
   remarksOf,
 } from './item.ts';
 import { checkItemRights } from './item-rights.ts';
-import { askerOf } from './jobs.ts';
+import { jobOwnerOf } from './jobs.ts';
 import { LaterWrites } from './later-writes.ts';
 import { Permits } from './permits.ts';
 import { admitLaterWrites } from './provenance.ts';
 import { checkedPath, inSameMount } from './selection.ts';
 import { settingAt } from './settings.ts';
 
-type Found = { readonly id: string; readonly order: ItemOrder; readonly later: Later };
+type Found = { readonly id: string; readonly order: ItemRecovery; readonly later: Later };
 
-async function ask(call: SystemContext) {
+async function prepare(call: SystemContext) {
   const { core, request, tx } = call;
   const use = snapshotUseOf(request);
   assert(use?.kind === 'recover', 'only a recovery gets here');
-  const { caller } = askerOf(call);
+  const { caller } = jobOwnerOf(call);
   const source = checkedPath('path', use.sourcePath ?? request.path);
   const order = await core.backups.loaded.use(use.id, async (snapshot) => {
     const comparison = { ...comparisonOf(core, snapshot), live: inNamespace(tx, undefined) };
@@ -60,7 +60,7 @@ async function ask(call: SystemContext) {
       await itemPath(comparison, now, source),
       await itemPath(comparison, now, request.path),
     ];
-    if (now.type !== 'cubbyhole') return itemOrder(core, { past, now }, from, to);
+    if (now.type !== 'cubbyhole') return itemRecovery(core, { past, now }, from, to);
     if (caller.token.type === 'batch' || caller.token.id === '')
       throw badRequest("cubbyhole operations are only supported by 'service' type tokens");
     // A root token may choose the ID of an earlier token.
@@ -87,7 +87,7 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
     const warnings = new Set<string>();
     const run = {
       ...comparisonOf(core, snapshot),
-      caller: askerOf(call).caller,
+      caller: jobOwnerOf(call).caller,
       note: (_path: string, text: string) => warnings.add(text),
     };
     const plan = await planItem(await recoveringOf(run, tx, order.mounts, later), order);
@@ -112,7 +112,7 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
 
 export const recoverPath: NonNullable<Route['recoverPath']> = withExternalCall({
   // The kernel passes a SystemContext to this handler.
-  prepare: (context) => ask(context as SystemContext),
+  prepare: (context) => prepare(context as SystemContext),
   call: ({ core, id, order, caller, request }, { signal }) =>
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
       const { past, now } = order.mounts;

@@ -16,13 +16,13 @@ import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { deletionTimes } from './deletion-times.ts';
 import { type Differences, differencesIn } from './differences.ts';
-import { type Asker, askerOf, isSameAsker } from './jobs.ts';
+import { isSameJobOwner, type JobOwner, jobOwnerOf } from './jobs.ts';
 import { Permits } from './permits.ts';
 import { checkedPath } from './selection.ts';
 
 type Call = SystemContext<typeof sysRecoveryChanges>;
 
-type Paused = { readonly asker: Asker; readonly snapshotId: string; readonly differences: Differences };
+type Paused = { readonly asker: JobOwner; readonly snapshotId: string; readonly differences: Differences };
 
 /** By cursor, oldest first. */
 const PAUSED: Slot<Map<string, Paused>> = { create: () => new Map() };
@@ -31,33 +31,33 @@ const PAUSED_MAX = 64;
 const LIMIT_MAX = 10_000;
 const PAGE_MS_MAX = 5000;
 
-async function ask(call: Call) {
+async function prepare(call: Call) {
   const { limit, prefix } = call.fields;
   if (limit < 1 || limit > LIMIT_MAX) throw badRequest(`limit must be between 1 and ${LIMIT_MAX}`);
   return {
-    asker: askerOf(call),
+    asker: jobOwnerOf(call),
     fields: { ...call.fields, prefix: /^\/?$/.test(prefix) ? '' : checkedPath('prefix', prefix) },
   };
 }
 
-async function* begin(comparison: Comparison, { namespace }: Asker, prefix: string): Differences {
+async function* begin(comparison: Comparison, { namespace }: JobOwner, prefix: string): Differences {
   const tenant = await tenantOf(comparison, namespace);
   if (tenant === undefined)
     throw new Refusal(404, 'this namespace did not exist at the time of the snapshot');
   yield* differencesIn(comparison, tenant, namespacePath(namespace) + prefix);
 }
 
-function resume(asker: Asker, { cursor, snapshot_id }: Call['fields']): Differences {
+function resume(asker: JobOwner, { cursor, snapshot_id }: Call['fields']): Differences {
   const all = asker.core.memory.of(PAUSED);
   const paused = all.get(cursor);
-  if (paused?.snapshotId !== snapshot_id || !isSameAsker(paused.asker, asker))
+  if (paused?.snapshotId !== snapshot_id || !isSameJobOwner(paused.asker, asker))
     throw badRequest('the cursor is used or has expired: begin again without one');
   all.delete(cursor);
   return paused.differences;
 }
 
 async function page(
-  asker: Asker,
+  asker: JobOwner,
   fields: Call['fields'],
   snapshot: LoadedSnapshot,
 ): Promise<RecoveryChanges> {
@@ -75,7 +75,7 @@ async function page(
   ) {
     const { done, value } = await differences.next();
     if (done) return { changes: await dated(comparison, changes, traces), next: '', filtered };
-    if (value === undefined || !(await permits.show(value.permit))) continue;
+    if (value === undefined || !(await permits.maySee(value.permit))) continue;
     const { path, kind, change, tasks } = value;
     changes.push({ path: relativeTo(namespace, path), kind, change, recoverable: tasks !== undefined });
     traces.push(isDeletion(value) ? await value.trace?.() : undefined);
@@ -105,7 +105,7 @@ async function dated(
 
 const read = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  prepare: (context) => ask(context as Call),
+  prepare: (context) => prepare(context as Call),
   call: ({ asker, fields }) =>
     asker.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(asker, fields, snapshot)),
   handle: async (_context, data: RecoveryChanges) => ({ data }),

@@ -1,4 +1,4 @@
-/** A loaded snapshot beside the live data. */
+/** Read access to a loaded snapshot and the live data side by side. */
 
 import type { LoadedSnapshot } from '../../../backup/loaded/snapshots.ts';
 import type { Signal } from '../../../base/env.ts';
@@ -20,7 +20,10 @@ import { type Owner, viewOfOwner } from '../replication/stranded/lost-changes.ts
 export type Comparison = {
   readonly core: Core;
   readonly snapshot: LoadedSnapshot;
-  /** Both in the root namespace. Each read is a transaction of its own, so clients' writes make nothing begin again. */
+  /**
+   * `past` (the snapshot) and `live` are both in the root namespace. Each read is a transaction of its own, so clients' writes
+   * cause no retries.
+   */
   readonly past: Tx;
   readonly live: Tx;
   /** Also throws when the work has to end. */
@@ -75,7 +78,7 @@ export async function* keysBelow(view: ReadTx, keys: string): AsyncGenerator<str
   yield* keys.endsWith('/') ? eachKey(view, keys, PAGE_KEYS_MAX) : [keys];
 }
 
-/** The child namespaces that requests reach. */
+/** Yields the child namespaces that this cluster serves. */
 export async function* servedChildren(
   tx: ReadTx,
   parent: Namespace | undefined,
@@ -86,7 +89,10 @@ export async function* servedChildren(
   }
 }
 
-/** As the put-back rules know a mount. `isLocal` takes what a shared one stores on this cluster. */
+/**
+ * Describes a mount as the put-back rules expect it. With `isLocal`, it selects what a shared mount stores locally on this
+ * cluster.
+ */
 export function ownerFor({ backends }: Core, mount: MountEntry, isLocal = false): Owner {
   const prefix = SINGLETON_TYPES.has(mount.type) ? '' : (isLocal ? localPrefix : mountPrefix)(mount);
   return { mount, backend: backendAt(backends, mount), prefix };

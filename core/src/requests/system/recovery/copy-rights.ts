@@ -1,4 +1,7 @@
-/** Policies name paths, so a copy is outside the rules on its original. It is refused if the caller could do more with it. */
+/**
+ * Prevents privilege escalation through a recovery under a new name. Policies name paths, so a copy is outside the rules on its
+ * original. It is refused if the caller could do more with the copy.
+ */
 
 import { hasDeletedVersions } from '../../../backends/engines/kv/recovery.ts';
 import { METADATA } from '../../../backends/engines/kv-v2/secrets.ts';
@@ -11,10 +14,13 @@ import type { Capability } from '../../../model/policy/acl.ts';
 import { escapes, findEscape, READING, UNNAMED, USING } from '../../../model/policy/escape.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, keysBelow, viewFor } from './comparison.ts';
-import type { ItemOrder } from './item.ts';
+import type { ItemRecovery } from './item.ts';
 import type { Permits } from './permits.ts';
 
-/** For a mount or a namespace. Both paths count from the root namespace. */
+/**
+ * Throws if the caller has more rights below `to` than below `from`, for a mount or a namespace. Both paths are relative to the
+ * root namespace.
+ */
 export async function refuseEscape(
   { pace }: Comparison,
   permits: Permits,
@@ -30,7 +36,7 @@ export async function refuseEscape(
   if (path !== undefined) throw escaping(from + path, to + path);
 }
 
-/** `from` is a path that the original has had. */
+/** `refuseEscape` for the copy of a mount. `from` is a path that the original has had. */
 export async function refuseMountEscape(
   comparison: Comparison,
   permits: Permits,
@@ -54,11 +60,14 @@ export async function refuseMountEscape(
   );
 }
 
-/** A key is used at other paths than its own, such as `decrypt/NAME` and `export/TYPE/NAME`. */
+/**
+ * `refuseEscape` for the copy of a key, which is also used at other paths than its own, such as `decrypt/NAME` and
+ * `export/TYPE/NAME`.
+ */
 export async function refuseKeyEscape(
   { core, pace }: Comparison,
   permits: Permits,
-  { mounts, rule, from, to }: ItemOrder,
+  { mounts, rule, from, to }: ItemRecovery,
 ): Promise<void> {
   const base = mountRequestPath(mounts.now);
   const acl = await permits.below(base);

@@ -20,7 +20,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { comparisonOf } from './comparison.ts';
-import { askerOf } from './jobs.ts';
+import { jobOwnerOf } from './jobs.ts';
 import { mountPermit, namespacePermit, Permits } from './permits.ts';
 
 const SHOWN_MAX = 500;
@@ -41,10 +41,10 @@ export const recoveryDeletedRoute = systemRoute(sysRecoveryDeleted, {
   },
 });
 
-/** `top` is the namespace of the request, in the live data or in a snapshot. */
+/** Lists the newest deletions that the caller may see. `top` is the namespace of the request, in the live data or in a snapshot. */
 async function deletionsIn(call: Call, top: ReadTx): Promise<Deletions> {
   const pace = paceOf(call.env);
-  const permits = new Permits(call.core, askerOf(call).caller);
+  const permits = new Permits(call.core, jobOwnerOf(call).caller);
   const newest: Deleted[] = [];
   const addListOf = async (namespace: Namespace | undefined) => {
     const prefix = relativeTo(top.namespace, namespacePath(namespace));
@@ -75,14 +75,17 @@ async function deletionsIn(call: Call, top: ReadTx): Promise<Deletions> {
   return { deleted };
 }
 
-/** The clock decides only where nothing else does. */
+/** Whether `one` was deleted after `other`. Timestamps decide only if neither list order nor WAL index does. */
 function isNewer(one: Deleted, other: Deleted): boolean {
   if (one.list === other.list) return one.number > other.number;
   if (one.afterIndex === undefined || other.afterIndex === undefined) return one.time > other.time;
   return one.afterIndex > other.afterIndex;
 }
 
-/** Whoever may recover a deleted namespace also sees what it had lost, unless a rule denies that path. */
+/**
+ * Whether the caller may see a deletion. A caller who may recover a deleted namespace also sees the deletions in it, unless a
+ * rule denies that path.
+ */
 async function isShown(live: ReadTx, permits: Permits, deleted: Deleted): Promise<boolean> {
   const { namespace, gone, own } = await locate(live, deleted);
   const { path } =
@@ -90,8 +93,8 @@ async function isShown(live: ReadTx, permits: Permits, deleted: Deleted): Promis
       ? namespacePermit(namespace, own.slice(0, -1))
       : mountPermit(namespace, splitTable(own));
   const at = { namespace, path: gone + path };
-  if (await permits.show(at)) return true;
-  if (gone === '' || (await permits.on(at))?.capabilities.has('deny')) return false;
+  if (await permits.maySee(at)) return true;
+  if (gone === '' || (await permits.ruleFor(at))?.capabilities.has('deny')) return false;
   return permits.allow([namespacePermit(namespace, gone.slice(0, gone.indexOf('/')))]);
 }
 

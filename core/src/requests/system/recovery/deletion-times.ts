@@ -7,12 +7,12 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import type { Comparison } from './comparison.ts';
 
-/** A list is of use without times, so a long WAL must not hold it up. */
+/** Time limit of the search. A list is useful without times, so a long WAL must not delay it. */
 const SEARCH_MS_MAX = 2000;
 const STEP_ENTRIES = 1024;
 const PAGE_BYTES_MAX = 256 * 1024;
 
-/** Of a mount or a child namespace. `path` counts from `parent`. */
+/** Returns the recorded deletion of a mount or a child namespace. `path` is relative to `parent`. */
 export async function recordedDeletion(
   { live, pace }: Comparison,
   parent: Namespace | undefined,
@@ -23,7 +23,7 @@ export async function recordedDeletion(
   return undefined;
 }
 
-/** For each trace, whose key is a stored one. A time before the snapshot belongs to another deletion. */
+/** Returns the deletion time of each trace, whose key is a storage key. A time before the snapshot belongs to another deletion. */
 export async function deletionTimes(
   comparison: Comparison,
   traces: readonly (DeletionTrace | undefined)[],

@@ -34,11 +34,11 @@ import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 import { namespaceTasks } from './whole-namespace.ts';
 
-/** `path` counts from the root namespace. */
+/** One difference. `path` is relative to the root namespace. */
 export type Difference = Omit<RecoveryChange, 'recoverable'> & {
-  /** Says who may see it. */
+  /** The permission that is needed to see it. */
   readonly permit: Permit;
-  /** Dates it, if it is a deletion. */
+  /** For a deletion: finds when it happened. */
   readonly trace?: () => Promise<DeletionTrace | undefined>;
 } & (
     | {
@@ -51,7 +51,7 @@ export type Difference = Omit<RecoveryChange, 'recoverable'> & {
 /** Why no task undoes a difference. */
 type Stays = Pick<Remark, 'effect' | 'reason'>;
 
-/** Undefined marks a place to pause. */
+/** A stream of differences. An undefined item marks a point at which to pause. */
 export type Differences = AsyncGenerator<Difference | undefined, void>;
 
 type Rows = Pick<LedgerTransaction, 'range'>;
@@ -66,10 +66,10 @@ const WRITE_AGAIN: Stays = {
 };
 
 const PAGE_ENTRIES_MAX = 128;
-/** Paths of one mount that are remembered, so that one with several entries is listed once. */
+/** Maximum number of paths remembered for one mount, so that a path with several entries is listed once. */
 const SEEN_MAX = 100_000;
 
-/** In a namespace and its descendants, at or below `prefix`, which counts from the root namespace. */
+/** Yields the differences in a namespace and its descendants, at or below `prefix`, which is relative to the root namespace. */
 export async function* differencesIn(comparison: Comparison, tenant: Tenant, prefix: string): Differences {
   yield* ofMounts(comparison, tenant, prefix);
   const { past, live } = comparison;
@@ -95,7 +95,7 @@ export async function* differencesIn(comparison: Comparison, tenant: Tenant, pre
   }
 }
 
-/** The same with the settings that the parent has for it. */
+/** As `differencesIn`, and also compares the settings that the parent has for the child. */
 export async function* differencesInChild(
   comparison: Comparison,
   parent: Tenant,
@@ -110,7 +110,7 @@ export async function* differencesInChild(
   yield* differencesIn(comparison, child, prefix);
 }
 
-/** In the path or the settings of a mount. */
+/** Yields the differences in the path or the settings of a mount. */
 export async function* differencesInTuning(
   comparison: Comparison,
   { past, now }: Pair<MountEntry>,
@@ -181,7 +181,10 @@ async function* ofMounts(comparison: Comparison, tenant: Tenant, prefix: string)
   }
 }
 
-/** Below a canonical path. With `isWhole` all that the snapshot has there counts as a difference. */
+/**
+ * Yields the differences below a canonical path of a mount. With `isWhole`, everything that the snapshot has there counts as a
+ * difference.
+ */
 export async function* differencesInMount(
   comparison: Comparison,
   mounts: Pair<MountEntry>,
@@ -297,7 +300,7 @@ async function* unequalKeys(
     const then: Map<string, Bytes> = await pageOf(snapshot.rows, pastPrefix, from);
     const here: Map<string, Bytes> =
       livePrefix === undefined ? new Map() : await pageOf(core.barrier.ledger.begin(), livePrefix, from);
-    // Behind the end of a full page, its side is unknown.
+    // Beyond the end of a full page, the keys of its side are unknown.
     const [end] = [then, here]
       .flatMap((page) => [...page.keys()][PAGE_ENTRIES_MAX - 1] ?? [])
       .sort(compareKeys);

@@ -1,4 +1,4 @@
-/** What two values of a storage entry differ in, by API path. The put-back rules of the key table give the names. */
+/** Compares two values of a storage entry, and names the changes by API path, using the put-back rules of the key table. */
 
 import type { RecoveryChange } from '@holdfast/api/recovery';
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
@@ -17,7 +17,7 @@ import { apiPath, Rules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { ownerFor } from './comparison.ts';
 
-/** `path` counts from the root namespace. */
+/** `path` is relative to the root namespace. */
 export type EntryChange = Omit<RecoveryChange, 'recoverable'> & {
   readonly key: string;
   /** Undefined for an undeclared key. */
@@ -32,7 +32,7 @@ export type EntryChanges = (
   after: Bytes | undefined,
 ) => Promise<readonly EntryChange[]>;
 
-/** Entries of the other classes follow from these, or are no data of a mount. */
+/** The key classes that are compared. Entries of the other classes are derived from these, or are not data of a mount. */
 export const COMPARED: readonly KeyClass[] = [
   'data',
   'setting',
@@ -54,7 +54,7 @@ export function familiesOf(
   return families.filter((family) => classes.includes(family.class) && !isClusterWide(family));
 }
 
-/** Rules that find a name in another entry read it in `view`. */
+/** Returns the comparison function for a mount. Rules that find a name in another entry read it in `view`. */
 export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): EntryChanges {
   const [rules, related, owner] = [new Rules(core), new RelatedRows(), ownerFor(core, mount)];
   const table = keyTableOf(core.backends, mount);

@@ -200,7 +200,10 @@ async function isSuccessor({ past, rights }: RecoveryContext, entity: Entity): P
   return isNew && isOfLogin(entity) && rights.mayRecover(`entity/id/${entity.id}`);
 }
 
-/** A deleted owner returns with its aliases unless a rule forbids that. Giving one to an owner that exists takes the right to write it. */
+/**
+ * Whether the caller may not recover an alias. A deleted owner returns with its aliases unless a rule forbids that. Giving one to
+ * an existing owner needs the right to write it.
+ */
 async function isAliasForbidden(
   { rights }: RecoveryContext,
   folder: string,
@@ -212,7 +215,7 @@ async function isAliasForbidden(
   return owner !== undefined && !(await rights.mayWrite(folder)) && !(await rights.mayWrite(path));
 }
 
-/** One that a successor has enrolled stays. */
+/** Recovers an entity's MFA secrets. A secret that a successor has enrolled is kept. */
 async function storeMfaSecrets({ tx, past, later }: RecoveryContext, entityId: string): Promise<void> {
   const folder = secretKey(entityId);
   const keys = new Set((await past.view.list(folder)).map((method) => folder + method));
@@ -224,7 +227,10 @@ async function storeMfaSecrets({ tx, past, later }: RecoveryContext, entityId: s
   }
 }
 
-/** Gives the step that puts a deleted member back into its groups. One that still exists was removed on purpose, so those are only named. */
+/**
+ * Returns the step that puts a deleted member back into its groups. One that still exists was removed on purpose, so those are
+ * only named.
+ */
 async function rejoining(
   at: RecoveryContext,
   { id, name, isDeleted }: { readonly id: string; readonly name: string; readonly isDeleted: boolean },

@@ -21,8 +21,8 @@ import { validateFields } from '../../kernel/validation/fields.ts';
 import { routeAt } from '../capabilities-on.ts';
 import { type Comparison, rolledBack } from './comparison.ts';
 import { refuseKeyEscape } from './copy-rights.ts';
-import type { ItemOrder } from './item.ts';
-import { type Permits, takesBody } from './permits.ts';
+import type { ItemRecovery } from './item.ts';
+import { allowsBody, type Permits } from './permits.ts';
 import { admitRecovery } from './provenance.ts';
 
 type Requester = Comparison & { readonly caller: Caller; readonly request: Request };
@@ -36,29 +36,32 @@ type ItemEndpoint = {
   readonly match: Match;
 };
 
-/** What a read shows of an item without any write deciding it. */
+/** Matches the fields of a read that the server generates, and that no write sets. */
 const GENERATED = /^(?:metadata|modify_index|role_id|\w+_time)$/;
 
-/** Refusal 403 beyond the capabilities `recover` and `read`, which the caller has checked. */
+/**
+ * Checks the rights that an item needs beyond the capabilities `recover` and `read`, which are checked earlier. Throws Refusal
+ * 403.
+ */
 export async function checkItemRights(
   requester: Requester,
   permits: Permits,
-  order: ItemOrder,
+  recovery: ItemRecovery,
   planIn: (tx: Tx) => Promise<RecoveryPlan>,
 ): Promise<void> {
   const { core, caller, live } = requester;
-  const { rule, from, to, mounts } = order;
+  const { rule, from, to, mounts } = recovery;
   // The namespace of the snapshot may have been recovered under a new ID.
   const origins = [{ ...mounts.past, namespace: mounts.now.namespace }];
   await admitRecovery(requester, { origins, destination: mounts.now, below: rule.folder + from });
   if (caller.acl.root) return;
-  // Their paths have a version or an escaped name, so the policies on their endpoints would not match.
+  // The paths of plugin entries have a version or an escaped name, so the policies on their endpoints would not match.
   if (rule.kind === 'plugin' || rule.kind === 'plugin-pin')
     throw deniedByPolicy('only a root token recovers an entry or a pin of the plugin catalog');
-  const mount = order.mounts.now;
+  const mount = recovery.mounts.now;
   const { namespace } = mount;
   const pathOf = (name: string) => pathInNamespace(mount) + rule.folder + name;
-  const target = await permits.on({ namespace, path: pathOf(to) });
+  const target = await permits.ruleFor({ namespace, path: pathOf(to) });
   const match = await routeAt({ core, tx: inNamespace(live, namespace) }, pathOf(to));
   if (target === undefined || match === undefined) throw deniedByPolicy();
   const { operations, fields } = match.route.endpoint;
@@ -67,18 +70,21 @@ export async function checkItemRights(
   const endpoint = { core, caller, request, mount, match };
 
   if (from !== to) {
-    const source = await permits.on({ namespace, path: pathOf(from) });
+    const source = await permits.ruleFor({ namespace, path: pathOf(from) });
     if (source === undefined || (rule.isKey && !source.capabilities.has('sudo'))) throw deniedByPolicy();
-    if (rule.isKey) await refuseKeyEscape(requester, permits, order);
+    if (rule.isKey) await refuseKeyEscape(requester, permits, recovery);
     else if (rule.kind !== 'secret') await mustWrite(endpoint, target);
     else if ('version' in fields && limitsVersions(source) && !limitsVersions(target))
       throw deniedByPolicy('the copy has older versions, which this token may not read in the original');
   }
-  if (limitsParameters(target) && !(await isWritable(endpoint, target, order, planIn)))
+  if (limitsParameters(target) && !(await isWritable(endpoint, target, recovery, planIn)))
     throw deniedByPolicy('the parameter constraints on this path allow no write with the same result');
 }
 
-/** The copy of a role or a policy grants what its original grants, to whoever has the new name. */
+/**
+ * Requires the right to write the new path: the copy of a role or a policy grants what its original grants, to whoever has the
+ * new name.
+ */
 async function mustWrite(endpoint: ItemEndpoint, { capabilities }: Permissions): Promise<void> {
   const { exists } = endpoint.match.route;
   const isNew =
@@ -95,11 +101,14 @@ function limitsVersions({ allowedParameters: allowed, deniedParameters: denied }
   );
 }
 
-/** False also when that cannot be shown, as for a write that calls an external system. */
+/**
+ * Whether a write within the caller's parameter constraints could have the same result. False also if that cannot be shown, as
+ * for a write that calls an external system.
+ */
 async function isWritable(
   endpoint: ItemEndpoint,
   constraints: Permissions,
-  { rule, from, to }: ItemOrder,
+  { rule, from, to }: ItemRecovery,
   planIn: (tx: Tx) => Promise<RecoveryPlan>,
 ): Promise<boolean> {
   const { core, match, request } = endpoint;
@@ -111,7 +120,7 @@ async function isWritable(
     return [before, await send(endpoint, tx, 'read')];
   });
   if (wanted === undefined) return false;
-  const takes = (body: Json, by = constraints) => takesBody(by, match, request.path, body);
+  const takes = (body: Json, by = constraints) => allowsBody(by, match, request.path, body);
   if (freeForm) return takes(wanted);
   const shown = Object.entries(wanted).filter(
     ([name, value]) =>
@@ -120,12 +129,13 @@ async function isWritable(
       fields[name]?.in !== 'path' &&
       !(isEmpty(value) && isEmpty(present?.[name])),
   );
-  // No write gives the same key again, so its settings alone are judged.
+  // No write generates the same key again, so only its settings are checked.
   const isChosen = ([name, value]: [string, unknown]) =>
     constraints.requiredParameters.includes(name) ||
     (value !== fields[name]?.default && (Boolean(value) || fields[name]?.default === true));
   if (rule.isKey) return from === to && takes(Object.fromEntries(shown.filter(isChosen)));
-  // So are those of a deleted role whose write calls an external system. A read shows all of a role, but not of a configuration.
+  // The same applies to a deleted role whose write calls an external system. A read shows all of a role, but not all of a
+  // configuration.
   if (match.route.handlers.update?.ahead && rule.trialResult === undefined)
     return (
       from === to &&
@@ -133,7 +143,7 @@ async function isWritable(
       rule.kind.endsWith('role') &&
       takes(Object.fromEntries(shown.filter(isChosen)))
     );
-  // No read shows these. A recovery sets back no password, and is checked against the dry run as a write is by `cas`.
+  // No read shows these fields. A recovery restores no old password, and is checked against the dry run as a write is by `cas`.
   if ('password' in fields && present === undefined) shown.push(['password', uuid(core.env.entropy)]);
   const { metadata } = present ?? {};
   if (rule.kind === 'secret') shown.push(['options', { cas: isObject(metadata) ? metadata['version'] : 0 }]);
@@ -162,24 +172,27 @@ function isEmpty(value: unknown): boolean {
   );
 }
 
-/** The data of the response; undefined for a refusal, and for a handler that acts outside of its transaction. */
+/**
+ * Runs the item's handler, and returns the data of the response. Undefined for a refusal, and for a handler that acts outside of
+ * its transaction.
+ */
 async function send(
   endpoint: ItemEndpoint,
   tx: Tx,
   operation: 'read' | 'update',
   body: Json = {},
-  finding?: unknown,
+  callResult?: unknown,
 ): Promise<Json | undefined> {
   const { handlers, endpoint: declared } = endpoint.match.route;
   const handler = handlers[operation];
   if (
     handler === undefined ||
-    (handler.ahead && finding === undefined) ||
+    (handler.ahead && callResult === undefined) ||
     declared.operations[operation]?.outsideTransaction
   )
     return undefined;
   try {
-    const { data } = await handler(await contextFor(endpoint, tx, operation, body), finding);
+    const { data } = await handler(await contextFor(endpoint, tx, operation, body), callResult);
     return operation === 'update' ? {} : data && JSON.parse(JSON.stringify(data));
   } catch (error) {
     if (error instanceof Refusal && error.status <= 500) return undefined;

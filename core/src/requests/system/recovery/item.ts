@@ -18,11 +18,11 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
-import { asHandled } from '../capabilities-on.ts';
+import { policyPathOf } from '../capabilities-on.ts';
 import { type Comparison, rolledBack, viewFor } from './comparison.ts';
 import { identityItems } from './identity-items.ts';
 import { checkItemRights } from './item-rights.ts';
-import { IS_SET_BACK, RESTRICTING, RETURNS } from './later-changes.ts';
+import { IS_SET_BACK, RESTRICTING_KINDS, RETURNS } from './later-changes.ts';
 import { WAL_IS_INCOMPLETE } from './later-writes.ts';
 import { type Permit, Permits } from './permits.ts';
 import { admitLaterWrites } from './provenance.ts';
@@ -31,7 +31,8 @@ import type { Outcome, Run, Task } from './task.ts';
 
 export type Item = { readonly rule: Recoverable; readonly name: string };
 
-export type ItemOrder = {
+/** The item to recover, by its rule, its name in the snapshot (`from`) and its name in the live data (`to`). */
+export type ItemRecovery = {
   readonly mounts: Pair<MountEntry>;
   readonly rule: Recoverable;
   readonly from: string;
@@ -48,7 +49,7 @@ export function recoveryOf(core: Core, mount: MountEntry): Recovery | undefined 
     : own;
 }
 
-/** A path below `mount` as its rules have it: without a second name, and in the letter case that is stored. */
+/** Normalizes a path below `mount` as its rules expect it: aliases are resolved, and the letter case is the stored one. */
 export async function canonicalPath(
   { core, live }: Comparison,
   mount: MountEntry,
@@ -57,7 +58,7 @@ export async function canonicalPath(
   const path = recoveryOf(core, mount)?.canonical?.(mount, given) ?? given;
   if (path === '' || path.endsWith('/')) return path;
   const base = pathInNamespace(mount);
-  return (await asHandled({ core, tx: inNamespace(live, mount.namespace) }, base + path)).path.slice(
+  return (await policyPathOf({ core, tx: inNamespace(live, mount.namespace) }, base + path)).path.slice(
     base.length,
   );
 }
@@ -70,8 +71,8 @@ export function itemAt(core: Core, mount: MountEntry, path: string): Item | unde
   return rule && { rule, name: path.slice(rule.folder.length) };
 }
 
-/** Refusal 400 unless both canonical paths name things of one kind that can be recovered. */
-export function itemOrder(core: Core, mounts: Pair<MountEntry>, path: string, to: string): ItemOrder {
+/** Builds the recovery of an item. Throws Refusal 400 unless both canonical paths name recoverable items of the same kind. */
+export function itemRecovery(core: Core, mounts: Pair<MountEntry>, path: string, to: string): ItemRecovery {
   const [source, target] = [itemAt(core, mounts.now, path), itemAt(core, mounts.now, to)];
   if (source === undefined) {
     const folders = recoveryOf(core, mounts.now)
@@ -90,7 +91,7 @@ export function isFolderName(name: string): boolean {
   return name === '' || name.endsWith('/');
 }
 
-/** What the rules see of a mount in `tx`. */
+/** Builds the context in which recovery rules see a mount in `tx`. */
 export async function recoveringOf(
   {
     core,
@@ -116,13 +117,13 @@ export async function recoveringOf(
     mount,
     caller,
     sharesCredentials: core.config.sharesCredentials,
-    isGrantedByRoot: (item) => permits.comeFrom(undefined, { namespace: mount.namespace, mount, item }),
+    isGrantedByRoot: (item) => permits.areGrantedBy(undefined, { namespace: mount.namespace, mount, item }),
     past: { view: await viewFor(core, past, mounts.past, isLocal), mount: mounts.past, time: snapshot.time },
     later,
     isPlanned: (path) => planned?.has(mountRequestPath(mount) + path) === true,
     rights: {
       mayWrite: (path) => permits.mayWrite(at(path)),
-      maySee: (path) => permits.show(at(path)),
+      maySee: (path) => permits.maySee(at(path)),
       isForbidden: (path) => permits.forbids(at(path), []),
       mayRecover: async (path) =>
         (await permits.allow([{ ...at(path), needs: ['recover'] }])) &&
@@ -135,7 +136,10 @@ export async function recoveringOf(
   };
 }
 
-/** After a restore or a failover, a snapshot can use a feature that this cluster does not. */
+/**
+ * Enables the storage features that the recovered data needs. After a restore or a failover, a snapshot can use a feature that
+ * this cluster does not.
+ */
 export async function passVersionGate({ core, past }: Comparison, tx: Tx, mount: MountEntry): Promise<void> {
   for (const feature of await featuresInSnapshot(past, mount))
     await core.replication.versionGate.use(tx, feature);
@@ -148,8 +152,8 @@ export function notInSnapshot(): Refusal {
   );
 }
 
-/** Refusal 409 when the path no longer leads to the mount that was authorized. */
-export async function planItem(at: RecoveryContext, { rule, from, to }: ItemOrder): Promise<RecoveryPlan> {
+/** Plans the recovery of an item. Throws Refusal 409 if the path no longer leads to the mount that was authorized. */
+export async function planItem(at: RecoveryContext, { rule, from, to }: ItemRecovery): Promise<RecoveryPlan> {
   const { tx, mount } = at;
   const present = await mountAt(tx, mount.table, mount.path);
   if (present?.uuid !== mount.uuid || backendOf(present) !== backendOf(mount))
@@ -159,16 +163,19 @@ export async function planItem(at: RecoveryContext, { rule, from, to }: ItemOrde
   return plan;
 }
 
-/** Whatever is written, but for a secret or a restriction, grants what it granted in the snapshot. */
+/**
+ * Returns the remarks on an item for the report. Any recovered item, except a secret or a restriction, grants again what it
+ * granted in the snapshot.
+ */
 export function remarksOf(
-  { mounts, rule, from, to }: ItemOrder,
+  { mounts, rule, from, to }: ItemRecovery,
   plan: RecoveryPlan,
 ): readonly Required<Remark>[] {
   const { here, isSame, remarks = [] } = plan;
   const isSilent =
     isSame ||
     rule.kind === 'secret' ||
-    (here === undefined && RESTRICTING.includes(rule.kind)) ||
+    (here === undefined && RESTRICTING_KINDS.includes(rule.kind)) ||
     remarks.some(({ effect, path }) => effect === 'regains' && path === undefined);
   const reason =
     from !== to ? 'The copy allows what its original allowed in the snapshot.' : here ? IS_SET_BACK : RETURNS;
@@ -180,8 +187,11 @@ export function remarksOf(
   }));
 }
 
-/** With `isDifferent` the item is known to differ from the snapshot, so it is named even if there is nothing to write. */
-export function itemTask(order: ItemOrder, isDifferent = false): Task {
+/**
+ * Creates the task for one item. With `isDifferent` the item is known to differ from the snapshot, so it is named even if there
+ * is nothing to write.
+ */
+export function itemTask(order: ItemRecovery, isDifferent = false): Task {
   const { mounts, rule, from, to } = order;
   const permit = (name: string, ...needs: Permit['needs']): Permit => ({
     namespace: mounts.now.namespace,

@@ -13,32 +13,32 @@ import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { LaterWrites } from './later-writes.ts';
 import { Permits } from './permits.ts';
-import { type Order, type Planned, planRecovery } from './plan.ts';
+import { planRecovery, type RecoveryRequest, type TaskPlan } from './plan.ts';
 import { Report } from './report.ts';
 import type { Outcome, Run, Task } from './task.ts';
 
 /** The request that starts a job. */
-export type Origin = Pick<Context, 'request' | 'mount'>;
+export type JobOrigin = Pick<Context, 'request' | 'mount'>;
 
-/** Secrets whose transactions share a commit. Other items may share an entry, and go one by one. */
-const TOGETHER = 32;
+/** The number of secrets whose transactions share a commit. Other items may share a storage entry, so they run one at a time. */
+const SECRETS_PER_BATCH = 32;
 
 /** Few writes count as full load, because the recovery's own commits hold their rate down. */
 const CONTENDED_WRITES_PER_SECOND = 10;
 
 export class RecoveryJob {
   readonly id: string;
-  readonly order: Order;
+  readonly order: RecoveryRequest;
   readonly caller: Caller;
   readonly namespace: Namespace | undefined;
-  /** Never rejects. */
+  /** Resolves when the job has ended. Never rejects. */
   readonly ended: Promise<void>;
   state: Recovery['state'] = 'running';
   failure: Refusal | undefined;
-  /** Of a dry run that is done, until a recovery takes it. */
-  plan: Planned | undefined;
+  /** The plan of a finished dry run, until a recovery takes it. */
+  plan: TaskPlan | undefined;
   readonly #core: Core;
-  readonly #origin: Origin;
+  readonly #origin: JobOrigin;
   readonly #scope = createScope();
   readonly #progress = { done: 0, total: 0 };
   #report: Report;
@@ -47,9 +47,9 @@ export class RecoveryJob {
     core: Core,
     caller: Caller,
     namespace: Namespace | undefined,
-    order: Order,
-    plan: Planned | undefined,
-    origin: Origin,
+    order: RecoveryRequest,
+    plan: TaskPlan | undefined,
+    origin: JobOrigin,
   ) {
     this.id = uuid(core.env.entropy);
     this.order = order;
@@ -76,7 +76,7 @@ export class RecoveryJob {
     };
   }
 
-  async #run(given: Planned | undefined): Promise<void> {
+  async #run(given: TaskPlan | undefined): Promise<void> {
     const core = this.#core;
     const log = core.env.log.named('backup');
     try {
@@ -108,7 +108,7 @@ export class RecoveryJob {
       });
   }
 
-  async #perform(comparison: Comparison, { tasks, isWhole }: Planned): Promise<void> {
+  async #perform(comparison: Comparison, { tasks, isWhole }: TaskPlan): Promise<void> {
     const { core } = comparison;
     const { guard } = core.replication;
     // The first steps assume that clients write.
@@ -129,7 +129,7 @@ export class RecoveryJob {
       },
     };
     for (let at = 0; at < tasks.length; ) {
-      const next = tasks.slice(at, at + TOGETHER);
+      const next = tasks.slice(at, at + SECRETS_PER_BATCH);
       const batch = next.every(({ kind }) => kind === 'secret') ? next : next.slice(0, 1);
       const demands = [...new Set(batch.map(({ target }) => target))].map((mount) =>
         demandOfMount(core, mount),
@@ -151,7 +151,7 @@ export class RecoveryJob {
     }
   }
 
-  /** Before the write, because the job outlives its request. Rejects when no device takes the line. */
+  /** Audits a task before its write, because the job outlives its request. Rejects if no audit device accepts the line. */
   #audit({ path, to }: Task): Promise<void> {
     const { request, mount } = this.#origin;
     const body = {
@@ -167,7 +167,7 @@ export class RecoveryJob {
     });
   }
 
-  /** What a task says to stay at another path is no news if that path has a task too. */
+  /** Adds a task's outcome to the report. A remark that another path stays unchanged is left out if that path has a task too. */
   #count({ path, to, kind }: Task, { result, reason = '', remarks = [] }: Outcome, { planned }: Run): void {
     this.#progress.done += 1;
     if (result !== undefined) this.#report.item({ path, to, kind, result, reason });
@@ -177,7 +177,7 @@ export class RecoveryJob {
   }
 }
 
-/** The refusal of one task stops no other, unless it `isEssential`. */
+/** Runs one task. Its refusal stops no other task, unless it `isEssential`. */
 async function attempt(run: Run, permits: Permits, task: Task, isEssential: boolean): Promise<Outcome> {
   try {
     if (!(await permits.allow(task.permits))) {

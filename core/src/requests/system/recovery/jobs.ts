@@ -8,10 +8,11 @@ import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts'
 import { ownerOf, Shares } from '../../../base/shares.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Core, SystemContext } from '../../kernel/core.ts';
-import { type Origin, RecoveryJob } from './job.ts';
-import { type Order, type Planned, TASKS_MAX } from './plan.ts';
+import { type JobOrigin, RecoveryJob } from './job.ts';
+import { type RecoveryRequest, TASKS_MAX, type TaskPlan } from './plan.ts';
 
-export type Asker = {
+/** The caller who starts a job or reads its status. */
+export type JobOwner = {
   readonly core: Core;
   readonly caller: Caller;
   readonly namespace: Namespace | undefined;
@@ -22,16 +23,16 @@ const JOBS: Slot<Map<string, RecoveryJob>> = { create: () => new Map() };
 
 const KEPT_MAX = 256;
 const RUNNING_MAX = 16;
-/** Of all dry runs that wait for their recovery. */
+/** Maximum number of tasks in all dry runs that wait for their recovery. */
 const PLANNED_TASKS_MAX = TASKS_MAX;
 
-export function askerOf({ core, caller, tx }: Pick<SystemContext, 'core' | 'caller' | 'tx'>): Asker {
+export function jobOwnerOf({ core, caller, tx }: Pick<SystemContext, 'core' | 'caller' | 'tx'>): JobOwner {
   if (caller === undefined) throw permissionDenied();
   return { core, caller, namespace: tx.namespace };
 }
 
-/** Whether they are one token or entity, in one namespace. */
-export function isSameAsker(a: Omit<Asker, 'core'>, b: Omit<Asker, 'core'>): boolean {
+/** Whether two owners are the same token or entity, in the same namespace. */
+export function isSameJobOwner(a: Omit<JobOwner, 'core'>, b: Omit<JobOwner, 'core'>): boolean {
   const [one, other] = [a.caller.token, b.caller.token];
   const isSameEntity =
     one.entityId !== '' && one.entityId === other.entityId && sameNamespace(one.namespace, other.namespace);
@@ -41,29 +42,37 @@ export function isSameAsker(a: Omit<Asker, 'core'>, b: Omit<Asker, 'core'>): boo
   );
 }
 
-export function findJob(asker: Asker, id: string): RecoveryJob | undefined {
-  const job = asker.core.memory.of(JOBS).get(id);
-  return job && isSameAsker(job, asker) ? job : undefined;
+export function findJob(owner: JobOwner, id: string): RecoveryJob | undefined {
+  const job = owner.core.memory.of(JOBS).get(id);
+  return job && isSameJobOwner(job, owner) ? job : undefined;
 }
 
-/** Refusal 429 when the namespace has its share of running ones, 400 for a plan of something else. */
-export function startJob(asker: Asker, order: Order, planId: string, origin: Origin): RecoveryJob {
-  const { core, caller, namespace } = asker;
+/**
+ * Starts a job. Throws Refusal 429 if the namespace has used its share of running jobs, or 400 for the plan of a different
+ * request.
+ */
+export function startJob(
+  owner: JobOwner,
+  request: RecoveryRequest,
+  planId: string,
+  origin: JobOrigin,
+): RecoveryJob {
+  const { core, caller, namespace } = owner;
   const jobs = core.memory.of(JOBS);
   const shares = new Shares(RUNNING_MAX);
   for (const job of jobs.values()) if (job.state === 'running') shares.add(ownerOf(job.namespace));
   if (shares.available(ownerOf(namespace)) === 0)
     throw new Refusal(429, 'too many recoveries are running; try again');
-  const plan = order.dry_run || planId === '' ? undefined : takePlan(findJob(asker, planId), order);
+  const plan = request.dry_run || planId === '' ? undefined : takePlan(findJob(owner, planId), request);
   forgetOldest(jobs);
-  const job = new RecoveryJob(core, caller, namespace, order, plan, origin);
+  const job = new RecoveryJob(core, caller, namespace, request, plan, origin);
   jobs.set(job.id, job);
   return job;
 }
 
-function takePlan(dry: RecoveryJob | undefined, order: Order): Planned {
+function takePlan(dry: RecoveryJob | undefined, request: RecoveryRequest): TaskPlan {
   const plan = dry?.plan;
-  if (dry === undefined || plan === undefined || !sameJson(dry.order, { ...order, dry_run: true }))
+  if (dry === undefined || plan === undefined || !sameJson(dry.order, { ...request, dry_run: true }))
     throw badRequest('plan_id names no finished, unused dry run of this request: repeat the dry run');
   dry.plan = undefined;
   return plan;

@@ -1,6 +1,7 @@
 /**
- * Names what the recovery of a whole mount does to the changes that followed the snapshot. It compares three values of each entry: that
- * of the snapshot, the last one, and the recovered one. So a rule that undoes a restriction is reported whether it means to or not.
+ * Reports what the recovery of a whole mount does to the changes that followed the snapshot. It compares three values of each
+ * entry: that of the snapshot, the last one, and the recovered one. So a rule that undoes a restriction is reported whether it
+ * means to or not.
  */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -18,19 +19,19 @@ import { mayForbid } from '../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { Rules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
-import { carried, sameEntry } from './carried.ts';
 import { keysBelow, ownerFor } from './comparison.ts';
 import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { Permits } from './permits.ts';
+import { recoveredValue, sameEntry } from './recovered-value.ts';
 import type { Run } from './task.ts';
 
 type Remarks = AsyncGenerator<Required<Remark>>;
 
 /** The classes that decide who has access. */
-export const GUARDING: readonly KeyClass[] = ['setting', 'grant', 'credential', 'key-material'];
+export const ACCESS_CLASSES: readonly KeyClass[] = ['setting', 'grant', 'credential', 'key-material'];
 
 /** Kinds that only restrict: their return gives nobody access. */
-export const RESTRICTING: readonly string[] = ['quota', 'mfa-enforcement', 'mfa-method'];
+export const RESTRICTING_KINDS: readonly string[] = ['quota', 'mfa-enforcement', 'mfa-method'];
 
 export const RETURNS = 'It was deleted after the snapshot, and applies again.';
 export const STAYS_REVOKED = 'It was revoked, used or replaced later, and stays so.';
@@ -44,12 +45,16 @@ const UNDONE = 'A restore undid a later change to it, which may have replaced it
 const MAY_BE_REPLACED =
   'It applies again as in the snapshot, with any credential that it had then. It may have been replaced or revoked since.';
 
-/** For each mount, so that a large one leaves room in the report for the others of its namespace. */
+/**
+ * Maximum number of unverified paths listed for each mount, so that a large one leaves space in the report for the others of its
+ * namespace.
+ */
 const UNVERIFIED_NAMED_MAX = 1000;
 
 /**
- * Refusal 403 when access would return at a path that the caller is denied, or may write only under constraints. Under a new name, the
- * recovery undoes no deletion that the caller was entrusted with, so it needs the right to write each such path.
+ * Returns the remarks for a whole mount. Throws Refusal 403 if access would return at a path that the caller is denied, or may
+ * write only under constraints. Under a new name, the recovery undoes no deletion that the caller was entrusted with, so it needs
+ * the right to write each such path.
  */
 export async function laterChanges(run: Run, at: MountRecoveryContext): Promise<readonly Required<Remark>[]> {
   const { mount, later } = at;
@@ -71,7 +76,10 @@ export async function laterChanges(run: Run, at: MountRecoveryContext): Promise<
     if (!run.caller.acl.root) for await (const path of grantingPaths(run, at)) await mustAllow(path);
     let [named, unnamed] = [0, 0];
     for await (const { path, kind } of unverified(run, at)) {
-      if (named < UNVERIFIED_NAMED_MAX && !(await permits.on(policyPath(path)))?.capabilities.has('deny')) {
+      if (
+        named < UNVERIFIED_NAMED_MAX &&
+        !(await permits.ruleFor(policyPath(path)))?.capabilities.has('deny')
+      ) {
         remarks.push({ path, kind, effect: 'regains', reason: MAY_BE_REPLACED });
         named++;
       } else unnamed++;
@@ -87,7 +95,7 @@ export async function laterChanges(run: Run, at: MountRecoveryContext): Promise<
   ]) {
     for await (const { path, kind, effect, reason } of found) {
       if (effect === 'regains' && grants) await mustAllow(path);
-      const rule = await permits.on(policyPath(path));
+      const rule = await permits.ruleFor(policyPath(path));
       const isNamed = effect === 'regains' || (rule !== undefined && !rule.capabilities.has('deny'));
       remarks.push(isNamed ? { path, kind, effect, reason } : { ...whole, effect, reason: UNNAMED });
     }
@@ -106,16 +114,16 @@ async function* guardingChanges(run: Run, at: MountRecoveryContext): Remarks {
   for (const [key, writes] of later.writes) {
     await run.pace();
     const family = familyOf(table, key);
-    if (family === undefined || !GUARDING.includes(family.class)) continue;
+    if (family === undefined || !ACCESS_CLASSES.includes(family.class)) continue;
     const [past, last] = [await at.past.view.get(key), writes.at(-1)?.value];
     // The rule of another family stores these, and is named in their place.
     if (sameEntry(past, last) || family.carry === readByOthers) continue;
-    const recovered = await carried(at, family, key);
+    const recovered = await recoveredValue(at, family, key);
     for (const one of sameEntry(recovered, last) ? [] : await changesOf(key, recovered, last)) {
       // A quota returns with its last limits.
       if (one.change === 'changed' && one.kind !== 'quota')
         yield { ...one, effect: 'regains', reason: IS_SET_BACK };
-      if (one.change === 'deleted' && !RESTRICTING.includes(one.kind))
+      if (one.change === 'deleted' && !RESTRICTING_KINDS.includes(one.kind))
         yield { ...one, effect: 'regains', reason: RETURNS };
       if (one.change === 'created' && past === undefined)
         yield mayRestrict(one, last)
@@ -127,7 +135,7 @@ async function* guardingChanges(run: Run, at: MountRecoveryContext): Remarks {
   }
 }
 
-/** Of a stranded set, a recovery takes only the revocations. */
+/** Reports the entries whose later change a restore has undone. From a stranded set, a recovery takes only the revocations. */
 async function* undoneChanges(run: Run, at: MountRecoveryContext): Remarks {
   if (!at.later.isKnown) return;
   const table = keyTableOf(run.core.backends, at.mount);
@@ -135,13 +143,13 @@ async function* undoneChanges(run: Run, at: MountRecoveryContext): Remarks {
   for (const key of await run.history.undoneOf(at.past.mount)) {
     await run.pace();
     const [family, past] = [familyOf(table, key), await at.past.view.get(key)];
-    if (family === undefined || !sameEntry(past, await carried(at, family, key))) continue;
+    if (family === undefined || !sameEntry(past, await recoveredValue(at, family, key))) continue;
     for (const one of await changesOf(key, past, undefined))
-      if (!RESTRICTING.includes(one.kind)) yield { ...one, effect: 'regains', reason: UNDONE };
+      if (!RESTRICTING_KINDS.includes(one.kind)) yield { ...one, effect: 'regains', reason: UNDONE };
   }
 }
 
-/** Secrets, and the mounts and children of a namespace. */
+/** Reports data that is newer than the snapshot: secrets, and the mounts and children of a namespace. */
 async function* newerData(run: Run, { mount, past, isCopy }: MountRecoveryContext): Remarks {
   const [rules, owner] = [new Rules(run.core), ownerFor(run.core, mount)];
   for (const key of isCopy ? [] : run.history.namesOf(past.mount)) {
@@ -162,7 +170,7 @@ async function* newerData(run: Run, { mount, past, isCopy }: MountRecoveryContex
   }
 }
 
-/** Under another accessor every login gets a new entity. */
+/** Reports disabled entities whose users could log in to a copy, because under another accessor every login gets a new entity. */
 async function* escapedEntities({ pace }: Run, { tx, mount, past }: MountRecoveryContext): Remarks {
   if (mount.table !== 'auth' || mount.accessor === past.mount.accessor) return;
   for await (const key of keysBelow(tx, factorKey(past.mount.accessor, ''))) {
@@ -190,16 +198,16 @@ async function* unverified(run: Run, at: MountRecoveryContext): AsyncGenerator<E
     for await (const key of keysBelow(past.view, family.keys)) {
       await run.pace();
       if (familyOf(table, key) !== family) continue;
-      const changes = await changesOf(key, await carried(at, family, key), undefined);
-      yield* changes.filter(({ kind }) => !RESTRICTING.includes(kind));
+      const changes = await changesOf(key, await recoveredValue(at, family, key), undefined);
+      yield* changes.filter(({ kind }) => !RESTRICTING_KINDS.includes(kind));
     }
   }
 }
 
-/** Of the roles, users, policies and identities in the snapshot. */
+/** Yields the paths of the roles, users, policies and identities in the snapshot. */
 async function* grantingPaths(run: Run, { mount, past }: MountRecoveryContext): AsyncGenerator<string> {
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
-  for (const family of familiesOf(run.core, mount, mount.table === 'auth' ? GUARDING : ['grant'])) {
+  for (const family of familiesOf(run.core, mount, mount.table === 'auth' ? ACCESS_CLASSES : ['grant'])) {
     // Such as secret IDs, which do not return without their later writes.
     if (family.revokes) continue;
     for await (const key of keysBelow(past.view, family.keys)) {
@@ -209,7 +217,7 @@ async function* grantingPaths(run: Run, { mount, past }: MountRecoveryContext): 
   }
 }
 
-/** Of a new entry. One named `default` takes the place of a built-in one, which may allow more. */
+/** Whether a new entry may restrict access. One named `default` replaces a built-in one, which may allow more. */
 function mayRestrict({ family, kind, path }: EntryChange, value: Bytes = EMPTY): boolean {
   if (family?.class === 'setting' || path.endsWith('/default')) return true;
   return kind === 'policy' && mayForbid(parseJsonEntry<{ readonly policy: string }>(value).policy);

@@ -1,4 +1,7 @@
-/** What was written to some mounts after a snapshot, also after an earlier recovery of theirs. One pass over the WAL serves all. */
+/**
+ * Collects the writes to some mounts after a snapshot, including those after an earlier recovery of them. One pass over the WAL
+ * serves all mounts.
+ */
 
 import type { WalReader } from '../../../backup/wal-since.ts';
 import { assert } from '../../../base/assert.ts';
@@ -39,7 +42,7 @@ import type { ReturningData } from '../../kernel/provenance.ts';
 import { ReusedPolicies } from '../replication/put-back/reused-policies.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
-import { GUARDING } from './later-changes.ts';
+import { ACCESS_CLASSES } from './later-changes.ts';
 import { readStranded, type Taker, undoneKeys } from './stranded-writes.ts';
 import { restrictionLacking } from './undone-snapshot.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
@@ -48,12 +51,12 @@ import { UsedPasscodes } from './used-passcodes.ts';
 type Write = LaterWrite & {
   readonly uuid: string;
   readonly isStaged: boolean;
-  /** The WAL entry of the first write that it stands for, where only the last value is kept. */
+  /** Where only the last value is kept: the WAL entry of the first write that it replaces. */
   readonly firstIndex: number;
 };
 
-/** A later key or credential that a recovery takes along. */
-export type CarriedWrite = Pick<ReturningData, 'origins'> & {
+/** A later key or credential that a recovery copies too. */
+export type CopiedWrite = Pick<ReturningData, 'origins'> & {
   readonly key: string;
   readonly index: number;
   readonly isKeyMaterial: boolean;
@@ -65,8 +68,8 @@ export type RuleChange = Pick<Write, 'firstIndex' | 'value'> & {
   readonly key: string;
 };
 
-type Followed = {
-  /** As the snapshot has it. */
+type TrackedMount = {
+  /** The mount as the snapshot has it. */
   readonly past: MountEntry;
   readonly keys: KeyTable | undefined;
   readonly writes: Map<string, Write[]>;
@@ -75,9 +78,9 @@ type Followed = {
   readonly undone: Set<string>;
   /** The UUIDs in `writes`. */
   readonly writers: Set<string>;
-  /** By UUID, the namespace in which each began. */
+  /** The namespace in which each UUID of the mount first appeared. */
   readonly homes: Map<string, Namespace | undefined>;
-  /** UUIDs of those that have left it. */
+  /** The UUIDs that have moved out of that namespace. */
   readonly moved: Set<string>;
   /** The first keys of plain data that were written. In the system mount of a namespace, the paths of its mounts and children. */
   readonly names: Set<string>;
@@ -99,13 +102,13 @@ const STRANDED_UNKNOWN =
 const nothing = (): Later => ({ isKnown: true, writes: new Map(), elsewhere: new Map(), notes: [] });
 
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
-/** What one recovery may hold in memory, and what a write costs beside its value. */
+/** Memory limit of one recovery, and the overhead that is counted for each write. */
 const BYTES_MAX = 256 * 1024 * 1024;
 const WRITE_BYTES = 256;
 const NAMES_MAX = 10_000;
 const QUOTA = /^\w+\/(?:core|logical\/[^/]+)\/quotas\//;
 
-/** A restore has discarded the key of a WAL entry. */
+/** Thrown if a restore has discarded the encryption key of a WAL entry. */
 class LostKey extends Error {}
 
 export class LaterWrites {
@@ -119,17 +122,17 @@ export class LaterWrites {
   readonly #locations = new LocationHistory();
   readonly #comparison: Comparison;
   /** By the stem of the UUID. A built-in mount is there by its type and the ID of its namespace, and those of its recoveries. */
-  readonly #followed = new Map<string, Followed>();
-  /** UUIDs of the mounts whose deletion is ordered. */
+  readonly #followed = new Map<string, TrackedMount>();
+  /** UUIDs of the mounts whose data is scheduled for deletion. */
   readonly #purged = new Set<string>();
   readonly #reading = new Mutex();
   readonly #reader: WalReader;
   #open: ReturnType<Core['barrier']['openerOf']>;
   #hasAllStranded: Promise<boolean> | undefined;
-  /** For the keys that a restore has taken out of the keyring. */
+  /** Decrypts with the keys that a restore has removed from the keyring. */
   #openStranded: ReturnType<Core['barrier']['openerOf']>;
   /** Set once a restore has undone the snapshot: the mounts that were written to after it, whose two histories cannot be merged. */
-  #forked: Set<Followed> | undefined;
+  #forked: Set<TrackedMount> | undefined;
   /** Later WAL entries may be those of this recovery. */
   readonly #startIndex: number;
   #readingUndone: Promise<void> | undefined;
@@ -170,7 +173,10 @@ export class LaterWrites {
     }
   }
 
-  /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup or a stranded set cannot be read. */
+  /**
+   * Returns the writes to `mount` from the snapshot to the present. Throws Refusal 400 if they are another tenant's, 413 for too
+   * many, or 503 while a backup or a stranded set cannot be read.
+   */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
     if (mount === undefined) return nothing();
     const followed = this.#followed.get(followedAs(mount));
@@ -190,7 +196,7 @@ export class LaterWrites {
     return { isKnown, writes, elsewhere, notes };
   }
 
-  /** What the data of the snapshot would lack here. */
+  /** Names a restriction that governed the snapshot's data and is not in force here, if any. */
   lacks(): Promise<string | undefined> {
     this.#lacks ??= restrictionLacking(this.#comparison);
     return this.#lacks;
@@ -201,7 +207,7 @@ export class LaterWrites {
     return this.#isKnown && this.#forked === undefined;
   }
 
-  /** Whether it, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
+  /** Whether the mount, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
   hasMoved(mount: MountEntry): boolean {
     const uuids = this.#followed.get(followedAs(mount))?.homes.keys() ?? [];
     return [...uuids].some((uuid) =>
@@ -210,11 +216,11 @@ export class LaterWrites {
   }
 
   /** The keys and credentials among `later`, which `of` has returned for `mount`. */
-  *carried(mount: MountEntry, later: Later): Generator<CarriedWrite> {
+  *copiedWrites(mount: MountEntry, later: Later): Generator<CopiedWrite> {
     const followed = this.#followed.get(followedAs(mount));
     for (const key of later.writes.keys()) {
       const family = familyOf(followed?.keys, key);
-      if (!family?.needsLaterWrites || !GUARDING.includes(family.class)) continue;
+      if (!family?.needsLaterWrites || !ACCESS_CLASSES.includes(family.class)) continue;
       const own = new Set(later.writes.get(key));
       const writes = (followed?.writes.get(key) ?? []).filter((write) => own.has(write));
       for (const [at, { uuid, index, value }] of writes.entries()) {
@@ -266,7 +272,7 @@ export class LaterWrites {
     return this.#followed.get(followedAs(mount))?.undone ?? [];
   }
 
-  /** Up to the present. False when some writes are unknown. */
+  /** Reads all writes up to the present. Returns false if some are unknown. */
   async readAll(): Promise<boolean> {
     const hasAllStranded = await this.#readStranded();
     return (await this.#readWal()) && hasAllStranded;
@@ -296,7 +302,8 @@ export class LaterWrites {
       await pace();
       const { followed, below } = this.#locate(key);
       const family = familyOf(followed?.keys, below);
-      if (!followed || !family || !GUARDING.includes(family.class) || followed.undone.has(below)) continue;
+      if (!followed || !family || !ACCESS_CLASSES.includes(family.class) || followed.undone.has(below))
+        continue;
       this.#mustHaveRoom();
       followed.undone.add(below);
       this.#bytes += WRITE_BYTES;
@@ -336,7 +343,8 @@ export class LaterWrites {
       const family = familyOf(keys, below);
       const isOwnData = family?.class === 'data' && !family.needsLaterWrites && uuid === followed.last.uuid;
       if (isOwnData && value !== undefined) addName(followed, below);
-      if (family === undefined || !(family.needsLaterWrites || GUARDING.includes(family.class))) continue;
+      if (family === undefined || !(family.needsLaterWrites || ACCESS_CLASSES.includes(family.class)))
+        continue;
       if (index <= this.#startIndex) this.#forked?.add(followed);
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
@@ -363,7 +371,7 @@ export class LaterWrites {
 
   /** The mount of a stored key, and the key as its table has it. */
   #locate(key: string): {
-    readonly followed: Followed | undefined;
+    readonly followed: TrackedMount | undefined;
     readonly uuid: string;
     readonly below: string;
   } {
@@ -426,7 +434,7 @@ export class LaterWrites {
   }
 }
 
-function addName(followed: Followed | undefined, name: string): void {
+function addName(followed: TrackedMount | undefined, name: string): void {
   if (followed !== undefined && followed.names.size < NAMES_MAX) followed.names.add(name);
 }
 
@@ -436,7 +444,7 @@ function followedAs({ type, uuid, namespace }: MountEntry): string {
 
 /** A namespace that was recovered under another name may have another owner, whose writes stay there. */
 function writesFor(
-  { writes, writers, homes }: Followed,
+  { writes, writers, homes }: TrackedMount,
   source: MountEntry,
   target: MountEntry,
 ): Pick<Later, 'writes' | 'elsewhere'> {

@@ -1,4 +1,4 @@
-/** What today's policies let the caller see and recover. Each namespace is asked by itself, as for a request to it. */
+/** Checks what the current policies let the caller see and recover. Each namespace is checked separately, as for a request to it. */
 
 import { isWithin, type Namespace, namespaceId, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, invalidToken, type Refusal } from '../../../base/refusal.ts';
@@ -22,11 +22,12 @@ import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { rulesBelow } from '../../kernel/provenance.ts';
 import type { Match } from '../../kernel/routing/path-router.ts';
-import { asHandled, routeAt } from '../capabilities-on.ts';
+import { policyPathOf, routeAt } from '../capabilities-on.ts';
 
 /** `path` is inside `namespace`. */
 export type PolicyPath = { readonly namespace: Namespace | undefined; readonly path: string };
 
+/** The capabilities that are needed on one path. */
 export type Permit = PolicyPath & { readonly needs: readonly ('read' | 'recover' | 'sudo')[] };
 
 /** A namespace, a mount in it, or the item at a path below that mount. */
@@ -36,27 +37,30 @@ type Recovered = {
   readonly item?: string | undefined;
 };
 
-const OF_WHOLE: Permit['needs'] = ['recover', 'sudo'];
+const WHOLE_RECOVERY_NEEDS: Permit['needs'] = ['recover', 'sudo'];
 
 export function mountPermit(
   namespace: Namespace | undefined,
   { table, path }: Pick<MountEntry, 'table' | 'path'>,
 ): Permit {
-  return { namespace, path: `sys/${table}/${path.slice(0, -1)}`, needs: OF_WHOLE };
+  return { namespace, path: `sys/${table}/${path.slice(0, -1)}`, needs: WHOLE_RECOVERY_NEEDS };
 }
 
 export function namespacePermit(parent: Namespace | undefined, name: string): Permit {
-  return { namespace: parent, path: `sys/namespaces/${name}`, needs: OF_WHOLE };
+  return { namespace: parent, path: `sys/namespaces/${name}`, needs: WHOLE_RECOVERY_NEEDS };
 }
 
-/** A copy would serve what the API lock of its original holds back, or change what its own lock protects. */
+/**
+ * Throws for a locked namespace. A copy would serve what the API lock of its original withholds, or change what its own lock
+ * protects.
+ */
 export async function refuseLocked(tx: ReadTx, namespace: Namespace | undefined): Promise<void> {
   if ((await liveChain(tx, namespace))?.some(({ lock }) => lock !== undefined))
     throw badRequest('nothing is copied from or into a locked namespace: unlock it first');
 }
 
-/** Whether a write with this body keeps the parameter constraints. */
-export function takesBody(
+/** Whether a write with this body satisfies the parameter constraints. */
+export function allowsBody(
   constraints: ParameterConstraints,
   match: Match,
   path: string,
@@ -67,7 +71,7 @@ export function takesBody(
   return namesPermitted(constraints, given) && valuesPermitted(constraints, given);
 }
 
-/** It keeps the policies that it has read, so long work takes a new one for each step. */
+/** The caller's permissions. It caches the policies that it has read, so long work creates a new instance for each step. */
 export class Permits {
   readonly #core: Core;
   readonly #caller: Caller;
@@ -79,7 +83,7 @@ export class Permits {
     this.#caller = caller;
   }
 
-  /** Refusal 403 when the token has ended since its request. */
+  /** Creates a new instance. Throws Refusal 403 if the token has ended since its request. */
   static async renewed(core: Core, caller: Caller): Promise<Permits> {
     if (!(await core.store.read((tx) => lookupToken(tx, tokenDeps(core), caller.tokenText))))
       throw invalidToken();
@@ -113,7 +117,10 @@ export class Permits {
   }
 
   /** Whether the policies of `grantor` and its ancestors alone allow a recovery that includes this. Those of a group below do not count. */
-  async comeFrom(grantor: Namespace | undefined, { namespace, mount, item }: Recovered): Promise<boolean> {
+  async areGrantedBy(
+    grantor: Namespace | undefined,
+    { namespace, mount, item }: Recovered,
+  ): Promise<boolean> {
     if (!isWithin(grantor, this.#caller.token.namespace)) return false;
     const grants = async (folder: string, { path, needs }: Omit<Permit, 'namespace'>) => {
       const acl = (await this.below(folder)).grantedFrom(grantor);
@@ -131,36 +138,36 @@ export class Permits {
   }
 
   /** Whether the caller may learn that the path exists or existed. */
-  show(permit: PolicyPath): Promise<boolean> {
+  maySee(permit: PolicyPath): Promise<boolean> {
     return this.#ask(permit, (acl, path) =>
       (['read', 'recover'] as const).some((one) => acl.permissions(path)?.capabilities.has(one)),
     );
   }
 
   /** The rule for a path, whose namespace need not exist yet. */
-  async on(at: PolicyPath): Promise<Permissions | undefined> {
+  async ruleFor(at: PolicyPath): Promise<Permissions | undefined> {
     return (await this.below(namespacePath(at.namespace))).permissions(await this.#handled(at));
   }
 
-  /** Whether a rule denies the path, or has parameter constraints that none of these writes keeps. */
+  /** Whether a rule denies the path, or has parameter constraints that none of these writes satisfies. */
   async forbids(at: PolicyPath, bodies: readonly Json[]): Promise<boolean> {
-    const rule = await this.on(at);
+    const rule = await this.ruleFor(at);
     if (rule === undefined || !limitsParameters(rule)) return rule?.capabilities.has('deny') === true;
     const core = this.#core;
     const match = await core.store.read((tx) =>
       routeAt({ tx: inNamespace(withoutWrites(tx), at.namespace), core }, at.path),
     );
-    return !bodies.some((body) => match && takesBody(rule, match, at.path, body));
+    return !bodies.some((body) => match && allowsBody(rule, match, at.path, body));
   }
 
   /** Whether the caller may store any value at a path, by a write or by a recovery. */
   async mayWrite(at: PolicyPath): Promise<boolean> {
-    const rule = await this.on(at);
+    const rule = await this.ruleFor(at);
     if (rule === undefined || limitsParameters(rule)) return false;
     return (['root', 'update', 'recover'] as const).some((one) => rule.capabilities.has(one));
   }
 
-  /** The rules for the paths in a folder, which counts from the root namespace and need not exist. */
+  /** The rules for the paths in a folder, which is relative to the root namespace and need not exist. */
   below(folder: string): Promise<Acl> {
     const known = this.#acls.get(folder) ?? rulesBelow(this.#core, this.#caller, folder);
     this.#acls.set(folder, known);
@@ -175,7 +182,9 @@ export class Permits {
 
   #handled({ namespace, path }: PolicyPath): Promise<AccessPath> {
     const core = this.#core;
-    return core.store.read((tx) => asHandled({ tx: inNamespace(withoutWrites(tx), namespace), core }, path));
+    return core.store.read((tx) =>
+      policyPathOf({ tx: inNamespace(withoutWrites(tx), namespace), core }, path),
+    );
   }
 
   /** False for a namespace that is locked or gone. */

@@ -1,4 +1,4 @@
-/** The tasks of a recovery. Each difference in a folder gets a task, or is named as left out. */
+/** Plans the tasks of a recovery. Each difference in a folder gets a task, or is reported as left out. */
 
 import type { Recovery } from '@holdfast/api/recovery';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
@@ -14,42 +14,48 @@ import { Report } from './report.ts';
 import { select } from './selection.ts';
 import type { Task } from './task.ts';
 
-export type Order = Required<Pick<Recovery, 'snapshot_id' | 'path' | 'to' | 'dry_run' | 'missing_only'>>;
+export type RecoveryRequest = Required<
+  Pick<Recovery, 'snapshot_id' | 'path' | 'to' | 'dry_run' | 'missing_only'>
+>;
 
-export type Planned = {
+export type TaskPlan = {
   readonly tasks: readonly Task[];
-  /** The others depend on the first task. */
+  /** Whether the other tasks depend on the first one. */
   readonly isWhole: boolean;
   readonly total: number;
-  /** Has the differences without a task. */
+  /** The differences that have no task. */
   readonly leftOut?: Report;
 };
 
-type Ordered = { readonly order: Order; readonly caller: Caller; readonly namespace: Namespace | undefined };
+type PlanInput = {
+  readonly order: RecoveryRequest;
+  readonly caller: Caller;
+  readonly namespace: Namespace | undefined;
+};
 
 export const TASKS_MAX = 200_000;
 
 const HIDDEN = 'It has further differences, at paths that this token may neither read nor recover.';
 
-export async function planRecovery(comparison: Comparison, ordered: Ordered): Promise<Planned> {
-  const { path, to, dry_run } = ordered.order;
-  const permits = new Permits(comparison.core, ordered.caller);
-  const tenant = await tenantOf(comparison, ordered.namespace);
+export async function planRecovery(comparison: Comparison, input: PlanInput): Promise<TaskPlan> {
+  const { path, to, dry_run } = input.order;
+  const permits = new Permits(comparison.core, input.caller);
+  const tenant = await tenantOf(comparison, input.namespace);
   if (tenant === undefined) throw notInSnapshot();
   const selected = await select(comparison, tenant, path, to).catch(async (error: unknown) => {
-    // The reason tells what the snapshot has.
-    throw (await mayAsk(ordered, permits)) ? error : deniedByPolicy();
+    // The error would reveal what the snapshot contains.
+    throw (await hasAnyAccess(input, permits)) ? error : deniedByPolicy();
   });
   if (selected.kind === 'item') return { tasks: [selected.task], isWhole: true, total: 1 };
   if (!dry_run)
     throw badRequest(
       'a folder, a mount or a namespace needs a dry run first: send dry_run=true, then its id as plan_id',
     );
-  if (selected.kind === 'folder') return planFolder(comparison, ordered, permits, selected.differences);
+  if (selected.kind === 'folder') return planFolder(comparison, input, permits, selected.differences);
   const tasks: Task[] = [];
   for await (const task of selected.tasks) {
-    if (!(await permits.show(task.permits[0])))
-      throw (await mayAsk(ordered, permits)) ? await permits.refusal(task.permits) : deniedByPolicy();
+    if (!(await permits.maySee(task.permits[0])))
+      throw (await hasAnyAccess(input, permits)) ? await permits.refusal(task.permits) : deniedByPolicy();
     add(tasks, task);
   }
   return { tasks, isWhole: true, total: 0 };
@@ -57,32 +63,32 @@ export async function planRecovery(comparison: Comparison, ordered: Ordered): Pr
 
 async function planFolder(
   comparison: Comparison,
-  ordered: Ordered,
+  input: PlanInput,
   permits: Permits,
   differences: Differences,
-): Promise<Planned> {
-  const { order, namespace } = ordered;
+): Promise<TaskPlan> {
+  const { order, namespace } = input;
   const [tasks, leftOut]: [Task[], Report] = [[], new Report(namespace)];
   let hasHidden = false;
   for await (const difference of differences) {
     if (difference === undefined) continue;
     const { path, kind, change, permit } = difference;
-    const isShown = await permits.show(permit);
+    const isShown = await permits.maySee(permit);
     const isExcluded = order.missing_only && change !== 'deleted' && change !== 'created';
     const stays = isExcluded ? ({ effect: 'kept', reason: EXISTS } as const) : difference.stays;
     if (stays === undefined) {
       for await (const task of difference.tasks?.(comparison) ?? []) {
-        if (isShown || (await permits.show(task.permits[0]))) add(tasks, task);
+        if (isShown || (await permits.maySee(task.permits[0]))) add(tasks, task);
         else hasHidden = true;
       }
     } else if (isShown) leftOut.remark({ path, kind, ...stays });
     else hasHidden ||= stays.effect === 'unrecoverable';
   }
   const seesSome = tasks.length > 0 || leftOut.hasRemarks;
-  if (!seesSome && !(await mayAsk(ordered, permits))) throw deniedByPolicy();
-  // Below a mount, the answer would otherwise tell which folders exist.
+  if (!seesSome && !(await hasAnyAccess(input, permits))) throw deniedByPolicy();
+  // Below a mount, the response would otherwise reveal which folders exist.
   const isMount = /^(?:auth\/)?[^/]+\/?$/.test(order.path);
-  if (hasHidden && (seesSome || isMount || (await permits.show({ namespace, path: order.path }))))
+  if (hasHidden && (seesSome || isMount || (await permits.maySee({ namespace, path: order.path }))))
     leftOut.remark({
       path: namespacePath(namespace) + order.path,
       kind: 'folder',
@@ -97,12 +103,12 @@ function add(tasks: Task[], task: Task): void {
     throw new Refusal(413, `one recovery takes at most ${TASKS_MAX} items: recover its folders one by one`);
 }
 
-/** Whether the caller has any business with the first segment of the path. */
-async function mayAsk({ order, caller, namespace }: Ordered, permits: Permits): Promise<boolean> {
+/** Whether the caller has any access below the first segment of the path. */
+async function hasAnyAccess({ order, caller, namespace }: PlanInput, permits: Permits): Promise<boolean> {
   const [first = ''] = /^(?:auth\/)?[^/]*/.exec(order.path) ?? [];
   return (
     caller.acl.reaches(`${first}/`) ||
-    (await permits.show(mountPermit(namespace, splitTable(`${first}/`)))) ||
-    permits.show(namespacePermit(namespace, first))
+    (await permits.maySee(mountPermit(namespace, splitTable(`${first}/`)))) ||
+    permits.maySee(namespacePermit(namespace, first))
   );
 }

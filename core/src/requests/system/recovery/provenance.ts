@@ -100,7 +100,7 @@ async function admitLaterLocations(
 ): Promise<void> {
   if (!run.history.hasMoved(past)) return;
   const admitted = new Set<string>();
-  for (const { origins } of run.history.carried(past, later)) {
+  for (const { origins } of run.history.copiedWrites(past, later)) {
     await run.pace();
     const name = JSON.stringify(origins);
     // What may be done with the data of the snapshot is checked by itself.
@@ -207,7 +207,7 @@ export async function admitLaterKeys(
   later: Later,
 ): Promise<void> {
   let newest = 0;
-  for (const { index, isKeyMaterial } of run.history.carried(past, later))
+  for (const { index, isKeyMaterial } of run.history.copiedWrites(past, later))
     if (isKeyMaterial) newest = Math.max(newest, index);
   if (newest === 0) return;
   for (const change of run.history.ruleChanges(past)) {

@@ -9,7 +9,7 @@ import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
-import { rivalOf, storeQuota } from '../quotas/scope.ts';
+import { conflictingQuota, storeQuota } from '../quotas/scope.ts';
 import { Permits } from './permits.ts';
 import type { Run } from './task.ts';
 
@@ -43,9 +43,9 @@ export async function recoverQuotas(
           ...(past.caselessIn && { caselessIn: to + past.caselessIn.slice(from.length) }),
           ...(past.localMount && mounts && { localMount: mounts.now.uuid }),
         };
-        if (!(await permits.comeFrom(owned.namespace, { namespace: home.now, mount: mounts?.now })))
+        if (!(await permits.areGrantedBy(owned.namespace, { namespace: home.now, mount: mounts?.now })))
           run.note(to, 'A quota that a parent namespace had set for it is not recovered.');
-        else if ((await getQuota(owned, type, quota.name)) || (await rivalOf(owned, type, quota)))
+        else if ((await getQuota(owned, type, quota.name)) || (await conflictingQuota(owned, type, quota)))
           run.note(
             to,
             `The quota ${quoted(quota.name)} is not recovered: another one has its name or its path.`,

@@ -6,7 +6,7 @@ import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { recoverPath } from './by-path.ts';
-import { askerOf, startJob } from './jobs.ts';
+import { jobOwnerOf, startJob } from './jobs.ts';
 import { checkedPath } from './selection.ts';
 
 type Call = SystemContext<typeof sysRecoveryRecover>;
@@ -19,7 +19,7 @@ async function ask(call: Call) {
   const path = checkedPath('path', call.fields.path);
   const to = checkedPath('to', call.fields.to || path);
   return {
-    asker: askerOf(call),
+    asker: jobOwnerOf(call),
     order: { snapshot_id, path, to, dry_run, missing_only },
     planId: plan_id,
     origin: { request: call.request, mount: call.mount },

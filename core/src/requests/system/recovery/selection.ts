@@ -26,10 +26,10 @@ import {
 } from './differences.ts';
 import {
   canonicalPath,
-  type ItemOrder,
+  type ItemRecovery,
   isFolderName,
   itemAt,
-  itemOrder,
+  itemRecovery,
   itemTask,
   notInSnapshot,
 } from './item.ts';
@@ -125,7 +125,7 @@ async function selectInMount(
     return { kind: 'folder', differences: inFolder(comparison, mounts, below) };
   const setting = isInPlace ? await settingFor(comparison, mounts, here.rest, below) : undefined;
   if (setting !== undefined) return { kind: 'item', task: itemTask(setting) };
-  const order = itemOrder(
+  const order = itemRecovery(
     core,
     mounts,
     below,
@@ -149,7 +149,7 @@ async function settingFor(
   mounts: Pair<MountEntry>,
   typed: string,
   canonical: string,
-): Promise<ItemOrder | undefined> {
+): Promise<ItemRecovery | undefined> {
   const { core, past, snapshot } = comparison;
   const item = itemAt(core, mounts.now, canonical);
   if (item === undefined) return settingAt(comparison, mounts, canonical);
@@ -169,7 +169,7 @@ async function* inFolder(comparison: Comparison, mounts: Pair<MountEntry>, below
   yield* differencesInMount(comparison, mounts, listed);
 }
 
-async function* copying(comparison: Comparison, order: ItemOrder): Differences {
+async function* copying(comparison: Comparison, order: ItemRecovery): Differences {
   const { mounts, rule, from, to } = order;
   for await (const difference of differencesInMount(comparison, mounts, rule.folder + from, true)) {
     if (difference?.tasks === undefined) continue;

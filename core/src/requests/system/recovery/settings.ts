@@ -17,10 +17,10 @@ import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.t
 import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
-import { carried, sameEntry } from './carried.ts';
 import { type Comparison, keysBelow, viewFor } from './comparison.ts';
 import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
-import { type ItemOrder, itemAt } from './item.ts';
+import { type ItemRecovery, itemAt } from './item.ts';
+import { recoveredValue, sameEntry } from './recovered-value.ts';
 
 const SETTINGS: readonly KeyClass[] = ['setting', 'grant'];
 
@@ -32,7 +32,7 @@ export function settingOrder(
   core: Core,
   mounts: Pair<MountEntry>,
   change: EntryChange,
-): ItemOrder | undefined {
+): ItemRecovery | undefined {
   const { key, family, writer, kind } = change;
   if (!family || !writer || !SETTINGS.includes(family.class) || ['audit-device', 'member'].includes(kind))
     return undefined;
@@ -62,7 +62,7 @@ export async function settingAt(
   { core, past, live, pace }: Comparison,
   mounts: Pair<MountEntry>,
   below: string,
-): Promise<ItemOrder | undefined> {
+): Promise<ItemRecovery | undefined> {
   const base = mountRequestPath(mounts.now);
   const view = await viewFor(core, past, mounts.past);
   const present = await viewFor(core, live, mounts.now);
@@ -99,7 +99,7 @@ async function planEntry(
     const reset = hasDefaults(family) ? await rule.plan(putBackContextFor(at, none), none) : undefined;
     return reset && { here, isSame: here === undefined, apply: reset.apply };
   }
-  const value = (await carried(await withPresent(at, key), family, key)) ?? here;
+  const value = (await recoveredValue(await withPresent(at, key), family, key)) ?? here;
   if (value === undefined) return undefined;
   const rows = new Map<string, Bytes | undefined>([[key, value]]);
   // A password or an access key beside the settings is always the last one.

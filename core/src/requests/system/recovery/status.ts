@@ -6,10 +6,10 @@ import type { Route } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import type { RecoveryJob } from './job.ts';
-import { askerOf, findJob } from './jobs.ts';
+import { findJob, jobOwnerOf } from './jobs.ts';
 
 function jobOf(call: SystemContext<typeof sysRecoveryStatus>): RecoveryJob {
-  const job = findJob(askerOf(call), call.fields.id);
+  const job = findJob(jobOwnerOf(call), call.fields.id);
   if (job !== undefined) return job;
   throw new Refusal(
     404,

@@ -15,7 +15,7 @@ export const UI_HEADERS_KEY = 'shared/core/ui-headers';
 
 const HEADERS_MAX = 64;
 
-/** As they are sent: names in lower case, the values of one name in one line (RFC 9110, 5.3). */
+/** Returns the headers as they are sent: names in lower case, the values of one name in one line (RFC 9110, 5.3). */
 export async function uiHeaderLines(tx: ReadTx): Promise<Readonly<Record<string, string>>> {
   const headers = await loadUiHeaders(tx);
   return Object.fromEntries(
@@ -27,7 +27,7 @@ async function loadUiHeaders(tx: ReadTx): Promise<Headers> {
   return (await getJson<Headers>(tx, UI_HEADERS_KEY)) ?? {};
 }
 
-/** `x-frame-options` as `X-Frame-Options`. Refusal 400 for what is no header name (RFC 9110 token). */
+/** Converts `x-frame-options` to `X-Frame-Options`. Throws Refusal 400 for an invalid header name (RFC 9110 token). */
 function canonical(name: string): string {
   if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name)) throw badRequest('header and values must be specified');
   return name.toLowerCase().replace(/(^|-)[a-z]/g, (letter) => letter.toUpperCase());

@@ -14,18 +14,18 @@ import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import { isVisible, selectionFor } from '../ui/mounts.ts';
 
 type Call = SystemContext<typeof sysInternalSpecsOpenapi>;
-type Question = Pick<Call, 'caller' | 'core' | 'fields'>;
+type SpecInput = Pick<Call, 'caller' | 'core' | 'fields'>;
 
-/** Most mounts and endpoints of one document, which has some kilobytes for each endpoint. */
+/** Maximum number of mounts and endpoints in one document, which has some kilobytes for each endpoint. */
 const MOUNTS_MAX = 5000;
 const ENDPOINTS_MAX = 40_000;
-/** The document of more mounts is written in steps. */
+/** With more mounts than this, the document is generated in steps. */
 const MOUNTS_AT_ONCE_MAX = 16;
 
 const TOO_MANY = `more than ${MOUNTS_MAX} mounts or ${ENDPOINTS_MAX} endpoints are visible; ask with a token that reaches fewer mounts`;
 
 async function describe(
-  { caller, core, fields }: Question,
+  { caller, core, fields }: SpecInput,
   { env, readAll }: ExternalContext,
 ): Promise<Response> {
   const pace = paceOf(env);
@@ -47,7 +47,7 @@ async function describe(
   return { raw: { contentType: 'application/json', bytes: await runPaced(jsonBytes(document), pace) } };
 }
 
-const read = withExternalCall<typeof sysInternalSpecsOpenapi, Question, Response>({
+const read = withExternalCall<typeof sysInternalSpecsOpenapi, SpecInput, Response>({
   // The kernel passes a SystemContext to every sys route.
   prepare: async (call) => call as Call,
   call: describe,

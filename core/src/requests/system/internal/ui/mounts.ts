@@ -20,12 +20,12 @@ import { readSnapshot } from '../../../kernel/snapshots/target.ts';
 import { mountInfo, shownOptions } from '../../mount-info.ts';
 import { mountListing } from '../../mount-listing.ts';
 
-/** Whether `caller` (undefined: nobody) may know of `mount`. */
+/** Whether `caller` (undefined if anonymous) may see `mount`. */
 export function isVisible(mount: MountEntry, caller: Caller | undefined): boolean {
   return mount.config.listingVisibility === 'unauth' || caller?.acl.reaches(pathInNamespace(mount)) === true;
 }
 
-/** Where the visible mounts are: a request without a token never goes through a large table. */
+/** Selects the part of the mount table that can have visible mounts, so that a request without a token never scans a large table. */
 export function selectionFor(caller: Caller | undefined): Selection {
   return caller === undefined ? PUBLIC_MOUNTS : EVERY_MOUNT;
 }
@@ -48,8 +48,8 @@ function mayList({ acl }: Caller): boolean {
 }
 
 /**
- * A mount that is not there and one that may not be seen give the same answer, so nobody can guess mounts. Callers who may
- * list them are told which it is.
+ * A missing mount and a hidden one get the same response, so that mounts cannot be guessed. Callers who may list mounts are told
+ * which it is.
  */
 async function readOne({
   core,

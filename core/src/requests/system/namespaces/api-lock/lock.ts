@@ -16,7 +16,10 @@ export function unlockKeyHash({ crypto }: Env, key: string): string {
   return toHex(crypto.sha256(utf8(key)));
 }
 
-/** Refusal 400 for the root namespace and below a locked one, 404 for an unknown one. */
+/**
+ * Returns the namespace to lock or unlock. Throws Refusal 400 for the root namespace and below a locked one, or 404 for an
+ * unknown one.
+ */
 export async function lockableAt(tx: ReadTx, given: string): Promise<NamespaceEntry> {
   if (given === '' && tx.namespace === undefined)
     throw badRequest('the root namespace cannot be locked or unlocked');

@@ -22,7 +22,7 @@ import {
 import { liveChain } from '../../../../model/namespaces/registry.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
-import { rivalOf, storeQuota } from '../../quotas/scope.ts';
+import { conflictingQuota, storeQuota } from '../../quotas/scope.ts';
 
 type Stored = Quotas[QuotaType];
 
@@ -60,7 +60,7 @@ function lostQuota(rows: LostRows): Stored | undefined {
 }
 
 async function putBack(core: Core, { tx }: PutBackContext, type: QuotaType, lost: Stored): Promise<void> {
-  const rival = await rivalOf(tx, type, lost);
+  const rival = await conflictingQuota(tx, type, lost);
   if (rival !== undefined)
     throw badRequest(`the quota "${rival.name}" limits the same path: delete it first`);
   if ((await liveChain(tx, lost.namespace)) === undefined)

@@ -1,4 +1,4 @@
-/** What a recovery would store for one key, without storing it. */
+/** Computes what a recovery would store for one key, without storing it. */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
@@ -7,8 +7,8 @@ import type { RecoveryContext } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 
-/** The rule of the family writes into an empty mount that exists only in memory. */
-export async function carried(
+/** Runs the recovery rule of the key's family against an empty in-memory mount, and returns the value that it writes. */
+export async function recoveredValue(
   at: RecoveryContext & { readonly isCopy?: boolean },
   { carry }: KeyFamily,
   key: string,
@@ -30,7 +30,7 @@ export async function carried(
   return entries.get(key);
 }
 
-/** The order of the fields of a document does not count. */
+/** Whether two stored values are equal, ignoring the order of JSON fields. */
 export function sameEntry(a: Bytes | undefined, b: Bytes | undefined): boolean {
   if (sameValue(a, b)) return true;
   try {
