@@ -8,7 +8,7 @@ import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import type { Outside } from '@holdfast/core/base/outside';
 import { FakeAws } from '@holdfast/core/base/testing/aws';
-import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { unreachableOutside } from '@holdfast/core/base/testing/outside';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/node/vault';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
@@ -178,7 +178,7 @@ export class World implements AsyncDisposable {
 
   #outside(): Outside {
     return {
-      ...nobodyOutside,
+      ...unreachableOutside,
       podFiles: async () => ({ caPem: selfSigned().cert, token: 'pod' }),
       aws: this.aws,
       directories: this.directory,
@@ -186,7 +186,7 @@ export class World implements AsyncDisposable {
       stream: this.source.stream,
       http: (question, signal) => {
         const service = this.services.find(({ url }) => question.url.startsWith(url));
-        return (service?.answer ?? nobodyOutside.http)(question, signal);
+        return (service?.answer ?? unreachableOutside.http)(question, signal);
       },
     };
   }

@@ -4,7 +4,7 @@ import { momentOfStamp, parseMoment, stampOf } from './moment.ts';
 
 const MOMENT = Date.UTC(2026, 2, 1, 3, 12, 8);
 
-test('a moment is taken as logs, pages and the date command write it', () => {
+test('a time is parsed in the formats of logs, web pages and the date command', () => {
   for (const text of [
     '2026-03-01T03:12:08Z',
     '2026-03-01 03:12:08 UTC',

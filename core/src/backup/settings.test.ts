@@ -18,7 +18,7 @@ test('a bucket takes both keys or none, keeps them through a change, and never s
   assert.doesNotMatch(JSON.stringify(settingsResponse(changed)), /hidden/);
 });
 
-test('no setting leads out of the bucket', () => {
+test('no setting can address anything outside the bucket', () => {
   for (const wrong of [
     { path_prefix: 'a/../b' },
     { aws_s3_bucket: 'a/b' },

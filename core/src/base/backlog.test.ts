@@ -37,7 +37,7 @@ test('a backlog takes all the time of an idle node, and its share under load, wh
   assert.equal(await batchesUnder({ requests: 1000, logins: 0 }), Math.ceil(51 * TIME_SHARES.backlog.busy));
 });
 
-test('a backlog shrinks at any rate of logins, and takes little more than that needs', async () => {
+test('a backlog shrinks at any login rate, and takes little more time than that needs', async () => {
   for (const logins of [20, 70, 500]) {
     const ratio = (100 * (await batchesUnder({ requests: 1000, logins }))) / (logins * TICKS);
     assert.ok(ratio > 1.2 && ratio < 1.35, `${ratio} with ${logins} logins`);

@@ -57,7 +57,7 @@ test('work that hangs loses its share, and no pause lasts longer than a second',
   assert.deepEqual(percentages(5000, { busy: 0.01, stepMs: 1000 }), [50]);
 });
 
-test('the time that work waits for its turn counts as a pause', () => {
+test('the time that work spends queued counts as a pause', () => {
   assert.deepEqual(percentages(5000, { busy: 0.1, waitMs: 30 }), [10]);
 });
 

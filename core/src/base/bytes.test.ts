@@ -11,7 +11,7 @@ import {
   xor,
 } from './bytes.ts';
 
-test('hexadecimal of either case is read, and nothing else', () => {
+test('hex of either case is decoded, and nothing else', () => {
   const every = Uint8Array.from({ length: 256 }, (_, i) => i);
   assert.deepEqual(fromHex(toHex(every)), every);
   const long = new Uint8Array(100_001).map((_, i) => i);
@@ -25,7 +25,7 @@ test('hexadecimal of either case is read, and nothing else', () => {
   for (const bad of ['a', 'abc', '0x', ' 00', '00 ', 'g0']) assert.equal(fromHex(bad), undefined, bad);
 });
 
-test('every form of base64 is read back, and loose bits are refused', () => {
+test('every form of base64 round-trips, and nonzero spare bits are refused', () => {
   for (let length = 0; length < 10; length++) {
     const bytes = Uint8Array.from({ length }, (_, i) => 251 - i * 17);
     for (const write of [toBase64, toBase64Raw, toBase64Url])
@@ -37,7 +37,7 @@ test('every form of base64 is read back, and loose bits are refused', () => {
   }
 });
 
-test('comparison and XOR are by value, and lengths count', () => {
+test('comparison and XOR are by value, and lengths must match', () => {
   const a = Uint8Array.of(1, 2);
   assert.equal(equalConstantTime(a, Uint8Array.of(1, 2)), true);
   assert.equal(equalConstantTime(a, Uint8Array.of(1, 3)), false);

@@ -21,7 +21,7 @@ test('an address matches exactly the ranges that hold it', () => {
     assert.equal(inRanges(address, [range]), expected, `${address} ${range}`);
 });
 
-test('what is not a range is refused', () => {
+test('an invalid range is refused', () => {
   for (const bad of [
     '',
     '1.2.3',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { concat } from './bytes.ts';
 import { element, readElement, SEQUENCE } from './der.ts';
 
-test('an element of every length is read as it was written', () => {
+test('an element of every length round-trips', () => {
   for (const length of [0, 1, 127, 128, 255, 256, 65_535, 65_536, 16_777_216]) {
     const content = new Uint8Array(length).fill(7);
     const whole = element(SEQUENCE, content);
@@ -14,7 +14,7 @@ test('an element of every length is read as it was written', () => {
   assert.equal(element(SEQUENCE, new Uint8Array(128)).length, 131);
 });
 
-test('what is cut off, endless or of another type is none', () => {
+test('a truncated or indefinite-length element, or one with another tag, is rejected', () => {
   const whole = element(SEQUENCE, new Uint8Array(200));
   assert.equal(readElement(whole, 0x31), undefined);
   for (let length = 0; length < whole.length; length++) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FairQueue, RoundRobinQueue } from './fair-queue.ts';
 
-test('each has a turn, and its own items come in order', () => {
+test('owners are served round-robin, and the items of each in order', () => {
   const turns = new RoundRobinQueue<string>();
   for (const item of ['a1', 'a2', 'a3', 'b1', 'c1', 'c2']) turns.add([item.charAt(0)], item);
   assert.deepEqual([turns.length, turns.lengthOf(['a']), turns.lengthOf(['x'])], [6, 3, 0]);
@@ -13,7 +13,7 @@ test('each has a turn, and its own items come in order', () => {
   assert.equal(turns.length, 0);
 });
 
-test('a tenant gets no more turns and no more room by having more mounts', () => {
+test('a tenant gets no more throughput and no more capacity by having more mounts', () => {
   const turns = new RoundRobinQueue<string>();
   for (const mount of ['1', '2', '3']) turns.add(['a/', mount], `a${mount}`);
   assert.deepEqual(
@@ -27,7 +27,7 @@ test('a tenant gets no more turns and no more room by having more mounts', () =>
   );
 });
 
-test('a task that fails or steps aside passes its place on once', async () => {
+test('a task that fails or steps aside releases its slot once', async () => {
   const queue = new FairQueue(1);
   const events: string[] = [];
   await Promise.allSettled(
@@ -45,7 +45,7 @@ test('a task that fails or steps aside passes its place on once', async () => {
   assert.deepEqual(events, ['a2', 'end', 'b1', 'end', 'a3', 'end']);
 });
 
-test('what is given up leaves the queue, and what had its turn does not hear of it', () => {
+test('an aborted item leaves the queue, and a dequeued one ignores the abort', () => {
   const turns = new RoundRobinQueue<string>();
   const gone: string[] = [];
   const signals = ['a1', 'a2', 'b1'].map((item) => {

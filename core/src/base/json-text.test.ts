@@ -20,7 +20,7 @@ function turnsOf(work: Steps<unknown>): number {
   return turns;
 }
 
-test('what is written in parts is what JSON.stringify writes', () => {
+test('serializing in parts gives the output of JSON.stringify', () => {
   for (const [what, value] of Object.entries({
     ...LARGE,
     all: LARGE,
@@ -32,7 +32,7 @@ test('what is written in parts is what JSON.stringify writes', () => {
   }
 });
 
-test('others get a turn after a few thousand names, and after as much text', () => {
+test('serializing yields after a few thousand names, and after as much text', () => {
   assert.ok(turnsOf(jsonText(LARGE['names'])) >= 10);
   for (const [what, value] of Object.entries(LARGE)) {
     const letters = JSON.stringify(value).length;

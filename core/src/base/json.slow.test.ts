@@ -84,7 +84,7 @@ test('a long string is read like a short one, and ends where it should', () => {
   refused(`"${'\\u0061'.repeat(1024 * 1024 + 1)}"`, 413, /too long/);
 });
 
-test('depth, members and string lengths are bounded', () => {
+test('depth, fields and string lengths are bounded', () => {
   parse(`${'['.repeat(64)}${']'.repeat(64)}`);
   refused(`${'['.repeat(65)}${']'.repeat(65)}`, 413, /too deep/);
   refused('['.repeat(1_000_000), 413, /too deep/);
@@ -95,7 +95,7 @@ test('depth, members and string lengths are bounded', () => {
   refused(`"${'x'.repeat(1024 * 1024 + 1)}"`, 413, /too long/);
 });
 
-test('what is the client’s own may be large: batches, long texts, many members, but not in one object', () => {
+test('a free-form body may be large: batches, long strings and many fields, but not in one object', () => {
   const batch = (items: number, members: string) =>
     `[${Array.from({ length: items }, () => `{${members}}`).join(',')}]`;
   const item = '"plaintext":"eA==","context":"eA==","reference":"1"';
@@ -110,12 +110,12 @@ test('what is the client’s own may be large: batches, long texts, many members
 
 const PART_BYTES = 256 * 1024;
 
-/** An object with `source` where its second part begins, `shift` letters before it. */
+/** An object with `source` where its second part begins, `shift` characters before it. */
 function acrossParts(source: string, shift: number): string {
   return `{"pad":"${'x'.repeat(PART_BYTES - '{"pad":"",'.length - shift)}",${source}}`;
 }
 
-test('a body means the same wherever its parts are cut', () => {
+test('a body parses the same wherever it is split into parts', () => {
   const source =
     '"k\\u00e9y" : [ 12345, -1.5e3 , true,null , "a\\"b\\\\" ] ,\n"\u6f22\u{1f511}": {"x":"\\ud83d\\ude00\\n"} , "e": [ ] ';
   for (let shift = 0; shift <= source.length; shift++) {
@@ -130,7 +130,7 @@ test('a body means the same wherever its parts are cut', () => {
   refused(acrossParts('\n "a" x', 3), 400, /line 2, column 6$/);
 });
 
-test('whatever a body holds, others get a turn after each part of it', () => {
+test('parsing yields after each part of a body, whatever it holds', () => {
   const bytes = 3 * 1024 * 1024;
   const bodies = {
     text: `"${'x'.repeat(bytes)}"`,
@@ -147,7 +147,7 @@ test('whatever a body holds, others get a turn after each part of it', () => {
   }
 });
 
-test('of a key given twice the last value counts, whole, and its sender is told where', () => {
+test('the last value of a duplicate key wins entirely, and a warning gives its position', () => {
   for (const [source, value, place] of [
     ['{"a":1,"a":2}', { a: 2 }, 'line 1, column 8'],
     ['{"a":1,\n "\\u0061":3}', { a: 3 }, 'line 2, column 2'],
@@ -161,7 +161,7 @@ test('of a key given twice the last value counts, whole, and its sender is told 
   }
 });
 
-test('what follows the document is not read, and its sender is told where it begins', () => {
+test('text after the document is ignored, and a warning gives its position', () => {
   for (const rest of ['}', '%', '{"a":2}', '\u0000', '// hunter2']) {
     const warnings: string[] = [];
     assert.deepEqual(
@@ -182,7 +182,7 @@ test('objects have no prototype, and __proto__ is a plain key', () => {
   assert.equal(({} as Record<string, unknown>)['admin'], undefined);
 });
 
-test('bytes that are no text are refused with a way out; half surrogates become U+FFFD', () => {
+test('invalid UTF-8 is refused with a remedy; lone surrogates become U+FFFD', () => {
   refused(new Uint8Array([0x22, 0xff, 0x22]), 400, /not UTF-8 text: .* line 1, column 2; .* base64/);
   refused(new Uint8Array([0x22, 0xed, 0xa0, 0x80, 0x22]), 400, /UTF-8/);
   refused('', 400, /unexpected end/);
@@ -210,7 +210,7 @@ test('numbers that a double cannot print back are kept as they were written', ()
   refused('1e400', 400, /out of range/);
 });
 
-test('errors never repeat the text', () => {
+test('errors never quote the input', () => {
   refused('{"password": hunter2}', 400, /^failed to parse JSON input: malformed at line 1, column 14$/);
   refused('{"password":\u00a0hunter2}', 400, /column 13 \(invisible character U\+00A0\)$/);
 });

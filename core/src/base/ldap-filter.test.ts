@@ -20,7 +20,7 @@ test('each form has the encoding of RFC 4511', () => {
     assert.equal(hex(filter), expected, filter);
 });
 
-test('loose spellings mean the same', () => {
+test('lenient spellings have the same encoding', () => {
   const expected = hex('(&(a=b)(!(c=d)))');
   for (const filter of ['((&((a=b))(!c=d)))', '&(a=b)(!(c=d))', ' (&\n (a=b)\n (!(c=d))\n)\n'])
     assert.equal(hex(filter), expected, filter);

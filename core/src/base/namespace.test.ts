@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { builtinUuid, builtinUuidPrefix, namespaceSuffixOf, parseBuiltinUuid } from './namespace.ts';
 
-test('the suffix of a token is all five or six letters behind its last dot', () => {
+test('the suffix of a token is all five or six characters after its last dot', () => {
   for (const id of ['abcde', 'abcdef', '0abcde']) assert.equal(namespaceSuffixOf(`s.token.${id}`), id);
   assert.equal(namespaceSuffixOf('s..abcde'), 'abcde');
   for (const text of ['abcde', 's.abcd', 's.abcdefg', 's.ab/cde', 's.abcde.', 's.abcde\n'])

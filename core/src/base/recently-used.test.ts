@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { RecentlyUsed } from './recently-used.ts';
 
-it('keeps what a list in the order of use keeps, after any mixture of calls', () => {
+it('matches a reference LRU list after any sequence of calls', () => {
   const map = new RecentlyUsed<number>(12);
   let list: { key: string; value: number; weight: number }[] = [];
   let state = 1;
@@ -32,7 +32,7 @@ it('keeps what a list in the order of use keeps, after any mixture of calls', ()
   }
 });
 
-it('an entry above the bound takes only its own earlier value away', () => {
+it('an entry above the limit evicts only its own earlier value', () => {
   const map = new RecentlyUsed<string>(3);
   map.set('a', 'small');
   map.set('b', 'small');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope, orAborted, ScopeEnded } from './scope.ts';
 
-test('a scope has ended when its last task has, also one that a task began at the end', async () => {
+test('a scope ends after its last task, including one that was started during the end', async () => {
   const scope = createScope();
   const events: string[] = [];
   const gate = Promise.withResolvers<void>();
@@ -22,7 +22,7 @@ test('a scope has ended when its last task has, also one that a task began at th
   assert.deepEqual(events, ['last task', 'ended']);
 });
 
-test('a scope ends with its parent, and its end is no failure', async () => {
+test('a scope ends with its parent, and that is not a failure', async () => {
   const parent = createScope();
   const child = createScope(parent.signal);
   const failures: unknown[] = [];

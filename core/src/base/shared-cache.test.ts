@@ -16,7 +16,7 @@ test('a tenant that floods the cache from many mounts loses its own entries', ()
   assert.deepEqual([cache.get('b1'), cache.get('b2'), cache.get('b3')], [1, 2, 3]);
 });
 
-test('a busy tenant gets the part of idle ones in the end', () => {
+test('a busy tenant eventually gets the share of idle ones', () => {
   const cache = new SharedCache<number>(10);
   for (let n = 0; n < 10; n++) cache.set([`idle ${n}`], `idle ${n}`, n);
   assert.equal(flood(cache, 200), 10);

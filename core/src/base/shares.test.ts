@@ -24,7 +24,7 @@ test('a tenant gets half of what the others leave, however many mounts and names
   assert.deepEqual([shares.held(), shares.available(['a/']), shares.largest()], [0, 500, []]);
 });
 
-test('a mount at its limit leaves room in its namespace', () => {
+test('a mount at its limit leaves capacity in its namespace', () => {
   const shares = new Shares(1000);
   assert.deepEqual(
     [fill(shares, inside('a/', 'db')).length, shares.available(inside('a/', 'kv'))],

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SingleFlight } from './single-flight.ts';
 
-test('a call that was given up keeps its key until it ends', async () => {
+test('an abandoned call keeps its key until it ends', async () => {
   const [flights, hang] = [new SingleFlight<string>(), Promise.withResolvers<string>()];
   const [giveUp, next] = [async () => 'given up', async () => 'next'];
   await flights.share('a', () => hang.promise, giveUp);
@@ -13,7 +13,7 @@ test('a call that was given up keeps its key until it ends', async () => {
   assert.equal(await flights.share('a', next), 'next');
 });
 
-test('queued calls run in turn, also after a failure, and each has its own result', async () => {
+test('queued calls run in order, even after a failure, and each has its own result', async () => {
   const [flights, hang] = [new SingleFlight<number>(), Promise.withResolvers<number>()];
   let calls = 0;
   const count = async () => ++calls;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Spread } from './spread.ts';
 import { testEnv } from './testing/env.ts';
 
-test('work pauses only while it has time and nobody waits for it', async () => {
+test('work pauses only while it has time and no caller waits for it', async () => {
   const env = testEnv();
   const spread = new Spread();
   let hasTime = true;

@@ -9,7 +9,7 @@ function settable() {
   return { time, clock };
 }
 
-test('it is the wall clock while that goes forward', () => {
+test('it equals the wall clock while that moves forward', () => {
   const { time, clock } = settable();
   assert.equal(clock.now(), 1_000_000);
   time.wall += 10;
@@ -19,7 +19,7 @@ test('it is the wall clock while that goes forward', () => {
   assert.equal(clock.now(), 4_600_010, 'a jump forward is taken');
 });
 
-test('when the wall clock is set back a little, time goes on at its pace until the wall has caught up', () => {
+test('after a small step back of the wall clock, it keeps running until the wall clock has caught up', () => {
   const { time, clock } = settable();
   clock.now();
   time.wall -= 5000;
@@ -44,7 +44,7 @@ test('a pause of the process between two readings does not put it ahead', () => 
   assert.equal(clock.now(), time);
 });
 
-test('it follows no brief step back', () => {
+test('it ignores a brief step back', () => {
   const { time, clock } = settable();
   let last = clock.now();
   for (const step of [5, -1000, 7, 3_600_000, -3_600_000, 1, -1, 3, 1e9, -2e9]) {
@@ -56,7 +56,7 @@ test('it follows no brief step back', () => {
   }
 });
 
-test('it follows a correction that lasts, and what began before runs on', () => {
+test('it follows a lasting correction, and earlier lifetimes continue', () => {
   const { time, clock } = settable();
   clock.now();
   time.wall += 600_000;
@@ -69,7 +69,7 @@ test('it follows a correction that lasts, and what began before runs on', () => 
   assert.deepEqual([nowFor(clock, begun), nowFor(clock, time.wall)], [begun + 3000, time.wall]);
 });
 
-test('it follows no step back that undoes no jump, however long that lasts', () => {
+test('it ignores a step back that undoes no forward jump, however long it lasts', () => {
   const { time, clock } = settable();
   const begun = clock.now();
   time.wall -= 600_000;
@@ -79,7 +79,7 @@ test('it follows no step back that undoes no jump, however long that lasts', () 
   assert.equal(clock.now(), begun + 60_000);
 });
 
-test('a large error of the past does not age what began under a small one', () => {
+test('a large past clock error does not age a lifetime that began under a small one', () => {
   const { time, clock } = settable();
   clock.now();
   const [first = 0, second = 0] = [40 * 86_400_000, 60_000].map((aheadMs) => {

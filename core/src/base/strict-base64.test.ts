@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { toBase64, utf8 } from './bytes.ts';
 import { strictBase64 } from './strict-base64.ts';
 
-test('base64 is read with the line ends that come with it', () => {
+test('base64 may contain line breaks', () => {
   for (let length = 0; length < 20; length++) {
     const bytes = utf8('The quick brown fox jumps'.slice(0, length));
     const encoded = toBase64(bytes);
@@ -18,7 +18,7 @@ test('base64 is read with the line ends that come with it', () => {
   }
 });
 
-test('what is none is refused where Go’s decoder stops', () => {
+test('invalid base64 is refused at the offset where Go’s decoder stops', () => {
   // Positions as Go 1.24 gives them.
   const cases: [string, number][] = [
     ['!!', 0],

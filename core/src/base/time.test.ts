@@ -23,7 +23,7 @@ test('durations are read as Vault reads them', () => {
   for (const [text, expected] of rows) assert.equal(parseDuration(text), expected, JSON.stringify(text));
 });
 
-test('a duration that no clock can hold is none', () => {
+test('a duration that Go cannot represent is invalid', () => {
   for (const text of [
     '9'.repeat(400),
     `${'9'.repeat(30)}h`,
@@ -36,7 +36,7 @@ test('a duration that no clock can hold is none', () => {
   assert.equal(parseDuration(DURATION_MS_MAX / 1000), DURATION_MS_MAX);
 });
 
-test('a text of endless parts is no duration', () => {
+test('a duration with too many parts is invalid', () => {
   assert.equal(parseDuration('1s'.repeat(128)), 128_000);
   assert.equal(parseDuration('1s'.repeat(129)), undefined);
 });
@@ -47,7 +47,7 @@ test('times end without trailing zeros, as Go prints them', () => {
   assert.equal(rfc3339(1_529_337_530_000), '2018-06-18T15:58:50Z');
 });
 
-test('a time is that of the platform without trailing zeros, in every millisecond and century', () => {
+test('a time is formatted like toISOString without trailing zeros, in every millisecond and century', () => {
   for (let i = -1000; i < 3000; i++) {
     const ms = i * 98_765_431_001;
     assert.equal(rfc3339(ms), new Date(ms).toISOString().replace(/\.?0*Z$/, 'Z'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Check } from '@holdfast/api/failover';
-import { nobodyOutside } from '../base/testing/outside.ts';
+import { unreachableOutside } from '../base/testing/outside.ts';
 import type { Json } from '../model/logical/request.ts';
 import { World } from '../replication/testing/world.ts';
 import { CachingPlugin, mountAcme } from '../testing/backends/caching-plugin.ts';
@@ -87,7 +87,7 @@ test('readiness and the doctor name the standby nodes of both sites, and a silen
         unwrapAtPrimary: async ({ token }) =>
           (await ask(a, 'sys/wrapping/unwrap', {}, token))['data'] as Json,
       }),
-      { edgesOf: (name: string) => ({ outside: { ...nobodyOutside, plugins: files.get(name) } }) },
+      { edgesOf: (name: string) => ({ outside: { ...unreachableOutside, plugins: files.get(name) } }) },
     );
   const [a, b] = [site('a'), site('b')];
   await a.begin(2);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { EMPTY, text, utf8 } from '../base/bytes.ts';
 import type { PluginAuth, PluginHost, PluginReply, PluginRequest } from '../base/plugins.ts';
-import { nobodyOutside } from '../base/testing/outside.ts';
+import { unreachableOutside } from '../base/testing/outside.ts';
 import { MemoryPlugins } from '../base/testing/plugins.ts';
 import { certify } from '../base/x509/testing/authority.ts';
 import type { Json, Request } from '../model/logical/request.ts';
@@ -592,7 +592,7 @@ test('a performance standby forwards each request once, and starts no plugin', a
     return DATA;
   };
   const binary = plugins.install('p', { type: 'secret', setup: () => ({ handle }) });
-  cluster.edgesOf = () => ({ outside: { ...nobodyOutside, plugins } });
+  cluster.edgesOf = () => ({ outside: { ...unreachableOutside, plugins } });
   await cluster.begin(2);
   const standby = cluster.nodes.find(({ state }) => state === 'standby') ?? assert.fail();
   await cluster.until('it serves reads', () => standby.vault.core.servesReads?.() === true);

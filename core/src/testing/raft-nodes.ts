@@ -4,7 +4,7 @@ import { text, utf8 } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
 import { envWith, testCrypto, testEnv } from '../base/testing/env.ts';
-import { nobodyOutside } from '../base/testing/outside.ts';
+import { unreachableOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/election/cluster-node.ts';
 import type { ApiReply, ApiRequest, Member, OldRows, RaftHost } from '../cluster/raft/host.ts';
 import { createRaftNode } from '../cluster/raft/raft-node.ts';
@@ -154,7 +154,7 @@ export class RaftNodes extends SeveralNodes {
           listen: async () => ({ close: async () => undefined }),
         },
         unwrapAtPrimary,
-        outside: nobodyOutside,
+        outside: unreachableOutside,
         openAuditDevice: nobody,
         openLocalRecord: undefined,
         metrics: () => ({ contentType: 'text/plain', text: '' }),

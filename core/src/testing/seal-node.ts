@@ -4,7 +4,7 @@ import type { OperationName } from '@holdfast/api';
 import { text } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
-import { nobodyOutside } from '../base/testing/outside.ts';
+import { unreachableOutside } from '../base/testing/outside.ts';
 import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
@@ -66,7 +66,7 @@ export class SealedSite {
       ledger: await openLedger(engine, await engine.acquire(), env),
       config: { ...configOf('a'), unauthenticatedAccess: ['generate-root', 'rekey'] },
       seals: () => this.seals,
-      outside: nobodyOutside,
+      outside: unreachableOutside,
       handlers: HANDLERS,
       network: { connect: absent, listen: async () => ({ close: async () => undefined }) },
       unwrapAtPrimary: absent,

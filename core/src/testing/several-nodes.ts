@@ -10,7 +10,7 @@ import { sameValue, text } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import { envWith, type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
-import { nobodyOutside } from '../base/testing/outside.ts';
+import { unreachableOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/election/cluster-node.ts';
 import { sharedStorage } from '../cluster/election/storage.ts';
 import type { Leaser } from '../cluster/lease/lease.ts';
@@ -258,7 +258,7 @@ export class SeveralNodes {
           read: routed(witness.read.bind(witness)),
           swap: routed(witness.swap.bind(witness)),
         },
-        outside: nobodyOutside,
+        outside: unreachableOutside,
         openAuditDevice: () => node.openAuditDevice(),
         openLocalRecord: undefined,
         metrics: () => ({ contentType: 'text/plain', text: '' }),

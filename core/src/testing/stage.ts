@@ -7,7 +7,7 @@ import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
-import { nobodyOutside } from '../base/testing/outside.ts';
+import { unreachableOutside } from '../base/testing/outside.ts';
 import type { OpenDevice } from '../model/audit/device.ts';
 import type { Backend } from '../model/logical/backend.ts';
 import type { Json } from '../model/logical/request.ts';
@@ -83,7 +83,7 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
     env,
     ledger: await openLedger(engine, await engine.acquire(), env),
     config: { ...configOf('a', clusterName), ...more.config },
-    outside: more.outside ?? nobodyOutside,
+    outside: more.outside ?? unreachableOutside,
     handlers: more.backends ? handlersOf(more.backends) : HANDLERS,
     network: {
       connect: () => Promise.reject(new Fault('nobody is there')),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { chmodSync, cpSync, existsSync, statSync } from 'node:fs';
 import { test } from 'node:test';
-import { CLIENT, certify, SERVER, type Wish } from '@holdfast/core/base/x509/testing/authority';
+import { type CertificateOptions, CLIENT, certify, SERVER } from '@holdfast/core/base/x509/testing/authority';
 import { parse } from 'yaml';
 import { loadConfig, parseConfig } from '../config/load.ts';
 import { applyChanges } from './apply.ts';
@@ -198,7 +198,7 @@ test('certificates of an external CA are requested, checked and taken', async (t
   const valid = { from: Date.now() - 2 * DAY_MS, until: Date.now() + 90 * DAY_MS };
   const root = await certify('CN=root', { ...valid, authority: {} });
   const issuer = await certify('CN=issuing', { ...valid, authority: {}, issuer: root });
-  const sign = async (wish: Wish = {}) => {
+  const sign = async (wish: CertificateOptions = {}) => {
     const keys = { ...issuer.keys, publicKey };
     const leaf = await certify('CN=a1.test', {
       ...valid,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concat, sameValue, toBase64 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import { certify, chainPem, type Holder } from '@holdfast/core/base/x509/testing/authority';
+import { certify, chainPem, type TestCertificate } from '@holdfast/core/base/x509/testing/authority';
 import { proxiedCertificates } from './certificate-header.ts';
 import { listenerConfig } from './testing/edge.ts';
 
@@ -46,14 +46,14 @@ function read(lines: string | readonly string[], circumstances: Circumstances = 
   }
 }
 
-const base64 = ({ der }: Holder) => toBase64(der);
-const escaped = (...holders: readonly Holder[]) => encodeURIComponent(chainPem(...holders));
+const base64 = ({ der }: TestCertificate) => toBase64(der);
+const escaped = (...holders: readonly TestCertificate[]) => encodeURIComponent(chainPem(...holders));
 /** AWS leaves `+`, `=` and `/` as they are. */
-const ofAws = (...holders: readonly Holder[]) =>
+const ofAws = (...holders: readonly TestCertificate[]) =>
   chainPem(...holders)
     .replaceAll(' ', '%20')
     .replaceAll('\n', '%0A');
-const ofEnvoy = (holder: Holder) =>
+const ofEnvoy = (holder: TestCertificate) =>
   `By=spiffe://mesh/secrets;Hash=${'0'.repeat(64)};Cert="${escaped(holder)}";Subject="${holder.name}";URI=`;
 
 test("each proxy's format gives the client's certificate, and its issuers", () => {

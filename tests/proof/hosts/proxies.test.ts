@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { certify, chainPem, type Holder } from '@holdfast/core/base/x509/testing/authority';
+import { certify, chainPem, type TestCertificate } from '@holdfast/core/base/x509/testing/authority';
 import { type Answer, callApi } from '../../../tools/cluster/api.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
@@ -34,7 +34,7 @@ type Place = {
 };
 
 type Caller = {
-  readonly shows?: readonly Holder[];
+  readonly shows?: readonly TestCertificate[];
   readonly from?: string;
   readonly headers?: Record<string, string>;
 };

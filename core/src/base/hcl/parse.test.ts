@@ -96,7 +96,7 @@ test('positions point at the token', () => {
   assert.deepEqual(item.value.items[0]?.value.position, { line: 3, column: 9 });
 });
 
-test('each mistake is refused where it stands', () => {
+test('each syntax error is reported at its position', () => {
   fails('a = ', '1:5', /a value.*end of the source/);
   fails('a', '1:2', /"=" or "\{"/);
   fails('a b = 1', '1:5', /expected "\{", found "="/);
@@ -145,7 +145,7 @@ test('JSON gives the same tree of blocks', () => {
   assert.equal(shape(hcl).length, 2);
 });
 
-test('JSON sources: escapes, numbers, null members, and mistakes with their place', () => {
+test('JSON sources: escapes, numbers, null fields, and errors with their position', () => {
   assert.deepEqual(
     { ...(value('{"a":"\\u00e9\\n","b":-1.5e2,"c":null,"d":true,"e":[]}') as object) },
     {
@@ -177,7 +177,7 @@ test('a key that is assigned twice gives both items, and is found', () => {
   assert.equal(runSync(repeatedKey(parseHcl('a { x = 1 }\na { x = 1 }'))), undefined);
 });
 
-test('a byte-order mark is no part of the source', () => {
+test('a byte-order mark is ignored', () => {
   assert.deepEqual({ ...(value('\uFEFFa = 1') as object) }, { a: 1 });
   assert.deepEqual({ ...(value('\uFEFF{"a": 1}') as object) }, { a: 1 });
 });
@@ -188,7 +188,7 @@ test('a key called __proto__ is a key like any other', () => {
   assert.equal(({} as Record<string, unknown>)['x'], undefined);
 });
 
-test('blocks refuses other shapes, onlyKeys names the stranger, member finds the last', () => {
+test('blocks refuses other shapes, onlyKeys names the unknown key, lastItemNamed finds the last', () => {
   assert.throws(() => blocks(parseHcl('path "a" "b" {}'), 'path', 1), /must be a block/);
   assert.throws(() => blocks(parseHcl('path = 1'), 'path', 1), /must be a block/);
   assert.throws(() => onlyKeys(parseHcl('a = 1\nb = 2'), new Set(['a']), ''), /invalid key "b"/);

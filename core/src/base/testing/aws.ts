@@ -34,7 +34,7 @@ type Action = (parameters: AwsParameters, caller: string) => AwsResponse;
 export class FakeAws implements Aws {
   ambient?: AmbientAws;
   readonly users = new Map<string, FakeUser>();
-  /** By name; each value is what IAM or EC2 answers for it. */
+  /** By name; each value is what IAM or EC2 returns for it. */
   readonly roles = new Map<string, object>();
   readonly instanceProfiles = new Map<string, object>();
   readonly instances = new Map<string, object>();
@@ -70,7 +70,7 @@ export class FakeAws implements Aws {
     return user ? arnOf(user) : session && fits(session.keys) ? session.arn : undefined;
   }
 
-  /** Without pauses. */
+  /** A retry strategy without backoff. */
   readonly retries = (retriesMax: number): AwsRetries => {
     let left = retriesMax < 0 ? 3 : retriesMax;
     return async ({ kind }) => kind !== 'refused' && kind !== 'denied' && left-- > 0;
@@ -88,7 +88,7 @@ export class FakeAws implements Aws {
     return answer;
   }
 
-  /** A test may add or replace one. */
+  /** The handlers by action name. A test may add or replace one. */
   readonly actions: Record<string, Action> = {
     CreateUser: (given) => {
       const name = textAt(given, 'UserName');
@@ -237,7 +237,7 @@ function attachedPolicies(arns: Iterable<string>): AwsResponse {
   return { AttachedPolicies: { member: [...arns].map((PolicyArn) => ({ PolicyArn })) } };
 }
 
-/** The empty answer of a change whose subject was there. */
+/** The empty response of a change, if its subject existed. */
 function done(wasThere: unknown): AwsResponse {
   return wasThere ? {} : refuse('NoSuchEntity');
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from './env.ts';
 
-test('two worlds with the same seed give the same bytes, with another seed other bytes', () => {
+test('two environments with the same seed give the same bytes, and another seed gives others', () => {
   const one = testEnv('a');
   const same = testEnv('a');
   assert.deepEqual(one.entropy.bytes(100), same.entropy.bytes(100));
@@ -65,7 +65,7 @@ test('log lines and measurements are recorded', () => {
   assert.equal(metrics.value('vault.c'), undefined);
 });
 
-test('the clock stands still while another thread works for a test', async () => {
+test('the clock does not advance while another thread works for a test', async () => {
   const { clock, crypto } = testEnv();
   const start = clock.now();
   const hashed = crypto.passwordHash('password', 8, { turn: 'test' }).then(() => clock.now() - start);

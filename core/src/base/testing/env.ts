@@ -1,4 +1,7 @@
-/** A pretended world for tests: time moves only when told, entropy follows from a seed, everything is recorded. */
+/**
+ * A simulated environment for tests: time advances only on request, entropy is derived from a seed, and logs and metrics are
+ * recorded.
+ */
 
 import { directCiphers } from '../../../../server/src/crypto/ciphers.ts';
 import { directKeys } from '../../../../server/src/crypto/keys.ts';
@@ -27,7 +30,7 @@ export type TestClock = Clock & {
   advance(ms: number): Promise<void>;
   /** Sets the wall clock only, as a correction of the system time does. */
   setNow(ms: number): void;
-  /** Sleeps that have not ended. */
+  /** The number of pending sleeps. */
   sleeping(): number;
 };
 
@@ -44,9 +47,9 @@ export type TestEnv = Env & {
 /** 2024-01-01T00:00:00Z. */
 const START_MS = 1_704_067_200_000;
 
-/** A world of its own. Two with the same `seed` give the same bytes. */
+/** Creates a test environment. Two with the same `seed` give the same bytes. */
 export function testEnv(seed?: string): TestEnv {
-  // Real I/O takes real time, during which this clock either stands still or runs past every timeout.
+  // Real I/O takes real time, during which this clock is either paused or runs past every timeout.
   if (process.env['HOLDFAST_TEST_TIER'] === 'system')
     throw new Error('a system test must not use the simulated clock: use systemEnv() in place of testEnv()');
   return envWith(settableTime(), seed);
@@ -71,7 +74,7 @@ export function testCrypto(): Env['crypto'] {
   return { ...inNoTime(nodeCrypto(directLibraries)), keys: directKeys(), ciphers: directCiphers() };
 }
 
-/** Bytes that follow from `seed`: SHA-256 in counter mode. Unpredictable to nobody. */
+/** Deterministic entropy from `seed`: SHA-256 in counter mode. It is not secure. */
 export function seededEntropy(seed: string): Entropy {
   const crypto = nodeCrypto();
   let counter = 0;
@@ -89,7 +92,10 @@ export function seededEntropy(seed: string): Entropy {
 /** Calls that wait for another thread or for a module to load. Clusters with an `Env` each may share one clock. */
 const realWork = new Set<Promise<unknown>>();
 
-/** No test clock moves while one of these functions runs, so a test does the same on a fast machine and on a busy one. */
+/**
+ * Wraps functions so that no test clock advances while one runs. A test then behaves the same on a fast machine and on a busy
+ * one.
+ */
 export function inNoTime<Functions extends object>(functions: Functions): Functions {
   const tracked =
     (call: (...input: unknown[]) => unknown) =>
@@ -108,7 +114,7 @@ export function inNoTime<Functions extends object>(functions: Functions): Functi
   return Object.fromEntries(members);
 }
 
-/** Lets everything that was woken run until it waits for the clock or the world again. */
+/** Runs all woken tasks until they wait for the clock or for I/O again. */
 export async function untilIdle(): Promise<void> {
   for (;;) {
     await new Promise((resolve) => setImmediate(resolve));
@@ -217,7 +223,7 @@ function recordingMetrics(): TestEnv['metrics'] {
   };
 }
 
-/** Lets time pass until `work` ends. A stand-in that waits for a thread must be wrapped with `inNoTime`. */
+/** Advances the clock until `work` ends. A fake that waits for a thread must be wrapped with `inNoTime`. */
 export async function waitedFor<T>({ clock }: TestEnv, work: Promise<T>): Promise<T> {
   let isOver = false;
   void Promise.allSettled([work]).then(() => {

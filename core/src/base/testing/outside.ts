@@ -1,7 +1,7 @@
-/** A world in which no server answers. */
+/** An `Outside` in which no server responds. */
 import type { Outside } from '../outside.ts';
 
-export const nobodyOutside: Outside = {
+export const unreachableOutside: Outside = {
   podFiles: async () => ({ caPem: undefined, token: undefined }),
   http: ({ url }) => Promise.reject(new Error(`${new URL(url).host} is not responding`)),
 };

@@ -36,7 +36,7 @@ export type MemoryProgram = { readonly version?: string; readonly multiplexes?: 
 
 export type MemoryProcess = {
   readonly launch: PluginLaunch;
-  /** From now on no call is answered. */
+  /** From now on no call returns. */
   hang(): void;
   crash(): void;
 };

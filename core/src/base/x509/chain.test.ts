@@ -1,4 +1,4 @@
-/** Which certificates lead to a trusted authority, with certificates that another library made. */
+/** Tests path building with certificates that another library created. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../bytes.ts';
@@ -9,19 +9,23 @@ import { testEnv } from '../testing/env.ts';
 import { type Certificate, extensionText, readCertificate } from './certificate.ts';
 import { clientChains } from './chain.ts';
 import { writeSubject } from './names.ts';
-import { CLIENT, certify, type Holder, nameConstraints, SERVER } from './testing/authority.ts';
+import { CLIENT, certify, nameConstraints, SERVER, type TestCertificate } from './testing/authority.ts';
 import { sequence, writeObjectId } from './write-values.ts';
 
 const env = testEnv();
 
-function read({ der }: Holder): Certificate {
+function read({ der }: TestCertificate): Certificate {
   const found = readCertificate(der);
   assert.ok(found);
   return found;
 }
 
-/** Names of the chains, or why there is none. */
-async function way(leaf: Holder, others: readonly Holder[], trusted: readonly Holder[]): Promise<unknown> {
+/** The names in each chain, or why there is none. */
+async function chainNames(
+  leaf: TestCertificate,
+  others: readonly TestCertificate[],
+  trusted: readonly TestCertificate[],
+): Promise<unknown> {
   const { chains, wrong } = await clientChains(env, read(leaf), {
     others: others.map(read),
     trusted: trusted.map(read),
@@ -29,7 +33,7 @@ async function way(leaf: Holder, others: readonly Holder[], trusted: readonly Ho
   return wrong ?? chains.map((chain) => chain.map(({ subjectNames }) => subjectNames.commonName).join(' '));
 }
 
-test('everything that logins ask of a certificate is read from it', async () => {
+test('every field that logins need is parsed from a certificate', async () => {
   const issuer = await certify('CN=Root', { authority: { pathLength: 3 } });
   const holder = await certify('CN=first+CN=last,OU=ops,OU=dev', {
     issuer,
@@ -68,65 +72,74 @@ test('everything that logins ask of a certificate is read from it', async () => 
   assert.deepEqual([certificate.isAuthority, certificate.signsCertificates], [false, false]);
 });
 
-test('no bytes but a whole certificate are one', async () => {
+test('only a complete certificate parses', async () => {
   const { der } = await certify('CN=x', { dns: ['a'] });
   for (let length = 0; length < der.length; length += 7) {
     assert.equal(readCertificate(der.subarray(0, length)), undefined);
   }
   for (let at = 0; at < der.length; at += 1) {
-    // It may still be a certificate; it must not end anything.
+    // It may still parse, but must not throw.
     readCertificate(der.with(at, (der[at] ?? 0) ^ 0xff));
   }
   assert.equal(readCertificate(element(SEQUENCE)), undefined);
 });
 
-test('a chain needs the certificates between, and authorities that may sign', async () => {
+test('a chain needs its intermediates, and CAs that may sign', async () => {
   const root = await certify('CN=root', { authority: {} });
   const middle = await certify('CN=middle', { issuer: root, authority: { pathLength: 0 } });
   const leaf = await certify('CN=leaf', { issuer: middle });
-  assert.deepEqual(await way(leaf, [middle], [root]), ['leaf middle root']);
-  assert.deepEqual(await way(leaf, [], [root]), []);
-  assert.deepEqual(await way(leaf, [], [middle]), ['leaf middle']);
-  assert.deepEqual(await way(leaf, [], [leaf]), ['leaf']);
-  assert.deepEqual(await way(leaf, [middle, root], []), []);
+  assert.deepEqual(await chainNames(leaf, [middle], [root]), ['leaf middle root']);
+  assert.deepEqual(await chainNames(leaf, [], [root]), []);
+  assert.deepEqual(await chainNames(leaf, [], [middle]), ['leaf middle']);
+  assert.deepEqual(await chainNames(leaf, [], [leaf]), ['leaf']);
+  assert.deepEqual(await chainNames(leaf, [middle, root], []), []);
 
   const low = await certify('CN=low', { issuer: middle, authority: {} });
   const deep = await certify('CN=deep', { issuer: low });
-  assert.equal(await way(deep, [low, middle], [root]), 'too many intermediates for path length constraint');
+  assert.equal(
+    await chainNames(deep, [low, middle], [root]),
+    'too many intermediates for path length constraint',
+  );
   const mute = await certify('CN=mute', { issuer: root, authority: { mayNotSign: true } });
-  assert.equal(await way(await certify('CN=x', { issuer: mute }), [mute], [root]), 'invalid CA certificate');
+  assert.equal(
+    await chainNames(await certify('CN=x', { issuer: mute }), [mute], [root]),
+    'invalid CA certificate',
+  );
   const person = await certify('CN=person', { issuer: root });
-  assert.deepEqual(await way(await certify('CN=x', { issuer: person }), [person], [root]), []);
+  assert.deepEqual(await chainNames(await certify('CN=x', { issuer: person }), [person], [root]), []);
   // The same name, and another key.
-  const liar = await certify('CN=root', { authority: {} });
-  assert.deepEqual(await way(await certify('CN=x', { issuer: liar }), [], [root]), []);
+  const impostor = await certify('CN=root', { authority: {} });
+  assert.deepEqual(await chainNames(await certify('CN=x', { issuer: impostor }), [], [root]), []);
 });
 
-test('every certificate in a chain is in its time and for clients', async () => {
+test('every certificate in a chain must be within its validity period and allow client authentication', async () => {
   const now = env.clock.now();
   const root = await certify('CN=root', { authority: {} });
   const late = await certify('CN=late', { issuer: root, until: now - 60_000 });
   assert.equal(
-    await way(late, [], [root]),
+    await chainNames(late, [], [root]),
     'certificate has expired or is not yet valid: current time 2024-01-01T00:00:00Z is after 2023-12-31T23:59:00Z',
   );
   const early = await certify('CN=early', { issuer: root, from: now + 60_000 });
-  assert.match(String(await way(early, [], [root])), /is before 2024-01-01T00:01:00Z/);
+  assert.match(String(await chainNames(early, [], [root])), /is before 2024-01-01T00:01:00Z/);
   const over = await certify('CN=over', { authority: {}, until: now - 60_000 });
-  assert.match(String(await way(await certify('CN=x', { issuer: over }), [], [over])), /has expired/);
+  assert.match(String(await chainNames(await certify('CN=x', { issuer: over }), [], [over])), /has expired/);
   const usage = 'certificate specifies an incompatible key usage';
-  assert.equal(await way(await certify('CN=server', { issuer: root, usages: [SERVER] }), [], [root]), usage);
+  assert.equal(
+    await chainNames(await certify('CN=server', { issuer: root, usages: [SERVER] }), [], [root]),
+    usage,
+  );
   const servers = await certify('CN=servers', { issuer: root, authority: {}, usages: [SERVER] });
-  assert.equal(await way(await certify('CN=x', { issuer: servers }), [servers], [root]), usage);
+  assert.equal(await chainNames(await certify('CN=x', { issuer: servers }), [servers], [root]), usage);
   const odd = await certify('CN=odd', {
     issuer: root,
     extensions: { '1.2.3': utf8('x') },
     critical: ['1.2.3'],
   });
-  assert.equal(await way(odd, [], [root]), 'unhandled critical extension');
+  assert.equal(await chainNames(odd, [], [root]), 'unhandled critical extension');
 });
 
-test('an authority signs only for the names that it may sign for', async () => {
+test('a CA signs only for the names that its constraints permit', async () => {
   const dns = (name: string) => element(SEQUENCE, element(0x82, utf8(name)));
   const mail = (name: string) => element(SEQUENCE, element(0x81, utf8(name)));
   const uri = (name: string) => element(SEQUENCE, element(0x86, utf8(name)));
@@ -139,7 +152,7 @@ test('an authority signs only for the names that it may sign for', async () => {
     critical: ['2.5.29.30'],
   });
   const allowed = async (names: object) =>
-    Array.isArray(await way(await certify('CN=x', { issuer: root, ...names }), [], [root]));
+    Array.isArray(await chainNames(await certify('CN=x', { issuer: root, ...names }), [], [root]));
   const good = [
     {},
     { dns: ['example.com', 'A.Example.com'] },
@@ -160,10 +173,12 @@ test('an authority signs only for the names that it may sign for', async () => {
   ];
   for (const names of good) assert.equal(await allowed(names), true, JSON.stringify(names));
   for (const names of bad) assert.equal(await allowed(names), false, JSON.stringify(names));
-  assert.deepEqual(await way(await certify('CN=john.doe', { issuer: root }), [], [root]), ['john.doe root']);
+  assert.deepEqual(await chainNames(await certify('CN=john.doe', { issuer: root }), [], [root]), [
+    'john.doe root',
+  ]);
 });
 
-test('no spelling of a name gets into an excluded subtree', async () => {
+test('no spelling of a name evades an excluded subtree', async () => {
   const excluded = nameConstraints(
     'excluded',
     [0x82, 'bad.example.com'],
@@ -189,7 +204,7 @@ test('no spelling of a name gets into an excluded subtree', async () => {
   ] as const) {
     const leaf = await certify(`CN=${name}`, { issuer: middle, ...names });
     for (const trusted of [root, middle]) {
-      const found = await way(leaf, [middle], [trusted]);
+      const found = await chainNames(leaf, [middle], [trusted]);
       if (isAllowed)
         assert.ok(Array.isArray(found) && found.length === 1, `${JSON.stringify(names)}: ${found}`);
       else assert.match(String(found), /not authorized to sign for this name/, JSON.stringify([name, names]));
@@ -200,9 +215,9 @@ test('no spelling of a name gets into an excluded subtree', async () => {
 test('a constraint on distinguished names is obeyed', async () => {
   const ours = nameConstraints('permitted', [0xa4, writeSubject({ organization: ['Ours'] })]);
   const root = await certify('CN=root', { authority: {}, ...ours });
-  assert.deepEqual(await way(await certify('O=Ours,CN=a', { issuer: root }), [], [root]), ['a root']);
+  assert.deepEqual(await chainNames(await certify('O=Ours,CN=a', { issuer: root }), [], [root]), ['a root']);
   assert.match(
-    String(await way(await certify('O=Theirs,CN=a', { issuer: root }), [], [root])),
+    String(await chainNames(await certify('O=Theirs,CN=a', { issuer: root }), [], [root])),
     /not authorized/,
   );
 });
@@ -221,7 +236,7 @@ test('critical policy constraints are understood and obeyed', async () => {
     critical: ['2.5.29.36', '2.5.29.54'],
   });
   const under = async (extensions = {}) =>
-    way(await certify('CN=x', { issuer: middle, extensions }), [middle], [root]);
+    chainNames(await certify('CN=x', { issuer: middle, extensions }), [middle], [root]);
   assert.deepEqual(await under(policy('1.2.3')), ['x middle root']);
   for (const other of [{}, policy('1.2.4'), policy('2.5.29.32.0')])
     assert.equal(await under(other), 'no explicit policy');
@@ -241,8 +256,8 @@ test('of several paths in any order the valid one is found', async () => {
     stranger,
   ];
   const leaf = await certify('CN=leaf', { issuer: middle });
-  assert.deepEqual(await way(leaf, [...deadEnds, middle], [root]), ['leaf middle root']);
-  assert.match(String(await way(leaf, deadEnds, [root])), /has expired/);
+  assert.deepEqual(await chainNames(leaf, [...deadEnds, middle], [root]), ['leaf middle root']);
+  assert.match(String(await chainNames(leaf, deadEnds, [root])), /has expired/);
 });
 
 test('a certificate that OpenSSL leaves out of a path is in no chain', async () => {
@@ -254,19 +269,19 @@ test('a certificate that OpenSSL leaves out of a path is in no chain', async () 
     issuer: { ...root, keys: { ...root.keys, privateKey: forger.keys.privateKey } },
     keys: root.keys,
   });
-  assert.deepEqual(await way(await certify('CN=x', { issuer: root }), [forged], [root]), ['x root']);
+  assert.deepEqual(await chainNames(await certify('CN=x', { issuer: root }), [forged], [root]), ['x root']);
 });
 
 test('a signature with SHA-1 counts only on a trust anchor', async () => {
   const root = await certify('CN=root', { authority: {}, hash: 'SHA-1' });
-  assert.deepEqual(await way(await certify('CN=x', { issuer: root }), [], [root]), ['x root']);
+  assert.deepEqual(await chainNames(await certify('CN=x', { issuer: root }), [], [root]), ['x root']);
   assert.match(
-    String(await way(await certify('CN=x', { issuer: root, hash: 'SHA-1' }), [], [root])),
+    String(await chainNames(await certify('CN=x', { issuer: root, hash: 'SHA-1' }), [], [root])),
     /too weak/,
   );
 });
 
-test('a remembered path gives the verdicts of OpenSSL: not beyond any validity period, nor for other bytes', async () => {
+test("a cached path gives OpenSSL's results: not beyond any validity period, nor for other bytes", async () => {
   const start = env.clock.now();
   const root = await certify('CN=Root', { authority: {} });
   const middle = await certify('CN=Middle', { issuer: root, authority: {}, until: start + 60_000 });

@@ -5,7 +5,7 @@ import { isStandardKey } from './key-info.ts';
 
 const der = (key: KeyObject) => new Uint8Array(key.export({ type: 'spki', format: 'der' }));
 
-test('a usual key has a named curve, or a short exponent', () => {
+test('a standard key has a named curve, or a short exponent', () => {
   const n = Buffer.alloc(256, 0xff).toString('base64url');
   const rsa = (e: string) => der(createPublicKey({ format: 'jwk', key: { kty: 'RSA', n, e } }));
   const ec = (paramEncoding: 'named' | 'explicit') =>

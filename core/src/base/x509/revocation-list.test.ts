@@ -1,8 +1,8 @@
-/** Revocation lists that another library made, and what is none. */
+/** Tests CRLs that another library created, and malformed ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eachSerial, groupOf, type RevocationList, readRevocationList } from './revocation-list.ts';
-import { certify, type Holder, longRevocationList, revocationList } from './testing/authority.ts';
+import { certify, longRevocationList, revocationList, type TestCertificate } from './testing/authority.ts';
 import { readInteger } from './values.ts';
 
 const read = (der: Uint8Array) => readRevocationList(der, async () => undefined);
@@ -23,7 +23,7 @@ function numbersOf(list: RevocationList | undefined): readonly bigint[] {
 test('every serial number of a list is read, whatever its length', async () => {
   const issuer = await certify('CN=root', { authority: {} });
   const numbers = [1n, 127n, 128n, 2n ** 64n, 2n ** 159n - 1n];
-  const revoked = numbers.map((serial): Holder => ({ ...issuer, serial }));
+  const revoked = numbers.map((serial): TestCertificate => ({ ...issuer, serial }));
   const next = Date.UTC(2055, 0, 2);
   const { der } = await revocationList(issuer, revoked, next);
   const list = await read(der);
@@ -32,18 +32,18 @@ test('every serial number of a list is read, whatever its length', async () => {
   for (let length = 0; length < der.length; length++) {
     assert.equal(await read(der.subarray(0, length)), undefined);
   }
-  // A damaged list may still be one; it must not end anything.
+  // A damaged list may still parse, but must not throw.
   for (let at = 0; at < der.length; at++) await read(der.with(at, (der[at] ?? 0) ^ 0xff));
   assert.equal(await read(issuer.der), undefined);
 });
 
-test('a list without an entry, or without a next one, is a list', async () => {
+test('a CRL without entries, or without nextUpdate, is valid', async () => {
   const issuer = await certify('CN=root', { authority: {} });
   const list = await read((await revocationList(issuer, [])).der);
   assert.deepEqual([list?.nextUpdate, list?.serials.size], [undefined, 0]);
 });
 
-test('a list as large as authorities publish lets others have their turn, and its groups are small', async () => {
+test('parsing a CRL as large as public CAs publish yields to other work, and its groups are small', async () => {
   const count = 500_000;
   const der = longRevocationList(count);
   assert.ok(der.length > 17_000_000);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
-import { nobodyOutside } from '../../base/testing/outside.ts';
+import { unreachableOutside } from '../../base/testing/outside.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { MemoryWitness } from '../../replication/dr/witness/testing/memory-witness.ts';
 import { UnwrapRefused } from '../../replication/link/enroll/unwrap.ts';
@@ -44,11 +44,11 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
     made.unrouted = unrouted;
     made.edgesOf = (name) => ({
       outside: {
-        ...nobodyOutside,
+        ...unreachableOutside,
         http: async (request, signal) =>
           apis.areOpen && !unrouted.has(name)
             ? { status: prefix === 'a' ? 472 : 503, headers: {}, body: new Uint8Array() }
-            : nobodyOutside.http(request, signal),
+            : unreachableOutside.http(request, signal),
       },
     });
     clusters.push(made);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HOUR_MS, tokenWorld } from '../tokens/testing/world.ts';
 import { authBlock } from './auth-block.ts';
 
-test('the auth block has exactly the members clients read', async () => {
+test('the auth block has exactly the fields that clients read', async () => {
   const world = tokenWorld();
   const { text, entry } = await world.create({ policies: ['b', 'default'], entityId: 'e1', numUses: 3 });
   assert.deepEqual(authBlock(text, entry, ['b', 'a', 'a']), {
@@ -23,7 +23,7 @@ test('the auth block has exactly the members clients read', async () => {
   });
 });
 
-test('without identity policies there is no such member, also when the token refuses them', async () => {
+test('without identity policies that field is absent, also when the token refuses them', async () => {
   const world = tokenWorld();
   const plain = await world.create();
   assert.equal('identity_policies' in authBlock(plain.text, plain.entry, []), false);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { AwsFailureKind } from '../../base/aws.ts';
 import { createScope } from '../../base/scope.ts';
 import { FakeAws } from '../../base/testing/aws.ts';
-import { nobodyOutside } from '../../base/testing/outside.ts';
+import { unreachableOutside } from '../../base/testing/outside.ts';
 import { type AwsAccess, awsClient } from './aws-client.ts';
 import type { ExternalContext } from './external-call.ts';
 
@@ -11,18 +11,18 @@ function account() {
   const aws = new FakeAws({ now: () => 0 });
   const keys = aws.addUser('root');
   const env = { clock: { monotonic: () => 0 } };
-  // The client needs nothing else of a world.
-  const world = {
+  // The client needs nothing else of an external context.
+  const external = {
     env,
-    outside: { ...nobodyOutside, aws },
+    outside: { ...unreachableOutside, aws },
     signal: createScope().signal,
   } as unknown as ExternalContext;
   const client = (access: Partial<AwsAccess> = {}) =>
-    awsClient(world, { service: 'iam', keys, region: '', endpoint: '', retriesMax: -1, ...access });
+    awsClient(external, { service: 'iam', keys, region: '', endpoint: '', retriesMax: -1, ...access });
   return { aws, keys, client };
 }
 
-test('a call is repeated unless it was refused or may have created something', async () => {
+test('a call is retried unless it was refused or may have created something', async () => {
   for (const [action, kind, attempts] of [
     ['CreateAccessKey', 'unreached', 4],
     ['CreateAccessKey', 'throttled', 4],

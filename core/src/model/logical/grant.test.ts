@@ -56,7 +56,7 @@ function grant(change: Partial<Grant> = {}, context: Partial<GrantContext> = {})
   );
 }
 
-test('a login becomes an orphan token of its mount, with default and the mount’s time', () => {
+test('a login becomes an orphan token of its mount, with the default policy and the mount’s TTL', () => {
   const { spec, warnings } = grant();
   assert.deepEqual(warnings, []);
   assert.deepEqual(spec, {
@@ -81,7 +81,7 @@ test('a login becomes an orphan token of its mount, with default and the mount�
   });
 });
 
-test('times are capped by the method, the mount and the explicit maximum, with a warning', () => {
+test('TTLs are capped by the method, the mount and the explicit maximum, with a warning', () => {
   const rows: [change: Partial<Grant>, ttlMs: number, warnings: number][] = [
     [{ ttlMs: H }, H, 0],
     [{ ttlMs: 20 * H }, 10 * H, 1],
@@ -132,7 +132,7 @@ test('which type a token gets: every mount setting with every grant', () => {
   }
 });
 
-test('a batch token has no period, uses or renewal, and still ends', () => {
+test('a batch token has no period, uses or renewal, and still expires', () => {
   const { spec } = grant({ type: 'batch', numUses: 5, periodMs: H, explicitMaxTtlMs: 3 * H });
   assert.deepEqual(
     [spec.type, spec.numUses, spec.periodMs, spec.explicitMaxTtlMs, spec.renewable, spec.ttlMs],
@@ -140,7 +140,7 @@ test('a batch token has no period, uses or renewal, and still ends', () => {
   );
 });
 
-test('display names carry the mount, with its slashes made dashes', () => {
+test('display names include the mount, with its slashes replaced by dashes', () => {
   assert.equal(grant({}, { mount: mount('service', 'team/ldap/') }).spec.displayName, 'team-ldap-ann');
   assert.equal(grant({ displayName: '' }).spec.displayName, 'userpass');
 });

@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import type { Outside } from '../../base/outside.ts';
-import { nobodyOutside } from '../../base/testing/outside.ts';
+import { unreachableOutside } from '../../base/testing/outside.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { type Staged, stage } from '../stage.ts';
 
 /** `write`, `read` and `refusal` count paths from `mount`. The warnings of a 204 are returned as if they were in a body. */
 export async function clusterWith(mount: string, outside: Partial<Outside>, options: Staged) {
-  const staged = await stage({ ...options, outside: { ...nobodyOutside, ...outside } });
+  const staged = await stage({ ...options, outside: { ...unreachableOutside, ...outside } });
   const must = async (operation: OperationName, path: string, body?: Json): Promise<Json> => {
     const { status, json, warnings } = await staged.call(operation, path, body);
     assert.ok(status < 300, `${path}: ${JSON.stringify(json)}`);

@@ -1,7 +1,7 @@
 /** A whole vault with the cert auth method, and so with its caches. */
 import assert from 'node:assert/strict';
 import { text } from '../../base/bytes.ts';
-import type { Holder } from '../../base/x509/testing/authority.ts';
+import type { TestCertificate } from '../../base/x509/testing/authority.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { testRequest } from '../../model/logical/testing/request.ts';
 import { warmReads } from '../reads.ts';
@@ -10,12 +10,12 @@ import { stage } from '../stage.ts';
 export async function certNode() {
   const { vault, env, call } = await stage();
   await call('update', 'sys/auth/cert', { type: 'cert' });
-  const ask = async (path: string, { der }: Holder, token?: string) => {
+  const ask = async (path: string, { der }: TestCertificate, token?: string) => {
     const request = testRequest({ operation: 'update', path, token, clientCertificates: [der] });
     return JSON.parse(text((await vault.handle(request)).body));
   };
   /** The name of the role, or the text of the refusal. */
-  const login = async (holder: Holder): Promise<string> => {
+  const login = async (holder: TestCertificate): Promise<string> => {
     const { auth, errors } = await ask('auth/cert/login', holder);
     return auth?.metadata.cert_name ?? String(errors);
   };
@@ -28,6 +28,6 @@ export async function certNode() {
       assert.ok(status < 300, `${path}: ${status}`);
     },
     remove: (path: string) => call('delete', `auth/cert/${path}`),
-    readsOfLogin: (holder: Holder) => warmReads(env, () => login(holder)),
+    readsOfLogin: (holder: TestCertificate) => warmReads(env, () => login(holder)),
   };
 }

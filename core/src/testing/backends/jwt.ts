@@ -7,7 +7,7 @@ import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
-import { nobodyOutside } from '../../base/testing/outside.ts';
+import { unreachableOutside } from '../../base/testing/outside.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
 import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
 
@@ -27,7 +27,7 @@ export async function jwtWorld() {
   /** Answers instead of the issuer while it is there. */
   const other: { answer?: (question: OutboundRequest) => Promise<HttpReply> } = {};
   const outside = {
-    ...nobodyOutside,
+    ...unreachableOutside,
     http: (question: OutboundRequest) => (other.answer ?? issuer.answer)(question),
   };
   const scope = createScope();

@@ -6,7 +6,7 @@ import type { OperationName } from '@holdfast/api';
 import { X509Crl } from '@peculiar/x509';
 import { pkiBackend } from '../../backends/engines/pki/backend.ts';
 import type { AcmeValidation } from '../../base/outside.ts';
-import { nobodyOutside } from '../../base/testing/outside.ts';
+import { unreachableOutside } from '../../base/testing/outside.ts';
 import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into answers of many shapes
@@ -18,7 +18,7 @@ export const WEB = { ...EC, allowed_domains: 'example.com', allow_subdomains: tr
 
 export async function pkiWorld(validation?: AcmeValidation) {
   const node = await systemNode({}, pkiBackend.routes, {
-    outside: { ...nobodyOutside, ...(validation && { validation }) },
+    outside: { ...unreachableOutside, ...(validation && { validation }) },
   });
   const { rootToken: token } = await node.open();
   /** A path counts from the mount, unless it begins with a slash. */

@@ -4,7 +4,7 @@ import type { SignedDrill } from '@holdfast/api/drill';
 import type { CopyRequest, CopyResponse } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { OUTAGE_STATUS } from '@holdfast/core/base/outage';
-import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { unreachableOutside } from '@holdfast/core/base/testing/outside';
 import { lastDrill } from '@holdfast/core/replication/operations/facts/last-drill';
 import { CachingPlugin, mountAcme } from '@holdfast/core/testing/backends/caching-plugin';
 import { until } from '../../../../tools/cluster/node.ts';
@@ -67,8 +67,8 @@ test('a drill and a restore test pass with plugin mounts, and start no plugin', 
   const plugin = new CachingPlugin();
   const [ofA, ofB] = [plugin.install(), plugin.install()];
   const { a, b, inSync } = await sites(t).pair(
-    { outside: { ...nobodyOutside, plugins: ofA } },
-    { outside: { ...nobodyOutside, plugins: ofB } },
+    { outside: { ...unreachableOutside, plugins: ofA } },
+    { outside: { ...unreachableOutside, plugins: ofB } },
   );
   await mountAcme({ write: (path, body) => a.call('POST', path, body) });
   for (const path of ['acme/creds/app', 'auth/acme/state']) await a.call('GET', path);
@@ -95,7 +95,7 @@ test('the copy reaches no cluster, server, database or backup, and replication g
     {
       openAuditDevice: async () => device,
       outside: {
-        ...nobodyOutside,
+        ...unreachableOutside,
         databases: { session: (lane) => Promise.reject(reached.push(lane)) },
         http: ({ url }) => Promise.reject(reached.push(url)),
       },

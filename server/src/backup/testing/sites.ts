@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { BackupRow } from '@holdfast/api/backup';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
-import { nobodyOutside } from '@holdfast/core/base/testing/outside';
+import { unreachableOutside } from '@holdfast/core/base/testing/outside';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { createVault, type VaultDeps } from '@holdfast/core/node/vault';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
@@ -64,7 +64,7 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
       config: configOf(name, name),
       network: network.at(`${name}.test:8201`),
       unwrapAtPrimary: () => Promise.reject(new Error('nobody is there')),
-      outside: nobodyOutside,
+      outside: unreachableOutside,
       openAuditDevice: () => Promise.reject(new Error('there is no audit device')),
       openLocalRecord: undefined,
       metrics: () => ({ contentType: 'text/plain', text: '' }),

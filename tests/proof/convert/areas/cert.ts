@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
-import { certify, type Holder, responder, revocationList } from '@holdfast/core/base/x509/testing/authority';
+import {
+  certify,
+  responder,
+  revocationList,
+  type TestCertificate,
+} from '@holdfast/core/base/x509/testing/authority';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Area } from '../area.ts';
 import { authMount, dropped, each, isNewToOpenBao, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
 
-const showing = ({ pem, keyPem }: Holder) => ({ shows: { cert: pem, key: keyPem } });
+const showing = ({ pem, keyPem }: TestCertificate) => ({ shows: { cert: pem, key: keyPem } });
 
 /** Vault and OpenBao leave the slashes in the base64 of a request unescaped. */
-function responderAt(url: string, issuer: Holder) {
+function responderAt(url: string, issuer: TestCertificate) {
   const plain = responder(issuer, Date.now);
   const answer: typeof plain.answer = (question) =>
     plain.answer({ ...question, url: `${url}/${question.url.slice(url.length + 1).replaceAll('/', '%2F')}` });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { REVIEWER, testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
-import { certify, type Holder } from '@holdfast/core/base/x509/testing/authority';
+import { certify, type TestCertificate } from '@holdfast/core/base/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Site } from '../../../acceptance/site.ts';
@@ -11,7 +11,7 @@ import { type ExportArea, findingAt } from '../area.ts';
 import { authMount } from '../auth-mount.ts';
 
 const indented = (pem: string) => pem.replaceAll(/^/gm, '  ');
-const showing = ({ pem, keyPem }: Holder) => ({ shows: { cert: pem, key: keyPem } });
+const showing = ({ pem, keyPem }: TestCertificate) => ({ shows: { cert: pem, key: keyPem } });
 const inAnHour = () => ({ iat: Math.floor(Date.now() / 1000), exp: Math.floor(Date.now() / 1000) + 3600 });
 
 type Request = (site: Site) => Promise<{ readonly status: number }>;

@@ -10,12 +10,12 @@ import { inNoTime, waitedFor } from '../../../base/testing/env.ts';
 import {
   certify,
   chainPem,
-  type Holder,
   longRevocationList,
   OCSP_SIGNING,
   pkcs7Bundle,
   responder,
   revocationList,
+  type TestCertificate,
 } from '../../../base/x509/testing/authority.ts';
 import { runJobs } from '../../../requests/kernel/testing/mounts.ts';
 import { type Asked, systemNode } from '../../../requests/system/testing/system-node.ts';
@@ -79,14 +79,14 @@ async function certWorld(role: object = {}) {
   const write = (path: string, body: object) => ask('update', `${PATH}/${path}`, { body: { ...body } });
   const fetchNewer = () =>
     runJobs(certBackend, { env: node.env, store: node.core.store, outside: reachable });
-  const login = (shown: readonly Holder[], body: object = {}, remoteAddress = '192.0.2.1') =>
+  const login = (shown: readonly TestCertificate[], body: object = {}, remoteAddress = '192.0.2.1') =>
     ask('update', `${PATH}/login`, {
       token: '',
       body: { ...body },
       remoteAddress,
       clientCertificates: shown.map(({ der }) => der),
     });
-  const renew = (token: string, ...shown: readonly Holder[]) =>
+  const renew = (token: string, ...shown: readonly TestCertificate[]) =>
     ask('update', 'auth/token/renew-self', { token, clientCertificates: shown.map(({ der }) => der) });
   assert.equal((await ask('update', 'sys/auth/cert', { body: { type: 'cert' } })).status, 204);
   assert.equal((await write('certs/Web', { certificate: root.pem, ...role })).status, 204);
@@ -118,7 +118,7 @@ test('a certificate below a trusted authority logs in, and its token says whose 
 });
 
 /** A header with a comma before each certificate but the first. */
-function withCommas(...shown: readonly Holder[]): Asked {
+function withCommas(...shown: readonly TestCertificate[]): Asked {
   return {
     clientCertificates: shown.map(({ der }) => der),
     appendedCertificates: [...shown.keys()].slice(1),
@@ -129,7 +129,7 @@ test("a CA that a proxy may have appended logs nobody in as the first certificat
   const { ask, write, login } = await certWorld();
   const namesake = await certify(middle.name, { authority: {} });
   const ofOtherRole = await certify('CN=neighbor', { authority: {} });
-  const crossSigned = (holder: Holder) =>
+  const crossSigned = (holder: TestCertificate) =>
     certify(holder.name, { keys: holder.keys, issuer: ofOtherRole, authority: {} });
   await write('certs/zz', { certificate: ofOtherRole.pem, allowed_common_names: 'neighbor' });
   await write('certs/pinned', { certificate: other.pem });
@@ -149,7 +149,7 @@ test("a CA that a proxy may have appended logs nobody in as the first certificat
     assert.equal(status, 400, `row ${at}`);
     assert.match(String(errors), /may be another client/, `row ${at}`);
   }
-  const renew = (...shown: readonly Holder[]) =>
+  const renew = (...shown: readonly TestCertificate[]) =>
     ask('update', 'auth/token/renew-self', { token, ...withCommas(...shown) });
   assert.match(String((await renew(web, middle, namesake)).errors), /may be another client/);
   assert.equal((await renew(web, middle, root)).status, 200);
@@ -159,19 +159,20 @@ test("behind commas, a client may send its chain, its role's CAs, and the issuer
   const { ask, write, login } = await certWorld();
   const next = await certify('CN=Next', { authority: {} });
   const crossSigned = await certify(middle.name, { keys: middle.keys, issuer: next, authority: {} });
-  const rows: readonly (readonly [trusted: readonly Holder[], shown: readonly Holder[]])[] = [
-    [[root], [web, web, root, middle, crossSigned]],
+  const rows: readonly (readonly [trusted: readonly TestCertificate[], shown: readonly TestCertificate[]])[] =
     [
-      [root, next],
-      [web, middle, root, next],
-    ],
-    [[middle], [web, middle, root]],
-    [[web], [web, middle]],
-    [
-      [web, middle],
-      [web, middle, root],
-    ],
-  ];
+      [[root], [web, web, root, middle, crossSigned]],
+      [
+        [root, next],
+        [web, middle, root, next],
+      ],
+      [[middle], [web, middle, root]],
+      [[web], [web, middle]],
+      [
+        [web, middle],
+        [web, middle, root],
+      ],
+    ];
   for (const [at, [trusted, shown]] of rows.entries()) {
     await write('certs/web', { certificate: chainPem(...trusted) });
     const { status } = await ask('update', `${PATH}/login`, { token: '', ...withCommas(...shown) });
@@ -226,7 +227,7 @@ test('a single trusted certificate logs in, and no other one of its name', async
 
 test('a login without a name follows every change of the roles, and takes the first that fits', async () => {
   const { ask, write, login } = await certWorld({ allowed_common_names: 'nobody' });
-  const roleOf = async (...shown: Holder[]) => (await login(shown)).auth?.metadata.cert_name;
+  const roleOf = async (...shown: TestCertificate[]) => (await login(shown)).auth?.metadata.cert_name;
   assert.deepEqual([await roleOf(pinned), await roleOf(web, middle)], [undefined, undefined]);
   await write('certs/z', { certificate: pinned.pem });
   await write('certs/y', { certificate: root.pem });

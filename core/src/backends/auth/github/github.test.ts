@@ -6,7 +6,7 @@ import { utf8 } from '../../../base/bytes.ts';
 import type { HttpReply, OutboundRequest } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { waitedFor } from '../../../base/testing/env.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
 import { type Asked, systemNode } from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
@@ -25,7 +25,7 @@ async function githubWorld(config: object = {}) {
   const link = { answer: async (_url: string): Promise<HttpReply | undefined> => undefined };
   const http = async (question: OutboundRequest) =>
     (await link.answer(question.url)) ?? github.answer(question);
-  const outside = { ...nobodyOutside, http };
+  const outside = { ...unreachableOutside, http };
   const mounts = testMounts({ env: node.env, store: node.barrier, outside, role: createScope().signal });
   Object.assign(node.core, { mounts });
 

@@ -8,7 +8,7 @@ import { text, utf8 } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
@@ -77,7 +77,7 @@ export type AccountServer = Outside & {
 
 export function accountServer(): AccountServer {
   const server: AccountServer = {
-    ...nobodyOutside,
+    ...unreachableOutside,
     accounts: new Map(),
     behave: () => 'obeys',
     delay: () => undefined,

@@ -1,6 +1,6 @@
 /**
- * Certificates of every kind, revocation lists, and a responder of OCSP with real keys, made by a library that knows
- * nothing of the code under test.
+ * Test certificates of every kind, CRLs, and an OCSP responder with real keys, created by a library that is independent of the
+ * code under test.
  */
 import { webcrypto } from 'node:crypto';
 import { type Bytes, toBase64, utf8 } from '../../bytes.ts';
@@ -12,7 +12,7 @@ const x509 = await import('@peculiar/x509');
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 
-export type Holder = {
+export type TestCertificate = {
   readonly name: string;
   readonly der: Bytes;
   readonly pem: string;
@@ -22,20 +22,20 @@ export type Holder = {
   readonly keys: webcrypto.CryptoKeyPair;
 };
 
-export type Wish = {
+export type CertificateOptions = {
   readonly serial?: bigint;
-  /** Of another holder, to cross-sign it. */
-  readonly keys?: Holder['keys'];
+  /** The keys of another certificate, to cross-sign it. */
+  readonly keys?: TestCertificate['keys'];
   readonly hash?: 'SHA-1';
-  /** Itself when absent. */
-  readonly issuer?: Holder;
-  /** Makes an authority; how many may stand below it before the leaf. */
+  /** If absent, it is self-signed. */
+  readonly issuer?: TestCertificate;
+  /** Creates a CA. `pathLength` is the number of intermediates allowed below it. */
   readonly authority?: { readonly pathLength?: number; readonly mayNotSign?: true; readonly logsIn?: true };
   readonly dns?: readonly string[];
   readonly emails?: readonly string[];
   readonly uris?: readonly string[];
   readonly ips?: readonly string[];
-  /** Extended key usages; for clients when absent. */
+  /** Extended key usages. The default is client authentication. */
   readonly usages?: readonly string[];
   /** ms since 1970. */
   readonly from?: number;
@@ -60,9 +60,9 @@ function pemOf(label: string, der: Bytes): string {
 }
 
 /** `name` is like `CN=web,OU=ops`. */
-export async function certify(name: string, wish: Wish = {}): Promise<Holder> {
-  const keys = wish.keys ?? (await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']));
-  const { issuer, authority, dns = [], emails = [], uris = [], ips = [] } = wish;
+export async function certify(name: string, options: CertificateOptions = {}): Promise<TestCertificate> {
+  const keys = options.keys ?? (await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']));
+  const { issuer, authority, dns = [], emails = [], uris = [], ips = [] } = options;
   const names = [
     ...dns.map((value) => ({ type: 'dns' as const, value })),
     ...emails.map((value) => ({ type: 'email' as const, value })),
@@ -72,15 +72,15 @@ export async function certify(name: string, wish: Wish = {}): Promise<Holder> {
   const flags = x509.KeyUsageFlags;
   const signs = authority !== undefined && authority.mayNotSign === undefined;
   const ofAuthority = flags.keyCertSign | flags.cRLSign | (authority?.logsIn ? flags.digitalSignature : 0);
-  const usages = wish.usages ?? (authority === undefined ? [CLIENT] : []);
+  const usages = options.usages ?? (authority === undefined ? [CLIENT] : []);
   const made = await x509.X509CertificateGenerator.create(
     {
       subject: name,
-      ...(wish.serial !== undefined && { serialNumber: evenHex(wish.serial) }),
+      ...(options.serial !== undefined && { serialNumber: evenHex(options.serial) }),
       issuer: issuer?.name ?? name,
-      notBefore: new Date(wish.from ?? FROM),
-      notAfter: new Date(wish.until ?? UNTIL),
-      signingAlgorithm: { ...ALGORITHM, hash: wish.hash ?? ALGORITHM.hash },
+      notBefore: new Date(options.from ?? FROM),
+      notAfter: new Date(options.until ?? UNTIL),
+      signingAlgorithm: { ...ALGORITHM, hash: options.hash ?? ALGORITHM.hash },
       publicKey: keys.publicKey,
       signingKey: (issuer?.keys ?? keys).privateKey,
       extensions: [
@@ -90,10 +90,12 @@ export async function certify(name: string, wish: Wish = {}): Promise<Holder> {
         ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
         await x509.SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
         await x509.AuthorityKeyIdentifierExtension.create((issuer?.keys ?? keys).publicKey, false, webcrypto),
-        ...(wish.ocsp === undefined ? [] : [new x509.AuthorityInfoAccessExtension({ ocsp: wish.ocsp })]),
-        ...Object.entries(wish.extensions ?? {}).map(
+        ...(options.ocsp === undefined
+          ? []
+          : [new x509.AuthorityInfoAccessExtension({ ocsp: options.ocsp })]),
+        ...Object.entries(options.extensions ?? {}).map(
           ([id, value]) =>
-            new x509.Extension(id, wish.critical?.includes(id) === true, new Uint8Array(value)),
+            new x509.Extension(id, options.critical?.includes(id) === true, new Uint8Array(value)),
         ),
       ],
     },
@@ -110,22 +112,25 @@ export async function certify(name: string, wish: Wish = {}): Promise<Holder> {
   };
 }
 
-export function chainPem(...holders: readonly Holder[]): string {
+export function chainPem(...holders: readonly TestCertificate[]): string {
   return holders.map(({ pem }) => pem).join('');
 }
 
 /** A `.p7b` file with the certificates in this order. */
-export function pkcs7Bundle(...holders: readonly Holder[]): { readonly pem: string; readonly der: Bytes } {
+export function pkcs7Bundle(...holders: readonly TestCertificate[]): {
+  readonly pem: string;
+  readonly der: Bytes;
+} {
   const certificates = holders.map(({ der }) => new x509.X509Certificate(new Uint8Array(der)));
   const der = new Uint8Array(new x509.X509Certificates(certificates).export('raw'));
   return { der, pem: pemOf('PKCS7', der) };
 }
 
-/** A wish for name constraints. Each subtree is the tag of a GeneralName, and its content. */
+/** The options for name constraints. Each subtree is the tag of a GeneralName, and its content. */
 export function nameConstraints(
   side: 'permitted' | 'excluded',
   ...subtrees: readonly (readonly [number, string | Bytes])[]
-): Pick<Wish, 'extensions' | 'critical'> {
+): Pick<CertificateOptions, 'extensions' | 'critical'> {
   const list = subtrees.map(([tag, base]) =>
     element(SEQUENCE, element(tag, typeof base === 'string' ? utf8(base) : base)),
   );
@@ -137,8 +142,8 @@ export function nameConstraints(
 
 /** A revocation list of `issuer`, PEM. `next` is ms since 1970. */
 export async function revocationList(
-  issuer: Holder,
-  revoked: readonly Holder[],
+  issuer: TestCertificate,
+  revoked: readonly TestCertificate[],
   next?: number,
 ): Promise<{ readonly pem: string; readonly der: Bytes }> {
   const list = await x509.X509CrlGenerator.create(
@@ -159,7 +164,7 @@ export async function revocationList(
   return { der, pem: pemOf('X509 CRL', der) };
 }
 
-/** A list of the serial numbers from 1 to `count`, 16 bytes each, with a signature that is none. */
+/** A CRL with the serial numbers from 1 to `count`, 16 bytes each, and an invalid signature. */
 export function longRevocationList(count: number): Bytes {
   const time = element(0x17, utf8('240101000000Z'));
   const entry = element(SEQUENCE, element(INTEGER, new Uint8Array(16)), time);
@@ -182,22 +187,22 @@ function evenHex(serial: bigint): string {
 export type Responder = {
   /** By serial number; `unknown` for the rest. */
   readonly statuses: Map<bigint, 'good' | 'revoked'>;
-  /** How it was asked. */
+  /** The requests that it received. */
   readonly asked: string[];
-  /** Changes how it answers. */
+  /** Changes how it responds. */
   readonly mood: {
     silent?: boolean;
     next?: number | undefined;
     since?: number;
-    signer?: Holder;
+    signer?: TestCertificate;
     method?: string;
     hash?: 'SHA-1';
   };
   answer(question: OutboundRequest): Promise<HttpReply>;
 };
 
-/** Answers for certificates of `issuer`. Its clock is `now`. */
-export function responder(issuer: Holder, now: () => number): Responder {
+/** Creates a responder for the certificates of `issuer`. Its clock is `now`. */
+export function responder(issuer: TestCertificate, now: () => number): Responder {
   const statuses: Responder['statuses'] = new Map();
   const asked: string[] = [];
   const mood: Responder['mood'] = {};
@@ -228,7 +233,7 @@ const time = (ms: number) =>
   element(0x18, utf8(`${new Date(ms).toISOString().slice(0, 19).replaceAll(/[-:T]/g, '')}Z`));
 
 async function ocspAnswer(
-  issuer: Holder,
+  issuer: TestCertificate,
   request: Bytes,
   statuses: Responder['statuses'],
   { next, since, signer = issuer, hash }: Responder['mood'],

@@ -1,7 +1,7 @@
 /** Which renewals a promotion makes up for (R58), which wait at the loss gate, and what `lossless_renewals` changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
 import { DR_CODEC } from '../../../replication/dr/protocol/frames.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
@@ -89,7 +89,7 @@ test('a failover extends no token that had ended, cannot be renewed, or has reac
 /** With `max_loss=0`, and one lease of a minute. */
 async function databasePair(config: Record<string, unknown> = {}) {
   const sites = new Sites();
-  sites.outside = { ...nobodyOutside, databases: new AclServer() };
+  sites.outside = { ...unreachableOutside, databases: new AclServer() };
   const pair = await witnessedPair({ maxLossMs: 0 }, sites);
   await sites.settle(pair.a.write('sys/mounts/db', { type: 'database', config }));
   await sites.settle(pair.a.write('db/config/cache', CONNECTION));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DatabaseTarget } from '../../../base/databases.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import { findMountInCluster } from '../../../model/mounts/table.ts';
 import { Sites } from '../../../testing/sites.ts';
 import { Team } from '../../../testing/teams.ts';
@@ -10,7 +10,7 @@ test("a mount in a namespace gets none of the server's own credentials, unless t
   const sites = new Sites();
   const unused = () => assert.fail('it is not called');
   sites.outside = {
-    ...nobodyOutside,
+    ...unreachableOutside,
     podFiles: async () => ({ caPem: 'public', token: 'of the server' }),
     aws: { call: unused, ambient: { region: unused, keys: unused, forget: unused } },
     google: { keyFile: unused, token: unused },

@@ -6,7 +6,7 @@ import { Memory } from '../../../base/memory.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { type TestEnv, testEnv } from '../../../base/testing/env.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import type { Caller, Route } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
@@ -105,7 +105,7 @@ export function handlerWorld(
 export function worldOf(
   { env, store, mounts }: Core,
   mount: MountEntry,
-  outside: Outside = nobodyOutside,
+  outside: Outside = unreachableOutside,
 ): ExternalContext {
   return {
     instance: mounts.of(mount),

@@ -4,7 +4,7 @@ import { Arrivals } from '../../../base/backlog.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { MountInstances } from '../mounts/instances.ts';
@@ -13,7 +13,7 @@ import { runRound } from '../mounts/jobs.ts';
 type Parts = { readonly env: Env; readonly store: Store; readonly outside?: Outside; readonly role?: Signal };
 
 export function testMounts(parts: Parts): MountInstances {
-  const { env, store, outside = nobodyOutside, role = createScope().signal } = parts;
+  const { env, store, outside = unreachableOutside, role = createScope().signal } = parts;
   return new MountInstances({
     env,
     store,
@@ -28,7 +28,7 @@ export function testMounts(parts: Parts): MountInstances {
 
 /** One round of each job of `backend` and the tasks that it spawns, on a node that has just become active. Gives the pause. */
 export async function runJobs(backend: Backend, parts: Parts): Promise<number> {
-  const { env, store, outside = nobodyOutside } = parts;
+  const { env, store, outside = unreachableOutside } = parts;
   const tasks: Promise<void>[] = [];
   const { signal } = createScope();
   const deps = {

@@ -12,7 +12,7 @@ import { Memory } from '../../../base/memory.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { nobodyOutside } from '../../../base/testing/outside.ts';
+import { unreachableOutside } from '../../../base/testing/outside.ts';
 import { SingleNode } from '../../../model/ha/single-node.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
@@ -96,7 +96,7 @@ export type SystemNodeWorld = { readonly backends?: readonly Backend[]; readonly
 export async function systemNode(
   config: Partial<CoreConfig> = {},
   mounted: readonly Route[] = [],
-  { backends = BACKENDS, outside = nobodyOutside }: SystemNodeWorld = {},
+  { backends = BACKENDS, outside = unreachableOutside }: SystemNodeWorld = {},
 ) {
   const env = testEnv();
   const { barrier } = await memoryBarrier(
