@@ -1,3 +1,3 @@
-/** The door of the package: what the command line and the simulation may use. */
+/** The package's entry point: what the command line and the simulation may use. */
 export { runServer } from './main.ts';
 export { type RunningServer, startServer } from './start-server.ts';

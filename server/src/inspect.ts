@@ -15,7 +15,7 @@ export function inspectCertificate(der: Uint8Array) {
 }
 
 /** This update and the next, ms since 1970; empty when `der` is no CRL. */
-export function listTimes(der: Uint8Array): readonly number[] {
+export function crlTimes(der: Uint8Array): readonly number[] {
   return wellFormed(() => sequenceOf(sequenceOf(der)[0]?.whole).filter(isTime).map(time)) ?? [];
 }
 

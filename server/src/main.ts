@@ -1,4 +1,4 @@
-/** `holdfast server`: from arguments and files to a running server, and to its end by a signal. */
+/** `holdfast server`: reads the arguments and files, runs the server, and stops it on a signal. */
 
 import { messageOf } from '@holdfast/api/values';
 import { CALLS_DRAIN_MS_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
@@ -38,7 +38,7 @@ import { systemClock } from './process/world.ts';
 import { type Release, release } from './release.ts';
 import { type RunningServer, startServer } from './start-server.ts';
 
-/** Time after the end of the work until the process ends, whatever still holds it, ms. */
+/** The process exits this long after shutdown has finished, even if something still keeps it alive, ms. */
 const EXIT_MS_MAX = 1000;
 /** For closing the storage after the last request, times `performance_multiplier`, ms. */
 const CLOSE_MS_MAX = 15_000;
@@ -46,8 +46,8 @@ const CLOSE_MS_MAX = 15_000;
 const FAILED_STOP_MS_MAX = 2000;
 
 /**
- * Runs a server until SIGINT or SIGTERM; gives the exit code: 0 after an orderly end, 1 when it could not
- * start, when its storage failed or when a second signal cut the end short.
+ * Runs a server until SIGINT or SIGTERM, and returns the exit code: 0 after a clean shutdown, and 1 if it could not start, its
+ * storage failed, or a second signal interrupted the shutdown.
  */
 export async function runServer(args: readonly string[]): Promise<number> {
   const environment = withOwnNames(process.env);
@@ -70,7 +70,7 @@ export async function runServer(args: readonly string[]): Promise<number> {
   }
 }
 
-/** A command ends when nobody reads what it says. A server has other work. */
+/** Keeps the server running when the reader of its output goes away. An ordinary command would exit. */
 function outliveReaders(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error');
@@ -117,7 +117,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   const { log } = server.env;
   supervisor.complainTo(log);
   const out = args.combineLogs ? process.stderr : process.stdout;
-  // Node prints what nobody caught and ends; the log file should have it too.
+  // Node prints an uncaught exception and exits. The log file should have it too.
   process.on('uncaughtExceptionMonitor', (error) => {
     log.write('error', 'internal error; the server is stopping', { error: error.stack ?? error.message });
   });
@@ -154,7 +154,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   } finally {
     supervisor.stopping();
     server.openLog();
-    // Something that neither ends nor fails must not keep the process from ending.
+    // A shutdown step that hangs must not keep the process from exiting.
     setTimeout(() => {
       removePidFile?.();
       process.exit(1);
@@ -173,7 +173,7 @@ async function devCertificates(dev: DevArguments | undefined): Promise<DevCertif
   return makeDevCertificates(dev.tlsCertDir, dev.tlsNames, { crypto: nodeCrypto(), clock: systemClock() });
 }
 
-/** Flags go over the environment, which goes over files. */
+/** Loads the configuration. Flags override the environment, which overrides files. */
 function readConfig(
   args: ServerArguments,
   certificates: DevCertificates | undefined,
@@ -269,12 +269,12 @@ async function reload(
 
 type End = { readonly kind: 'signal' } | { readonly kind: 'storage'; readonly text: string };
 
-/** Turns signals into promises. One to stop ends the process at once while it starts, and so does a second one. */
+/** Turns signals into promises. A stop signal during startup exits immediately, and so does a second one. */
 function waitForEnd(): {
   readonly ended: Promise<End>;
   started(): void;
   storageFailed(reason: string): void;
-  onReload(act: () => Promise<void>): void;
+  onReload(reloadHandler: () => Promise<void>): void;
 } {
   let end: (reason: End) => void = () => undefined;
   const ended = new Promise<End>((resolve) => {
@@ -283,7 +283,7 @@ function waitForEnd(): {
   let asked = false;
   let started = false;
   const stop = (): void => {
-    // A start may take minutes and can be cut off anywhere, as by a crash: nothing was acknowledged yet.
+    // Startup may take minutes and can be interrupted anywhere, as by a crash: nothing has been acknowledged yet.
     if (!started) process.exit(0);
     if (asked) process.exit(1);
     asked = true;
@@ -294,9 +294,9 @@ function waitForEnd(): {
   // Vault prints stacks on it; by default it would end the process.
   process.on('SIGUSR2', () => undefined);
   const reloads = new Mutex();
-  let act: (() => Promise<void>) | undefined;
+  let reloadHandler: (() => Promise<void>) | undefined;
   process.on('SIGHUP', () => {
-    void reloads.run(async () => act?.());
+    void reloads.run(async () => reloadHandler?.());
   });
   return {
     ended,
@@ -305,7 +305,7 @@ function waitForEnd(): {
     },
     storageFailed: (text) => end({ kind: 'storage', text }),
     onReload: (next) => {
-      act = next;
+      reloadHandler = next;
     },
   };
 }

@@ -1,4 +1,4 @@
-/** One node of a cluster whose nodes share a store: the lease says which of them is active. */
+/** One node of a cluster whose nodes share a store: the lease decides which of them is active. */
 import { hostname } from 'node:os';
 import type { Env } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';
@@ -27,7 +27,7 @@ export type SharedStorage = {
   close(): Promise<void>;
 };
 
-/** Owns `storage` from then on. */
+/** Opens the node, which takes ownership of `storage`. */
 export async function openNode(
   storage: SharedStorage,
   env: Env,

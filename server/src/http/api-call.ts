@@ -16,10 +16,10 @@ import { COHORT_WORKER_WRITES_MAX, createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
 import {
   type Certificates,
+  type Ingress,
+  type ListenerRules,
   MISDIRECTED,
   ORIGIN_HEADER,
-  type Rules,
-  type Way,
   writeOrigin,
 } from './forward-protocol.ts';
 import type { ClientAddress } from './forwarded-for.ts';
@@ -39,9 +39,9 @@ export type ApiCall = {
   readonly request: HttpRequest;
   readonly response: HttpResponse;
   readonly target: RequestTarget;
-  readonly way: Way;
+  readonly ingress: Ingress;
   readonly client: Client;
-  readonly rules: Rules;
+  readonly rules: ListenerRules;
   readonly handler: RequestHandler;
 };
 
@@ -101,14 +101,19 @@ export function createApiCalls(deps: {
         return await handler.handle({ ...parsed, upload: archiveFile(upload) });
       }
       if (target.path === RESTORE) return await handler.handle(parsed);
-      const { handedOver } = call.way;
+      const { handedOver } = call.ingress;
       const resumed = handedOver === undefined ? parsed : { ...parsed, id: handedOver.id, handedOver };
       return await handleWithDeadline(handler, resumed, rules.requestMsMax ?? deps.requestMsMax);
     };
     const outgoing = async (isCurrent: Outgoing['isCurrent']): Promise<Outgoing> => {
       const isHeld = !ofAnySize && hasSmallBody(request);
-      const way = { ...call.way, client: call.client, believed: call.client.forwarded, ...certificates };
-      const origin = writeOrigin({ method, way, rules });
+      const ingress = {
+        ...call.ingress,
+        client: call.client,
+        believed: call.client.forwarded,
+        ...certificates,
+      };
+      const origin = writeOrigin({ method, ingress, rules });
       // The other node may respond before it has all of the body, and this one releases a large body then.
       const sent = isHeld ? await body() : held && (await runPaced(concatInSteps([held]), pace));
       return {
@@ -118,7 +123,7 @@ export function createApiCalls(deps: {
         chroot: rules.chroot,
         body: sent,
         isCurrent,
-        subscribes: way.webSocket,
+        subscribes: ingress.webSocket,
       };
     };
     // Another node's `api_addr` may be a listener without this chroot, where the same path is another secret.
@@ -127,7 +132,7 @@ export function createApiCalls(deps: {
     const noForwarding = !deps.forwards || (wantsRedirect && url !== undefined);
     const inCluster = (): Promise<HttpResult | Relayed> => {
       if (handler.elsewhere === undefined) return here();
-      if (call.way.believed !== undefined) return here().then(orMisdirected);
+      if (call.ingress.believed !== undefined) return here().then(orMisdirected);
       const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding };
       const hidesAddresses = rules.redacted.includes('leader_address');
       return runRequest({ handler, forwarder, head, url, hidesAddresses, here, outgoing });
@@ -137,7 +142,7 @@ export function createApiCalls(deps: {
       if ('relayed' in answer) return answer;
       if (answer.handedOver) return { declined: { body: held ?? EMPTY, handedOver: answer.handedOver } };
       if (answer.successor === undefined) return answer;
-      if (call.way.fromPredecessor) return { ...answer, status: MISDIRECTED };
+      if (call.ingress.fromPredecessor) return { ...answer, status: MISDIRECTED };
       const msMax = rules.requestMsMax ?? deps.requestMsMax;
       return await runAtSuccessor(answer, {
         forwarder: deps.toSuccessor,
@@ -167,7 +172,7 @@ function orMisdirected(answer: HttpResult): HttpResult {
 
 /** Builds core's request from the call and its body. Throws Refusal. */
 function parse(
-  { request, target, way, client, rules }: ApiCall,
+  { request, target, ingress, client, rules }: ApiCall,
   body: Uint8Array,
   { certificates, appended }: Certificates,
   entropy: Entropy,
@@ -183,8 +188,8 @@ function parse(
       body,
       remoteAddress: client.address,
       remotePort: client.port,
-      connectedMs: way.connectedMs ?? 0,
-      clientCertificateSerial: way.certificateSerial,
+      connectedMs: ingress.connectedMs ?? 0,
+      clientCertificateSerial: ingress.certificateSerial,
       clientCertificates: certificates,
       appendedCertificates: appended,
       listener: {
@@ -207,10 +212,10 @@ function without(headers: Incoming['headers'], name: string): Incoming['headers'
  * The client's certificates. Behind a proxy that forwards them, the proxy's own certificate is ignored. Throws Refusal 400 for an
  * invalid one.
  */
-function certificatesOf({ request, way, client, rules }: ApiCall): Certificates {
-  const from = { sender: way.client.address, isForwarded: client.forwarded };
+function certificatesOf({ request, ingress, client, rules }: ApiCall): Certificates {
+  const from = { sender: ingress.client.address, isForwarded: client.forwarded };
   const { certificates, appended } =
-    proxiedCertificates(rules.forwardedFor, from, request.headersDistinct) ?? way;
+    proxiedCertificates(rules.forwardedFor, from, request.headersDistinct) ?? ingress;
   return { certificates, appended };
 }
 

@@ -5,7 +5,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import type { ConnectionPool } from './connection-pool.ts';
-import type { Answering } from './list-method.ts';
+import type { HttpSocket } from './list-method.ts';
 
 export type Connections = {
   /** To be called first, before the PROXY header and the handshake. */
@@ -13,7 +13,7 @@ export type Connections = {
   /** Records that `socket` carries a request until `response` is closed. */
   busy(socket: Socket, response: ServerResponse): void;
   /** Whether an earlier request on `socket` still waits for its response. */
-  owesResponse(socket: Answering): boolean;
+  owesResponse(socket: HttpSocket): boolean;
   /** Records that `socket` was upgraded from HTTP. `shutDown` asks its owner to close it. */
   upgraded(socket: Socket, shutDown: () => void): void;
   /** Drains: from now on a connection is closed as soon as it carries no request. Resolves when all are closed. */

@@ -11,7 +11,7 @@ const example: Readonly<Record<string, unknown>> = JSON.parse(
 test('the origin that the documentation shows is read and written', () => {
   const origin = readOrigin(JSON.stringify(example));
   assert.ok(origin !== undefined);
-  assert.deepEqual(origin.way, {
+  assert.deepEqual(origin.ingress, {
     secure: true,
     client: { address: '10.1.2.3', port: 51_234 },
     believed: false,

@@ -1,6 +1,6 @@
 /**
- * How a standby hands a request to the active node: as HTTP/1.1 over the cluster port, with one more header. The header tells
- * who sent the request and under which rules it came in (docs/formats/forwarding.md).
+ * How a standby node forwards a request to the active node: as HTTP/1.1 over the cluster port, with one extra header. The header
+ * identifies the client, and gives the rules of the listener that received the request (docs/formats/forwarding.md).
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -10,24 +10,27 @@ import type { ListenerConfig, RequestLimits } from '../config/listener-stanza.ts
 import type { PresentedChain } from './client-certificates.ts';
 import type { Peer } from './proxy-header.ts';
 
-/** Whom a standby wants to meet on the cluster port. */
+/** The TLS server name by which a standby node selects the active node's service on the cluster port. */
 export const ACTIVE_NAME = 'active.node.holdfast.internal';
-/** Whom a former primary wants to meet there, with the requests that still reach it after a switchover. */
+/** The TLS server name by which a former primary forwards the requests that still reach it after a switchover. */
 export const SUCCESSOR_REQUESTS_NAME = 'requests.replication.holdfast.internal';
 export const ALPN_REQUESTS = 'holdfast_requests_v1';
 /** The `Upgrade` that turns such a connection into one for event subscriptions. */
 export const CHANNELS_PROTOCOL = 'holdfast-channels/1';
 /** Removed from every request that does not come over the cluster port. */
 export const ORIGIN_HEADER = 'x-holdfast-origin';
-/** In a response: the client's connection is to end. `Connection` would end the one between the nodes, which is costly to open. */
+/**
+ * A response header that closes the client's connection. `Connection` would close the one between the nodes, which is costly to
+ * open.
+ */
 export const CLOSE_HEADER = 'x-holdfast-close';
-/** The status of a node that is not the active one and did nothing. No answer of the API has it. */
+/** The status with which a node that is not active refuses a request unexecuted. No API response has it. */
 export const MISDIRECTED = 421;
-/** A client's whole head, and its certificates beside it. */
+/** The header limit of a forwarded request: all of a client's headers, plus its certificates. */
 export const FORWARDED_HEAD_BYTES_MAX: number = 4 * HTTP_HEAD_BYTES_MAX;
 
-/** The rules of a listener that hold for a request until its answer is there. */
-export type Rules = Pick<
+/** The settings of a listener that apply to a request until its response is sent. */
+export type ListenerRules = Pick<
   ListenerConfig,
   | 'requestBytesMax'
   | 'requestMsMax'
@@ -43,34 +46,35 @@ export type Rules = Pick<
   | 'responseHeaders'
 >;
 
-/** How a request came. */
-export type Way = {
+/** How a request reached this node: its connection, its client, and who forwarded it. */
+export type Ingress = {
   readonly secure: boolean;
-  /** Who is at the other end of the client's connection; of a request that a standby sent, who the client is. */
+  /** The peer of the client's connection. For a forwarded request, the original client. */
   readonly client: Peer;
-  /** Whether the standby that sent the request believed its X-Forwarded-For; undefined for a client's own connection. */
+  /** Whether the node that forwarded the request trusted its X-Forwarded-For. Undefined for a client's own connection. */
   readonly believed?: boolean;
   /** Age of the client's connection, counted from its first request, ms. */
   readonly connectedMs?: number | undefined;
   /** The client has asked for a WebSocket, so the response can be a stream of event frames. */
   readonly webSocket?: boolean;
-  /** Another cluster has forwarded the request: it goes no further. */
+  /** Another cluster has forwarded the request, so it is not forwarded to a third. */
   readonly fromPredecessor?: boolean;
   /** A request worker of this process has begun the request. It is never read from the network. */
   readonly handedOver?: HandedOver | undefined;
-  /** What the client showed in the handshake; undefined without TLS. */
+  /** The certificates that the client presented in the handshake. Undefined without TLS. */
   readonly certificates: PresentedChain | undefined;
   /** As `appendedCertificates` of a request. */
   readonly appended?: readonly number[] | undefined;
-  /** Of the client's verified certificate, decimal. */
+  /** The serial number of the client's verified certificate, in decimal. */
   readonly certificateSerial: string | undefined;
 };
 
-export type Certificates = Pick<Way, 'certificates' | 'appended'>;
+export type Certificates = Pick<Ingress, 'certificates' | 'appended'>;
 
-export type Origin = { readonly method: string; readonly way: Way; readonly rules: Rules };
+/** What the origin header says about a forwarded request. */
+export type Origin = { readonly method: string; readonly ingress: Ingress; readonly rules: ListenerRules };
 
-type Written = {
+type OriginJson = {
   readonly method: string;
   readonly secure: boolean;
   readonly address: string;
@@ -89,16 +93,16 @@ type Written = {
   readonly redacted: readonly string[];
 };
 
-export function writeOrigin({ method, way, rules }: Origin): string {
-  const { client, certificates, appended = [], certificateSerial } = way;
-  const written: Written = {
+export function writeOrigin({ method, ingress, rules }: Origin): string {
+  const { client, certificates, appended = [], certificateSerial } = ingress;
+  const written: OriginJson = {
     method,
-    secure: way.secure,
+    secure: ingress.secure,
     address: client.address,
     port: client.port,
-    forwarded: way.believed ?? false,
-    ...(way.connectedMs !== undefined && { connectedMs: Math.round(way.connectedMs) }),
-    ...(way.webSocket && { webSocket: true }),
+    forwarded: ingress.believed ?? false,
+    ...(ingress.connectedMs !== undefined && { connectedMs: Math.round(ingress.connectedMs) }),
+    ...(ingress.webSocket && { webSocket: true }),
     ...(certificates !== undefined && {
       certificates: certificates.map((certificate) => Buffer.from(certificate).toString('base64')),
     }),
@@ -115,14 +119,14 @@ export function writeOrigin({ method, way, rules }: Origin): string {
   return JSON.stringify(rules.chroot === undefined ? written : { chroot: rules.chroot, origin: written });
 }
 
-/** Undefined for what no standby writes. */
+/** Parses the origin header. Returns undefined if it is missing or malformed. */
 export function readOrigin(text: string | undefined): Origin | undefined {
   const value = parse(text);
   const { chroot, origin: written } = isObject(value) && 'chroot' in value ? value : { origin: value };
-  if (!isWritten(written) || (chroot !== undefined && typeof chroot !== 'string')) return undefined;
+  if (!isOriginJson(written) || (chroot !== undefined && typeof chroot !== 'string')) return undefined;
   return {
     method: written.method,
-    way: {
+    ingress: {
       secure: written.secure,
       client: { address: written.address, port: written.port },
       believed: written.forwarded,
@@ -140,20 +144,20 @@ export function readOrigin(text: string | undefined): Origin | undefined {
       unauthenticatedMetrics: written.metricsOpen,
       redacted: written.redacted,
       ...(chroot !== undefined && { chroot }),
-      ...DECIDED,
+      ...APPLIED_BY_SENDER,
     },
   };
 }
 
-/** The standby has applied these before it sent the request, or does with the answer. */
-const DECIDED = {
+/** Rules that the forwarding node applies itself, before it sends the request or to the response. */
+const APPLIED_BY_SENDER = {
   requireRequestHeader: false,
   forwardedFor: undefined,
   metrics: 'served',
   responseHeaders: new Map(),
 } as const;
 
-const KINDS: Readonly<Record<keyof Written, (value: unknown) => boolean>> = {
+const KINDS: Readonly<Record<keyof OriginJson, (value: unknown) => boolean>> = {
   method: (value) => typeof value === 'string',
   secure: (value) => typeof value === 'boolean',
   address: (value) => typeof value === 'string',
@@ -182,11 +186,11 @@ function parse(text: string | undefined): unknown {
   try {
     return JSON.parse(text ?? '');
   } catch {
-    // JSON.parse says only by throwing that something is no JSON.
+    // JSON.parse reports invalid JSON only by throwing.
     return undefined;
   }
 }
 
-function isWritten(value: unknown): value is Written {
+function isOriginJson(value: unknown): value is OriginJson {
   return isObject(value) && CHECKS.every(([name, isOfKind]) => isOfKind(value[name]));
 }

@@ -1,9 +1,10 @@
 /**
- * The sending side of request forwarding: a standby sends a request to the active node, or a former primary to its successor.
+ * The sending side of request forwarding: a standby node sends a request to the active node, or a former primary to its
+ * successor.
  *
  * Invariants
- *   -    A request runs once at most. Nobody is told to send it elsewhere unless it is certain that it did not run: no
- *        connection came about, the other node refused it as misdirected, or never asked for its body.
+ *   -    A request runs at most once. It is retried or redirected only if it certainly did not run: no connection was
+ *        established, or the other node refused it as misdirected or never asked for its body.
  *   -    A large body is sent only after the active node asked for it (`100 Continue`).
  */
 import { createHash, X509Certificate } from 'node:crypto';
@@ -34,62 +35,63 @@ import type { HttpRequest, HttpResponse } from './messages.ts';
 import { Reachability } from './reachability.ts';
 import { API_PREFIX, takesBody } from './read-request.ts';
 
-export type Place = Extract<ForwardTarget, { readonly kind: 'forward' }> & {
-  /** Of another cluster: SHA-256 of the public key info that it must show, hex. */
+/** The node that a request is forwarded to, with the TLS material to reach it. */
+export type ForwardDestination = Extract<ForwardTarget, { readonly kind: 'forward' }> & {
+  /** For another cluster: the SHA-256 of the public key info that it must present, in hex. */
   readonly pin?: string;
 };
 
 export type Outgoing = {
   readonly request: HttpRequest;
-  /** Ends what was sent when the client goes away. */
+  /** The client's response. The forwarded request is aborted if the client disconnects. */
   readonly response: HttpResponse;
-  /** Of `writeOrigin`. */
+  /** The value of the origin header, from `writeOrigin`. */
   readonly origin: string;
-  /** Of the client's listener. */
+  /** The chroot namespace of the client's listener. */
   readonly chroot?: string | undefined;
-  /** Undefined for a body that is passed on as it comes. */
+  /** Undefined for a body that is streamed. */
   readonly body: Uint8Array | undefined;
   /** The handshake of an event subscription. */
   readonly subscribes?: boolean | undefined;
-  /** Whether `place` is still that of the active node. Asked only when an answer takes long. */
+  /** Whether the destination is still the active node. Called only when a response is slow. */
   readonly isCurrent: () => Promise<boolean>;
 };
 
 export type Forwarder = {
   /**
-   * The answer of the node at `place`, whose body is still to come. Undefined when the request did not run and can be sent
-   * again. Throws Refusal when it cannot: 503 when it did nothing, 502 when it may have run.
+   * Forwards a request, and resolves with the response before its body is read. Undefined means that the request did not run and
+   * can be sent again. Otherwise a failure throws Refusal: 503 if the request had no effect, 502 if it may have run.
    */
-  send(place: Place, outgoing: Outgoing): Promise<IncomingMessage | undefined>;
-  /** Whether no connection to `place` came about for a while, so that its clients had better go there themselves. */
-  isCutOff(place: Place): boolean;
-  /** `performance_multiplier`: a takeover takes so many times longer, and so does every wait for the active node. */
+  send(destination: ForwardDestination, outgoing: Outgoing): Promise<IncomingMessage | undefined>;
+  /** Whether connections to `destination` have failed for a while, so that clients should be redirected to it instead. */
+  isCutOff(destination: ForwardDestination): boolean;
+  /** `performance_multiplier`, which scales the duration of a takeover and so every wait for the active node. */
   readonly multiplier: number;
 };
 
 /** The connections to one node. */
 type Route = {
-  readonly place: Place;
+  readonly destination: ForwardDestination;
   readonly agent: Agent;
   readonly connectMsMax: number;
-  /** The one that all subscriptions share, while it is open or being opened. */
+  /** The connection that all subscriptions share, while it is open or being opened. */
   channels?: Promise<Channels | 'unsupported' | 'failed'> | undefined;
 };
 
 /**
- * Requests that one standby has under way at the same time; more wait in turns. One that takes LOOK_MS no longer counts: the
- * active node limits those by tenant.
+ * The most requests that one standby node forwards concurrently. More wait in a fair queue. One that takes longer than
+ * CHECK_INTERVAL_MS no longer counts: the active node limits those by tenant.
  */
 const CONNECTIONS_MAX = 512;
 /** Subscriptions that are being opened. After a takeover all come at once, and other requests must not queue behind them. */
 const SUBSCRIBING_MAX = 16;
-/** Of a connection that carries no request, ms. */
+/** The idle timeout of a connection, ms. */
 const IDLE_MS = 60_000;
 /** Before the first TCP keepalive probe, as in Node's agent. */
 const PROBE_MS = 1_000;
 const CONNECT_MS_MAX = 2_000;
-/** Between two looks at whether the node that owes an answer is still the active one, ms. */
-const LOOK_MS = 1_000;
+/** The interval between checks that the node that owes a response is still the active one, ms. */
+const CHECK_INTERVAL_MS = 1_000;
 
 export function createForwarder(log: Log, multiplier = 1): Forwarder {
   let known: Route | undefined;
@@ -98,18 +100,18 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
   const queue = new FairQueue(CONNECTIONS_MAX);
   const subscribing = new FairQueue(SUBSCRIBING_MAX);
 
-  const routeTo = (place: Place): Route => {
+  const routeTo = (destination: ForwardDestination): Route => {
     if (
       known !== undefined &&
-      known.place.to.clusterAddress === place.to.clusterAddress &&
-      sameMaterial(known.place.material, place.material)
+      known.destination.to.clusterAddress === destination.to.clusterAddress &&
+      sameMaterial(known.destination.material, destination.material)
     ) {
       return known;
     }
     for (const sockets of Object.values(known?.agent.freeSockets ?? {})) {
       for (const socket of sockets ?? []) socket.destroy();
     }
-    known = { place, agent: agentOf(place, connectMsMax), connectMsMax };
+    known = { destination, agent: agentOf(destination, connectMsMax), connectMsMax };
     return known;
   };
 
@@ -121,23 +123,23 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
         route,
         channels,
         outgoing,
-        reachability.attempt(route.place.to.clusterAddress),
+        reachability.attempt(route.destination.to.clusterAddress),
         stepAside,
       );
     });
 
   return {
     multiplier,
-    send(place, outgoing) {
-      const route = routeTo(place);
+    send(destination, outgoing) {
+      const route = routeTo(destination);
       if (!outgoing.subscribes) return send(route, outgoing);
       return subscribing.run(namedOwner(outgoing), async (stepAside) => {
-        // One that the active node is slow to answer does not hold up the others.
-        setTimeout(stepAside, LOOK_MS).unref();
-        // Those that have waited for a node that is gone must not each wait for a connection to it.
-        const isGone = reachability.isCutOff(place.to.clusterAddress) || !(await outgoing.isCurrent());
+        // A request that the active node is slow to answer does not delay the others.
+        setTimeout(stepAside, CHECK_INTERVAL_MS).unref();
+        // Requests that were queued for a node that is gone must not each wait for a connection to it.
+        const isGone = reachability.isCutOff(destination.to.clusterAddress) || !(await outgoing.isCurrent());
         if (isGone) return undefined;
-        route.channels ??= openChannels(route, reachability.attempt(place.to.clusterAddress));
+        route.channels ??= openChannels(route, reachability.attempt(destination.to.clusterAddress));
         const channels = await route.channels;
         if (channels === 'failed') return undefined;
         // A node without channels serves no events, and says so itself.
@@ -148,24 +150,31 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
   };
 }
 
-/** A standby node reads no mount table. Chroot, header and path begin with the tenant all the same. */
+/**
+ * The tenant, for fair queueing. A standby node reads no mount table, but the chroot, header and path begin with the tenant
+ * anyway.
+ */
 function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): Owner {
   const namespace = String(headers['x-vault-namespace'] ?? '').replace(/\/?$/, '/');
   return ownerOfPath(chroot + (namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
 }
 
-/** Every connection of it is TLS to that place. Node's HTTPS agent would copy and compare the TLS options for each request. */
-function agentOf({ material, pin, to }: Place, connectMsMax: number): Agent {
+/**
+ * An agent whose connections all use TLS to `destination`. Node's HTTPS agent would copy and compare the TLS options for each
+ * request.
+ */
+function agentOf({ material, pin, to }: ForwardDestination, connectMsMax: number): Agent {
   const address = placeOf(new URL(to.clusterAddress));
   const options: ConnectionOptions = {
     ...address,
     timeout: IDLE_MS,
     lookup: racingLookup(address.port, { msMax: connectMsMax }),
-    // One for all connections: to read the certificates anew costs more than a handshake.
+    // One TLS context for all connections: parsing the certificates again costs more than a handshake.
     ...clusterTls(material),
     ALPNProtocols: [ALPN_REQUESTS, caHint(material.authority)],
     servername: pin === undefined ? ACTIVE_NAME : SUCCESSOR_REQUESTS_NAME,
-    // The name says only what is asked for. The authority of the nodes signs nothing else; that of a set signs every secondary.
+    // The server name only selects the service. The CA of a cluster's nodes signs nothing else, but that of a replication set
+    // signs every secondary, so the key is pinned.
     checkServerIdentity: (_name, shown) =>
       pin === undefined || pinOf(shown) === pin
         ? undefined
@@ -234,7 +243,7 @@ function exchange(
       maxHeaderSize: FORWARDED_HEAD_BYTES_MAX,
     });
     let isOpen = false;
-    /** Whether the request may have reached the other node as a whole. */
+    /** Whether the complete request may have reached the other node. */
     let arrived = false;
     let asked = false;
     const clientGone = (): void => {
@@ -246,7 +255,7 @@ function exchange(
         (current) => current || sent.destroy(),
         () => sent.destroy(),
       );
-    }, LOOK_MS);
+    }, CHECK_INTERVAL_MS);
     const settle = (): void => {
       clearInterval(looking);
     };
@@ -274,7 +283,7 @@ function exchange(
     });
     sent.on('response', (answer) => {
       request.unpipe(sent);
-      // A connection with half a request on it carries no other.
+      // A connection with a partly sent request cannot be reused.
       answer.once('close', () => sent.writableEnded || sent.destroy());
       if (answer.statusCode !== MISDIRECTED) {
         settle();
@@ -298,7 +307,7 @@ function exchange(
   });
 }
 
-/** Calls back when bytes can reach the other side, and gives up a connection that does not come about. */
+/** Calls `connected` once bytes can reach the other side, and aborts a connection that is not established in time. */
 function whenConnected(sent: ClientRequest, msMax: number, connected: () => void): void {
   sent.on('socket', (socket) => {
     if (socket instanceof Channel || (socket instanceof TLSSocket && socket.authorized)) {
@@ -325,15 +334,15 @@ function lost(method: string): Refusal {
       );
 }
 
-/** Methods that node's parser knows and that need no other treatment there; the origin tells the real one. */
+/** Methods that Node's parser knows and handles normally. The origin header has the real method. */
 const WIRE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']);
 
 function onTheWire(method: string): string {
   return WIRE_METHODS.has(method) ? method : 'GET';
 }
 
-/** What concerns one connection only (RFC 9110, 7.6.1), and what is said anew. */
-const NOT_PASSED_ON: ReadonlySet<string> = new Set([
+/** Hop-by-hop headers (RFC 9110, 7.6.1), and those that are set again. */
+const NOT_FORWARDED: ReadonlySet<string> = new Set([
   'connection',
   'content-length',
   'expect',
@@ -351,7 +360,7 @@ function headersOf({ request, origin, body }: Outgoing): string[] {
   const headers: string[] = [ORIGIN_HEADER, origin];
   for (let at = 0; at + 1 < request.rawHeaders.length; at += 2) {
     const [name = '', value = ''] = request.rawHeaders.slice(at, at + 2);
-    if (!NOT_PASSED_ON.has(name.toLowerCase())) headers.push(name, value);
+    if (!NOT_FORWARDED.has(name.toLowerCase())) headers.push(name, value);
   }
   if (request.headers.host === undefined) headers.push('Host', ACTIVE_NAME);
   if (body !== undefined) {
@@ -366,7 +375,7 @@ function headersOf({ request, origin, body }: Outgoing): string[] {
   return headers;
 }
 
-/** Sends on what the active node answers, as fast as the client takes it. `custom`: what this node's listener adds. */
+/** Relays the active node's response as fast as the client reads it. `custom` has the headers that this node's listener adds. */
 export async function relay(
   answer: IncomingMessage,
   response: HttpResponse,
@@ -381,23 +390,23 @@ export async function relay(
     const [name = '', value = ''] = rawHeaders.slice(at, at + 2);
     const lower = name.toLowerCase();
     if (own.has(lower)) continue;
-    if (lower === 'content-length' || !NOT_PASSED_ON.has(lower)) headers.push(name, value);
+    if (lower === 'content-length' || !NOT_FORWARDED.has(lower)) headers.push(name, value);
   }
   response.writeHead(statusCode, undefined, [...headers, ...[...own].flat()]);
-  // What has no length may be a log that is silent for long: its reader wants to know that it listens.
+  // A response without a length may be a log stream that is silent for long, so send its headers now.
   if (answer.headers['content-length'] === undefined) response.flushHeaders();
-  // The active node gives up a stalled download too, but its close waits behind the data that this node does not read.
+  // The active node aborts a stalled download too, but its close waits behind the data that this node does not read.
   if (answer.headers['content-type'] === 'application/gzip') response.setTimeout(FILE_SILENCE_MS_MAX);
   if (answer.complete && !answer.destroyed) {
-    // Most answers arrive in one piece, and need no pipe.
+    // Most responses arrive in one piece, and need no pipe.
     const body = answer.read(answer.readableLength);
-    // This frees the connection, before the close of the response would cut it.
+    // This frees the connection before the response's close would destroy it.
     answer.read();
     response.end(body ?? undefined);
     return;
   }
   await new Promise<void>((resolve) => {
-    // Half an answer is none: the connection is cut, and the client sees that something is missing.
+    // Destroy the connection after a partial response, so that the client sees that it is incomplete.
     const cut = (): void => {
       response.destroy();
       resolve();

@@ -1,4 +1,4 @@
-/** Who the client is behind trusted proxies (X-Forwarded-For), with Vault's rules and texts. */
+/** Finds the client behind trusted proxies (X-Forwarded-For), with Vault's rules and messages. */
 import { isIP } from 'node:net';
 import { badRequest } from '@holdfast/core/base/refusal';
 import { addressIn, parseHostPort } from '../config/address.ts';
@@ -8,14 +8,14 @@ export type ClientAddress = {
   readonly address: string;
   /** Present when the proxy has written the client's port too. */
   readonly port?: number;
-  /** Whether X-Forwarded-For was believed; if not, nobody after us may believe it. */
+  /** Whether X-Forwarded-For was trusted. If not, no later node may trust it either. */
   readonly forwarded: boolean;
 };
 
 /** A client whose proxy could not name its address. It is in no CIDR range, whereas the proxy or an earlier entry may be. */
 const UNKNOWN = 'unknown';
 
-/** Throws Refusal 400 where the listener is configured to turn such requests away. */
+/** Resolves the client's address. Throws Refusal 400 if the listener is configured to reject such a request. */
 export function clientAddress(
   config: ForwardedForConfig | undefined,
   socketAddress: string,

@@ -1,4 +1,4 @@
-/** The receiving side of request forwarding: requests that standbys, or a former primary, send over the cluster port. */
+/** The receiving side of request forwarding: requests that standby nodes, or a former primary, send over the cluster port. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -11,14 +11,14 @@ import {
   ALPN_REQUESTS,
   CHANNELS_PROTOCOL,
   FORWARDED_HEAD_BYTES_MAX,
+  type Ingress,
   MISDIRECTED,
   ORIGIN_HEADER,
   readOrigin,
   SUCCESSOR_REQUESTS_NAME,
-  type Way,
 } from './forward-protocol.ts';
 import type { Front } from './front.ts';
-import { lingerWhenCut } from './linger.ts';
+import { lingerAfterEarlyResponse } from './linger.ts';
 
 /**
  * How long a connection outlasts its certificate, which is replaced with the root key, ms. Standby nodes read the new one at their
@@ -47,7 +47,10 @@ export function forwardedRequests(front: Front, handler: () => RequestHandler | 
   };
 }
 
-/** Served beside replication, under the authority of the set, while this cluster is its primary. */
+/**
+ * The service for requests from a former primary. It runs beside replication, under the replication set's CA, while this cluster
+ * is the primary.
+ */
 export function predecessorRequests(
   front: Front,
   handler: () => RequestHandler | undefined,
@@ -61,7 +64,7 @@ export function predecessorRequests(
   return {
     name: SUCCESSOR_REQUESTS_NAME,
     alpn: ALPN_REQUESTS,
-    // A failback ends the role while answers are on their way.
+    // A failback ends the role while responses are in flight.
     keepsConnections: true,
     accept(socket, certificate) {
       certificates.set(socket, certificate);
@@ -70,16 +73,16 @@ export function predecessorRequests(
   };
 }
 
-/** `admit` says who the sender is, or undefined when this node takes no request from it. */
+/** Creates the HTTP server. `admit` identifies the sender, or returns undefined if this node accepts no request from it. */
 function serverOf(
   front: Front,
-  admit: (socket: Socket) => Promise<Pick<Way, 'fromPredecessor'> | undefined>,
+  admit: (socket: Socket) => Promise<Pick<Ingress, 'fromPredecessor'> | undefined>,
 ): Server {
   const server = createServer({
     maxHeaderSize: FORWARDED_HEAD_BYTES_MAX,
-    // The standby ends idle connections. If this side did, a request could cross with the end of its connection.
+    // The standby node closes idle connections. If this side did, a request could race with the close.
     keepAliveTimeout: 0,
-    // The standby has a time limit for its clients, and nobody else comes here.
+    // The standby node has its own timeout for clients, and only standby nodes connect here.
     headersTimeout: 0,
     requestTimeout: 0,
     noDelay: true,
@@ -87,12 +90,12 @@ function serverOf(
   });
   server.maxHeadersCount = 0;
 
-  // A node that is being sealed cannot say who the sender is.
+  // A node that is being sealed cannot identify the sender.
   const senderOf = ({ socket }: IncomingMessage) =>
     admit(socket instanceof Channel ? socket.carrier : socket).catch(() => undefined);
 
   const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    lingerWhenCut(request, response);
+    lingerAfterEarlyResponse(request, response);
     const origin = readOrigin(request.headersDistinct[ORIGIN_HEADER]?.[0]);
     const sender = origin && (await senderOf(request));
     if (response.destroyed) return;
@@ -104,14 +107,14 @@ function serverOf(
     }
     request.method = origin.method;
     // Event frames have their own lengths and end, and a chunk would cost three more writes.
-    if (origin.way.webSocket) response.useChunkedEncodingByDefault = false;
+    if (origin.ingress.webSocket) response.useChunkedEncodingByDefault = false;
     if (request.headers.expect !== undefined) response.writeContinue();
-    front.serve(request, response, origin.rules, { ...origin.way, ...sender });
+    front.serve(request, response, origin.rules, { ...origin.ingress, ...sender });
   };
   server.on('request', take);
   server.on('checkContinue', take);
   server.on('upgrade', async (request: IncomingMessage, socket: Socket, early: Buffer) => {
-    // Node has taken its own listener away.
+    // Node has removed its own error listener.
     socket.on('error', () => socket.destroy());
     const isAsked = request.headers.upgrade === CHANNELS_PROTOCOL && !(socket instanceof Channel);
     if (!isAsked || (await senderOf(request)) === undefined || socket.destroyed) return void socket.destroy();

@@ -1,4 +1,4 @@
-/** From an HTTP request to an HTTP answer: the cheapest check comes first, so that a flood costs little. */
+/** The HTTP front end, which turns a request into a response. The cheapest check comes first, so that a flood costs little. */
 
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
@@ -16,7 +16,7 @@ import { FRAMES_HEADER } from './events/frames.ts';
 import { handshakeRefusal } from './events/handshake.ts';
 import { EventStreams } from './events/streams.ts';
 import { createForwarder, relay } from './forward.ts';
-import { CLOSE_HEADER, type Rules, type Way } from './forward-protocol.ts';
+import { CLOSE_HEADER, type Ingress, type ListenerRules } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
 import type { HttpRequest, HttpResponse } from './messages.ts';
 import { readTarget } from './path.ts';
@@ -26,38 +26,38 @@ import type { Relayed } from './run-request.ts';
 import { awaitStart, type Start } from './starting.ts';
 import { type Ui, uiDisabled } from './ui.ts';
 import {
-  type AnswerContext,
-  refusalAnswer,
-  writeAnswer,
-  writeFeedAnswer,
-  writeFileAnswer,
+  type ResponseContext,
+  refusalResult,
+  writeFeedResponse,
+  writeFileResponse,
+  writeResponse,
   writeStreamHead,
-} from './write-answer.ts';
+} from './write-response.ts';
 
 export type FrontDeps = Start & {
   readonly entropy: Entropy;
   readonly log: Log;
   readonly metrics: Metrics;
-  /** Turns for others during the long work of one request. */
+  /** Creates the Pace with which one request's long work yields to others. */
   pace(): Pace;
-  /** undefined while the server starts: API requests wait for `started` then, and get 503 when that takes long. */
+  /** Undefined while the server starts. API requests then wait for `started`, and get 503 if that takes long. */
   handler(): RequestHandler | undefined;
   /** The node is starting, sealed or fenced. Absent on a request worker, which serves nothing then. */
   readonly isOutOfService?: () => boolean;
   /** undefined when the web interface is off. */
   readonly ui: Ui | undefined;
-  /** What each answer tells of this node, as the configuration wishes; names in lower case. */
+  /** The headers that identify this node in each response, as configured. Names are in lower case. */
   nodeHeaders(): Readonly<Record<string, string>>;
   /** For listeners without a limit of their own, ms. */
   readonly requestMsMax: number;
-  /** Whether a standby sends requests to the active node itself; false sends the client there. */
+  /** Whether a standby node forwards requests to the active node. If false, it redirects the client. */
   readonly forwards?: boolean;
   /** `performance_multiplier`. */
   readonly multiplier?: number;
-  /** Where a snapshot waits for its client; absent takes the system's folder for temporary files. */
+  /** The folder in which a snapshot waits for its client. Defaults to the system's temporary folder. */
   readonly scratchFolder?: string;
   readonly requestsInFlight: Budget;
-  /** Of all bodies that are held. */
+  /** The budget for all request bodies in memory. */
   readonly bodyBytes: Budget;
   /** Event subscriptions on this node's listeners. Absent on a request worker, which hands them over. */
   readonly subscribersMax?: number;
@@ -65,16 +65,21 @@ export type FrontDeps = Start & {
   readonly worker?: {
     /** False leaves the request to the main thread before its body is read. `path` is canonical. */
     tries(request: HttpRequest, path: string): boolean;
-    handOver(request: HttpRequest, response: HttpResponse, way: Way, body: Uint8Array | undefined): void;
+    handOver(
+      request: HttpRequest,
+      response: HttpResponse,
+      ingress: Ingress,
+      body: Uint8Array | undefined,
+    ): void;
   };
 };
 
 export type Front = {
-  /** Answers; never throws or rejects. */
-  serve(request: HttpRequest, response: HttpResponse, rules: Rules, way: Way): void;
-  /** From now on every answer ends its connection. */
+  /** Serves one request. Never throws or rejects. */
+  serve(request: HttpRequest, response: HttpResponse, rules: ListenerRules, ingress: Ingress): void;
+  /** From now on every response closes its connection. */
   closeConnections(): void;
-  /** On all threads. */
+  /** The number of requests in flight on all threads. */
   inFlight(): number;
 };
 
@@ -95,34 +100,34 @@ export function createFront(deps: FrontDeps): Front {
   });
   const countStatus = statusCounter(deps.metrics, deps.isOutOfService);
   let closing = false;
-  /** Answers that never come to their end by themselves. */
+  /** Streamed responses that never end by themselves. */
   const following = new Set<HttpResponse>();
   const streams = new EventStreams(deps.log, deps.metrics);
-  const roomRefusal = (way: Way): HttpResult | undefined => {
-    if (closing) return refusalAnswer(new Refusal(503, 'the server is shutting down'));
-    if (deps.subscribersMax && streams.hasRoom(way, deps.subscribersMax)) return undefined;
-    return refusalAnswer(new Refusal(503, 'too many event subscribers on this node'));
+  const capacityRefusal = (ingress: Ingress): HttpResult | undefined => {
+    if (closing) return refusalResult(new Refusal(503, 'the server is shutting down'));
+    if (deps.subscribersMax && streams.hasCapacity(ingress, deps.subscribersMax)) return undefined;
+    return refusalResult(new Refusal(503, 'too many event subscribers on this node'));
   };
 
   const sendFile = async (
     response: HttpResponse,
     answer: HttpResult,
     archive: Archive,
-    context: AnswerContext,
+    context: ResponseContext,
   ): Promise<void> => {
     const state = whileAwaited(archive.state, response);
     const file = await packSnapshot({ ...archive, state }, deps.scratchFolder);
     try {
       countStatus(answer.status);
-      if (!response.destroyed) await writeFileAnswer(response, answer, file, context);
+      if (!response.destroyed) await writeFileResponse(response, answer, file, context);
     } finally {
       await file.discard();
     }
   };
 
-  const serve: Front['serve'] = (request, response, rules, way) => {
+  const serve: Front['serve'] = (request, response, rules, ingress) => {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
-    const mistake = hostMistake(request);
+    const mistake = hostHeaderError(request);
     const leave = (): void => requestsInFlight.give(1);
     const leaveEarly = (): void => {
       if (response.destroyed) return;
@@ -130,7 +135,7 @@ export function createFront(deps: FrontDeps): Front {
       leave();
     };
     const handOver = ({ declined: { body, handedOver } }: Declined): void => {
-      deps.worker?.handOver(request, response, { ...way, handedOver }, body);
+      deps.worker?.handOver(request, response, { ...ingress, handedOver }, body);
       // The main thread counts it from here on.
       leaveEarly();
     };
@@ -141,7 +146,7 @@ export function createFront(deps: FrontDeps): Front {
       if (subscribes) {
         // The node that serves a relayed subscription has checked its origin.
         const isOriginAllowed = 'relayed' in answer || 'access-control-allow-origin' in extra;
-        const refusal = handshakeRefusal(request, way, isOriginAllowed) ?? roomRefusal(way);
+        const refusal = handshakeRefusal(request, ingress, isOriginAllowed) ?? capacityRefusal(ingress);
         if (refusal !== undefined) return send(refusal);
         leaveEarly();
       }
@@ -149,14 +154,14 @@ export function createFront(deps: FrontDeps): Front {
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
       else if (answer.archive === undefined) countStatus(answer.status, request.url);
       if (response.destroyed) return;
-      // An unread rest of the body would be taken for the next request's head, so such a connection ends.
-      // A standby goes on until this node is no longer the active one.
-      const close = (closing && way.believed === undefined) || mistake !== undefined || !request.complete;
+      // Close after an unread body, whose rest would be parsed as the next request. A standby node's connection stays open until
+      // this node is no longer active.
+      const close = (closing && ingress.believed === undefined) || mistake !== undefined || !request.complete;
       if ('relayed' in answer) {
-        if (subscribes) streams.watchRelay(answer, response, way);
+        if (subscribes) streams.watchRelay(answer, response, ingress);
         return relay(answer.relayed, response, rules.responseHeaders, close || answer.isLast === true);
       }
-      const context = { secure: way.secure, close, custom: rules.responseHeaders, extra };
+      const context = { secure: ingress.secure, close, custom: rules.responseHeaders, extra };
       if (answer.archive !== undefined) return sendFile(response, answer, answer.archive, context);
       if (answer.subscription !== undefined) {
         writeStreamHead(
@@ -164,14 +169,14 @@ export function createFront(deps: FrontDeps): Front {
           { ...answer, headers: { ...answer.headers, [FRAMES_HEADER]: '1' } },
           context,
         );
-        return streams.serve(answer.subscription, response, way);
+        return streams.serve(answer.subscription, response, ingress);
       }
       if (answer.feed !== undefined) {
         following.add(response);
         response.once('close', () => following.delete(response));
-        return writeFeedAnswer(response, answer, answer.feed, context);
+        return writeFeedResponse(response, answer, answer.feed, context);
       }
-      return writeAnswer(response, way.believed === undefined ? answer : forOtherNode(answer), context);
+      return writeResponse(response, ingress.believed === undefined ? answer : forOtherNode(answer), context);
     };
     const failed = (error: unknown): void => {
       if (response.headersSent) {
@@ -182,23 +187,23 @@ export function createFront(deps: FrontDeps): Front {
       const answer = failureAnswer(error, request, deps.log);
       if (answer !== undefined) send(answer);
     };
-    // A request that a worker has begun may stand in the audit log already, and has to end there.
-    if (way.handedOver !== undefined) requestsInFlight.add(1);
+    // A request that a worker has begun may be in the audit log already, and has to end there.
+    if (ingress.handedOver !== undefined) requestsInFlight.add(1);
     else if (
       !requestsInFlight.take(1) &&
       !requestsInFlight.take(1, reserveFor(request, rules.chroot).requests)
     ) {
       extra['retry-after'] = '1';
       deps.metrics.increment('vault.core.requests_shed');
-      send(refusalAnswer(new Refusal(503, 'too many requests in flight, try again')));
+      send(refusalResult(new Refusal(503, 'too many requests in flight, try again')));
       return;
     }
     response.on('close', leave);
     if (mistake !== undefined) {
-      send(refusalAnswer(badRequest(mistake)));
+      send(refusalResult(badRequest(mistake)));
       return;
     }
-    answerTo({ request, response, way, rules, extra }, deps, api)
+    answerTo({ request, response, ingress, rules, extra }, deps, api)
       .then(send)
       .catch(failed)
       .catch((error: unknown) => {
@@ -210,32 +215,32 @@ export function createFront(deps: FrontDeps): Front {
     serve,
     closeConnections: () => {
       closing = true;
-      // They would go on for as long as their clients listen.
+      // They would continue for as long as their clients listen.
       for (const response of following) response.end();
     },
     inFlight: () => requestsInFlight.held(),
   };
 }
 
-type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'way'> & {
-  /** Headers that the answer gets from here. */
+type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'ingress'> & {
+  /** Headers that the front end adds to the response. */
   readonly extra: Record<string, string>;
 };
 
 async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): ReturnType<ApiCalls> {
-  const { request, response, way, rules, extra } = exchange;
+  const { request, response, ingress, rules, extra } = exchange;
   const headers = request.headersDistinct;
-  // A probe of the server as a whole (RFC 9110, 9.3.7), which Go answers so too.
+  // A probe of the server as a whole (RFC 9110, 9.3.7). Go responds in the same way.
   if (request.method === 'OPTIONS' && request.url === '*') {
     return { status: 200, headers: {}, body: new Uint8Array(0) };
   }
-  // In the request itself, because another thread or node may come to serve it.
+  // Rewrite the request itself, because another thread or node may serve it.
   if (rules.metricsPath !== undefined && request.url?.split('?', 1)[0] === rules.metricsPath)
     request.url = METRICS + request.url.slice(rules.metricsPath.length);
   const target = readTarget(request.url ?? '/');
   // 307 keeps method and body, so that a write arrives as one.
   if (target.moved !== undefined) return movedTo(target.moved);
-  if (deps.worker !== undefined && (way.webSocket || !deps.worker.tries(request, target.path)))
+  if (deps.worker !== undefined && (ingress.webSocket || !deps.worker.tries(request, target.path)))
     return { declined: {} };
   const client = clientOf(exchange);
   if (!target.path.startsWith(API_PREFIX)) {
@@ -265,10 +270,10 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   const ofMetrics = target.path === METRICS;
   if (rules.metrics === (ofMetrics ? 'hidden' : 'alone')) throw notFound();
   if (target.path === API_PREFIX) throw notFound();
-  return await api({ request, response, way, rules, target, handler, client });
+  return await api({ request, response, ingress, rules, target, handler, client });
 }
 
-/** A client that times out and retries would otherwise have several snapshots written at once. */
+/** Stops a snapshot when its client disconnects. A client that times out and retries would otherwise have several written at once. */
 async function* whileAwaited(state: Archive['state'], response: HttpResponse): Archive['state'] {
   for await (const piece of state) {
     if (response.destroyed) throw new BodyAborted('client closed the connection');
@@ -276,10 +281,10 @@ async function* whileAwaited(state: Archive['state'], response: HttpResponse): A
   }
 }
 
-function clientOf({ request, way, rules }: Exchange): Client {
-  if (way.believed !== undefined) return { ...way.client, forwarded: way.believed };
+function clientOf({ request, ingress, rules }: Exchange): Client {
+  if (ingress.believed !== undefined) return { ...ingress.client, forwarded: ingress.believed };
   const chain = request.headersDistinct['x-forwarded-for'];
-  return { port: way.client.port, ...clientAddress(rules.forwardedFor, way.client.address, chain) };
+  return { port: ingress.client.port, ...clientAddress(rules.forwardedFor, ingress.client.address, chain) };
 }
 
 function forOtherNode(answer: HttpResult): HttpResult {
@@ -292,8 +297,11 @@ function movedTo(location: string): HttpResult {
   return { status: 307, headers: { location, 'content-type': 'text/plain' }, body: new Uint8Array(0) };
 }
 
-/** HTTP/1.1 asks for exactly one (RFC 9112, 3.2). The texts are Go's; like there, such a connection ends. */
-function hostMistake({ httpVersion, headersDistinct }: HttpRequest): string | undefined {
+/**
+ * Checks the Host header, of which HTTP/1.1 requires exactly one (RFC 9112, 3.2). The messages are Go's, and as in Go the
+ * connection is closed.
+ */
+function hostHeaderError({ httpVersion, headersDistinct }: HttpRequest): string | undefined {
   const { host } = headersDistinct;
   if (host === undefined) return httpVersion === '1.1' ? 'missing required Host header' : undefined;
   return host.length > 1 ? 'too many Host headers' : undefined;
@@ -304,9 +312,9 @@ function failureAnswer(error: unknown, request: HttpRequest, log: Log): HttpResu
     request.socket.destroy();
     return undefined;
   }
-  if (error instanceof Refusal) return refusalAnswer(error);
+  if (error instanceof Refusal) return refusalResult(error);
   log.write('error', 'could not handle a request', { method: request.method ?? '', error: errorText(error) });
-  return refusalAnswer(internalError(error));
+  return refusalResult(internalError(error));
 }
 
 function errorText(error: unknown): string {

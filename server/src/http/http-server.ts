@@ -18,14 +18,14 @@ import { type ChainCache, clientCertificates, RecentChains } from './client-cert
 import type { ConnectionPool } from './connection-pool.ts';
 import { trackConnections } from './connections.ts';
 import { isHandshake, mergeRepeatedHeaders } from './events/handshake.ts';
-import type { Way } from './forward-protocol.ts';
+import type { Ingress } from './forward-protocol.ts';
 import type { Front } from './front.ts';
 import { canParseAgain, parseWithoutUpgrade } from './ignored-upgrade.ts';
-import { cutAfter, LINGER_SILENCE_MS_MAX, lingerWhenCut } from './linger.ts';
-import { type Answering, continueWithList, restoreMethod, socketOf } from './list-method.ts';
+import { destroyAfter, LINGER_SILENCE_MS_MAX, lingerAfterEarlyResponse } from './linger.ts';
+import { continueWithList, type HttpSocket, restoreMethod, socketOf } from './list-method.ts';
 import { unwrapProxied } from './proxied-connections.ts';
 import type { LoadedTls } from './tls.ts';
-import { refusalAnswer } from './write-answer.ts';
+import { refusalResult } from './write-response.ts';
 
 /** Only the main thread reads files, so all threads serve the same certificate. */
 export type HttpSettings = {
@@ -49,16 +49,16 @@ export type HttpServerDeps = {
 
 export type HttpServer = {
   accept(socket: Socket): void;
-  /** Throws Error and changes nothing when TLS refuses the settings. */
+  /** Applies new settings. Throws Error and changes nothing if TLS rejects them. */
   reload(settings: HttpSettings): void;
-  /** Waits up to `graceMs` for requests in flight, then cuts what is left. */
+  /** Waits up to `graceMs` for requests in flight, then destroys the remaining connections. */
   close(graceMs: number): Promise<void>;
 };
 
-/** How often node looks for connections that are too slow, ms. */
+/** How often Node checks for connections that are too slow, ms. */
 const SLOW_CHECK_MS = 1000;
 const HANDSHAKE_MS_MAX = 10_000;
-/** What a client is told that speaks HTTP to a port of TLS: Go's words, which people search for. */
+/** The response to plain HTTP on a TLS port. It has Go's message, which operators search for. */
 const PLAIN_TO_TLS = [
   'HTTP/1.0 400 Bad Request',
   'Content-Type: text/plain; charset=utf-8',
@@ -74,12 +74,12 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   let current = config;
   const secure = config.tls !== undefined;
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    // It follows a refused body on a connection that is closing, so nobody would learn its result.
+    // It follows a refused body on a connection that is closing, so the client would never learn its result.
     if (request.socket.writableEnded) return;
     restoreMethod(request);
     if (lastOfParser.has(request)) response.shouldKeepAlive = false;
     connections.busy(request.socket, response);
-    lingerWhenCut(request, response);
+    lingerAfterEarlyResponse(request, response);
     limitBody(request, response, current.readTimeoutMs, () => {
       const error = Object.assign(new Error('the request body was sent too slowly'), {
         code: 'ERR_HTTP_REQUEST_TIMEOUT',
@@ -98,12 +98,12 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     front.serve(request, response, current, { ...wayOf(request), webSocket: true });
   };
   const isVerified = config.tls?.clientCaFile !== undefined;
-  const wayOf = (request: IncomingMessage): Way => ({
+  const wayOf = (request: IncomingMessage): Ingress => ({
     secure,
     client: proxied.client(request.socket),
     connectedMs: ageOf(socketOf(request)),
     certificates: certificates.presentedBy(socketOf(request)),
-    // The handshake refused every certificate that is not of the listener's authority.
+    // The handshake has refused every certificate that the listener's CA did not sign.
     certificateSerial: isVerified ? certificates.serialOf(socketOf(request)) : undefined,
   });
   const firstRequests = new WeakMap<Socket, number>();
@@ -127,13 +127,13 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   server.maxHeadersCount = HTTP_HEADERS_MAX;
   server.timeout = config.writeTimeoutMs;
   server.on('checkContinue', (request: IncomingMessage, response: ServerResponse) => {
-    // A client that asks first is spared sending a body that is refused anyway.
+    // With `Expect: 100-continue`, the client need not send a body that would be refused.
     if (!declaresTooMuch(request, current)) response.writeContinue();
     onRequest(request, response);
   });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, early: Buffer) => {
     if (!isHandshake(request)) return parseWithoutUpgrade(server, request, early);
-    // Node has taken its own listener away.
+    // Node has removed its own error listener.
     socket.on('error', () => socket.destroy());
     onHandshake(request, early).catch((error: unknown) => {
       log.write('error', 'could not handle a request', { error: String(error) });
@@ -146,11 +146,11 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   server.on('tlsClientError', (error: Error & { code?: string }, socket: Socket) => {
     log.write('debug', 'TLS handshake failed', { client: socket.remoteAddress ?? '', error: error.message });
     const plain = error.code === 'ERR_SSL_HTTP_REQUEST' ? connections.beforeHandshake(socket) : undefined;
-    // Without keys nothing can be sent over TLS: an answer would wait for them for ever, and hold the connection.
+    // Without session keys nothing can be sent over TLS: a response would wait for them forever, and hold the connection.
     if (plain === undefined) socket.destroy();
     else plain.end(PLAIN_TO_TLS, () => plain.destroy());
   });
-  // Node starts to look for slow connections at this event.
+  // Node starts to check for slow connections at this event.
   server.emit('listening');
   return {
     accept(socket) {
@@ -170,7 +170,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   };
 }
 
-/** As Node's own HTTP and HTTPS servers create their sockets. */
+/** The socket options that Node's own HTTP and HTTPS servers use. */
 export function socketOptions({ tls }: ListenerConfig): { readonly allowHalfOpen: boolean } {
   return { allowHalfOpen: tls === undefined };
 }
@@ -184,12 +184,12 @@ function createServer(
   const options: ServerOptions = {
     maxHeaderSize: HTTP_HEAD_BYTES_MAX,
     headersTimeout: config.headerTimeoutMs,
-    // Node's knows no exception: `limitBody` keeps the time.
+    // Node's timeout allows no exceptions, so `limitBody` enforces it instead.
     requestTimeout: 0,
     keepAliveTimeout: config.idleTimeoutMs,
     connectionsCheckingInterval: SLOW_CHECK_MS,
     insecureHTTPParser: false,
-    // Node's own answer has no body; the front refuses with one that clients can show.
+    // Node's own response has no body. The front end refuses with one that clients can show.
     requireHostHeader: false,
     shouldUpgradeCallback,
   };
@@ -198,7 +198,7 @@ function createServer(
   return createHttps({ ...options, ...tls, handshakeTimeout }, onRequest);
 }
 
-/** Ends a request whose body is not there in time. A snapshot takes as long as it is large. */
+/** Ends a request whose body does not arrive in time. A snapshot upload is exempt, because its duration grows with its size. */
 function limitBody(
   request: IncomingMessage,
   response: ServerResponse,
@@ -221,8 +221,8 @@ function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): bool
 
 type ClientError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 
-/** What node itself refuses: malformed heads, too many bytes of them, heads and bodies that come too slowly. */
-function answerClientError(error: ClientError, socket: Answering): void {
+/** Responds to the errors that Node detects itself: malformed or oversized headers, and headers or bodies that arrive too slowly. */
+function answerClientError(error: ClientError, socket: HttpSocket): void {
   // The refusal would become part of a download.
   const isResponding = socket._httpMessage?.headersSent && !socket._httpMessage.writableEnded;
   if (error.code === 'ECONNRESET' || !socket.writable || isResponding) {
@@ -238,7 +238,7 @@ function answerClientError(error: ClientError, socket: Answering): void {
         : error.code === 'HPE_CHUNK_EXTENSIONS_OVERFLOW'
           ? bodyTooLarge()
           : new Refusal(400, malformation(error));
-  const { body } = refusalAnswer(refusal);
+  const { body } = refusalResult(refusal);
   const head = [
     `HTTP/1.1 ${refusal.status} ${REASON[refusal.status] ?? 'Bad Request'}`,
     'Content-Type: application/json',
@@ -250,15 +250,18 @@ function answerClientError(error: ClientError, socket: Answering): void {
   if (refusal.status !== 408) {
     socket.end(answer);
     // A request with a malformed body ends only with its connection, and the client may keep that open.
-    cutAfter(socket, LINGER_SILENCE_MS_MAX);
+    destroyAfter(socket, LINGER_SILENCE_MS_MAX);
     return;
   }
-  // This parser has not failed. It would take the rest of the request, and the server would carry out what it has refused.
+  // This parser has not failed. It would accept the rest of the request, and the server would execute what it has refused.
   socket.write(answer);
   socket.destroy();
 }
 
-/** A lenient parser would let requests be smuggled, so a folded header is refused (RFC 9112, 5.2), with its usual cause. */
+/**
+ * Describes a malformed request. A lenient parser would allow request smuggling, so a folded header is refused (RFC 9112, 5.2),
+ * and the message names its usual cause.
+ */
 function malformation({ rawPacket }: ClientError): string {
   return rawPacket?.includes('-----BEGIN CERTIFICATE-----\n\t')
     ? 'malformed HTTP request: a certificate is folded over several header lines; in nginx, use $ssl_client_escaped_cert'

@@ -1,6 +1,7 @@
 /**
- * Requests whose `Upgrade` header is not taken up: Java's client offers h2c with each. Node would serve them, but its parser
- * then drops pipelined bytes and reports no error in the next head, not even a LIST. So a new parser reads them without the header.
+ * Handles requests whose `Upgrade` header is ignored, such as the h2c that Java's client offers with each. Node would serve them,
+ * but its parser then drops pipelined bytes and reports no error in the next request, not even for LIST. So a new parser reads
+ * them without the header.
  */
 import { _connectionListener as attachParser, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -12,12 +13,12 @@ declare module 'node:http' {
   export function _connectionListener(this: Server, socket: Socket): void;
 }
 
-/** Node drops the headers beyond the limit, and one of them may give the length of the body. */
+/** Whether the request can be rebuilt. Node drops the headers beyond its limit, and one of them may give the length of the body. */
 export function canParseAgain({ rawHeaders }: IncomingMessage): boolean {
   return rawHeaders.length < 2 * HTTP_HEADERS_MAX;
 }
 
-/** To be called from the server's `upgrade` event. `early` is what the client has sent behind the head. */
+/** To be called from the server's `upgrade` event. `early` is what the client has sent after the request headers. */
 export function parseWithoutUpgrade(server: Server, request: IncomingMessage, early: Buffer): void {
   const { method, url, httpVersion, rawHeaders, socket } = request;
   let head = `${method} ${url} HTTP/${httpVersion}\r\n`;

@@ -1,11 +1,11 @@
 /**
- * The end of a connection whose request was answered before its body had arrived (RFC 9112, 9.6). Closing a socket with unread data
- * resets it, and the client would lose the response. Many clients read it only after they have sent the whole body.
+ * Lingering close of a connection whose request was answered before its body had arrived (RFC 9112, 9.6). Closing a socket with
+ * unread data resets it, and the client would lose the response. Many clients read it only after they have sent the whole body.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** For the rest of the body, and for a pause in it. They are nginx's `lingering_time` and `lingering_timeout`. */
+/** Time limits for the rest of the body, and for a pause in it. They are nginx's `lingering_time` and `lingering_timeout`. */
 export const LINGER_MS_MAX = 30_000;
 export const LINGER_SILENCE_MS_MAX = 5_000;
 
@@ -13,21 +13,21 @@ export const LINGER_SILENCE_MS_MAX = 5_000;
 type Response = ServerResponse & { _last?: boolean };
 
 /** After an early response, closes the sending side and discards the rest of the body. */
-export function lingerWhenCut(request: IncomingMessage, response: Response): void {
-  // Node takes the socket away from a request whose stream is destroyed.
+export function lingerAfterEarlyResponse(request: IncomingMessage, response: Response): void {
+  // Node detaches the socket from a request whose stream is destroyed.
   const { socket } = request;
   response.prependListener('finish', () => {
     if (request.complete || socket.destroyed) return;
     response._last = false;
     socket.end();
-    cutAfter(socket, LINGER_MS_MAX);
-    const silence = cutAfter(socket, LINGER_SILENCE_MS_MAX);
+    destroyAfter(socket, LINGER_MS_MAX);
+    const silence = destroyAfter(socket, LINGER_SILENCE_MS_MAX);
     request.on('data', () => silence.refresh()).once('end', () => socket.destroy());
     request.resume();
   });
 }
 
-export function cutAfter(socket: Socket, ms: number): NodeJS.Timeout {
+export function destroyAfter(socket: Socket, ms: number): NodeJS.Timeout {
   const timer = setTimeout(() => socket.destroy(), ms).unref();
   socket.once('close', () => clearTimeout(timer));
   return timer;

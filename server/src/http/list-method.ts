@@ -1,17 +1,17 @@
 /**
- * Vault's clients send the method LIST, which Node's HTTP parser does not know and no option teaches it. A
- * connection that uses it goes on through a stream that shows the parser LINK, a method of the same length
- * that it knows and Vault does not have; connections that never send LIST pay nothing. SCAN is shown as BIND, and RECOVER as REBIND.
+ * Support for the method LIST, which Vault's clients send and Node's HTTP parser cannot be configured to accept. A connection
+ * that uses it continues through a stream that rewrites it to LINK, a method of the same length that the parser knows and Vault
+ * does not use. Connections that never send LIST pay nothing. SCAN is rewritten to BIND, and RECOVER to REBIND.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-/** What node tells of bytes that its parser did not take. */
+/** Node's error for bytes that its parser rejected. */
 type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
-/** Node's HTTP server keeps the answer on its connection until the answer is finished. */
-export type Answering = Socket & { readonly _httpMessage?: ServerResponse | null };
+/** Node's HTTP server attaches the response to its socket until the response is finished. */
+export type HttpSocket = Socket & { readonly _httpMessage?: ServerResponse | null };
 
 const STAND_INS = [
   { method: 'LIST', begins: /^list /i, shown: 'LINK' },
@@ -25,10 +25,10 @@ const UNSERVED = 'LOCK';
 /** The connection as the parser sees it. Requests begin where a chunk does, except those sent ahead (pipelined). */
 class ListConnection extends Duplex {
   readonly #socket: Socket;
-  /** Behind a complete request the next one begins. Undefined while the parser reads a head. */
+  /** The latest request. Once it is complete, the next one begins. Undefined while the parser reads headers. */
   #latest: Pick<IncomingMessage, 'complete'> | undefined = { complete: true };
 
-  /** What only the real connection knows, such as the certificates of TLS. */
+  /** The real connection, for properties such as the TLS certificates. */
   get socket(): Socket {
     return this.#socket instanceof ListConnection ? this.#socket.socket : this.#socket;
   }
@@ -58,7 +58,10 @@ class ListConnection extends Duplex {
     return 'encrypted' in this.#socket && this.#socket.encrypted === true;
   }
 
-  /** The end of the answer would be too late a sign: a client may send again before this process hears of it. */
+  /**
+   * Records the request that the parser has read. Waiting for the end of its response would be too late: a client may send again
+   * before this process learns of it.
+   */
   parsed(request: IncomingMessage | undefined): void {
     this.#latest = request;
   }
@@ -96,7 +99,7 @@ class ListConnection extends Duplex {
       : Buffer.concat([Buffer.from(shown, 'latin1'), chunk.subarray(head.indexOf(' '))]);
   }
 
-  /** Takes the bytes that the first parser refused, before any that follow. */
+  /** Feeds in the bytes that the first parser rejected, before any that follow. */
   begin(refused: Buffer): void {
     this.push(this.#translated(refused));
   }
@@ -138,8 +141,8 @@ export function releaseParser(socket: Socket): void {
 }
 
 /**
- * Goes on with a connection whose parser met LIST. Returns false, having done nothing, when the error is
- * another. Called from the server's `clientError`.
+ * Continues a connection whose parser rejected LIST. Returns false, and does nothing, for any other error. Call it from the
+ * server's `clientError`.
  */
 export function continueWithList(server: Server | HttpsServer, error: ParseError, socket: Socket): boolean {
   if (error.code !== 'HPE_INVALID_METHOD' || error.rawPacket === undefined) return false;
@@ -149,8 +152,11 @@ export function continueWithList(server: Server | HttpsServer, error: ParseError
   return true;
 }
 
-/** Over TLS a quick client sends again before Node has finished the last response, and a new parser would cut the connection. */
-export function afterResponse({ _httpMessage: response }: Answering, next: () => void): void {
+/**
+ * Calls `next` once the socket's current response has finished. Over TLS a quick client sends again before that, and a new parser
+ * would destroy the connection.
+ */
+export function afterResponse({ _httpMessage: response }: HttpSocket, next: () => void): void {
   if (response?.writableEnded) response.once('finish', next);
   else next();
 }
@@ -158,19 +164,19 @@ export function afterResponse({ _httpMessage: response }: Answering, next: () =>
 function takeOver(server: Server | HttpsServer, socket: Socket, refused: Buffer): void {
   if (socket.destroyed) return;
   releaseParser(socket);
-  // Only the newest stream may translate, or it would take the stand-in for a real LINK.
+  // Only the newest stream may translate, or it would mistake the substitute for a real LINK.
   if (socket instanceof ListConnection) socket.parsed(undefined);
   const connection = new ListConnection(socket);
   server.emit(server instanceof HttpsServer ? 'secureConnection' : 'connection', connection);
   connection.begin(refused);
 }
 
-/** The connection that a request came over, also below the stream that translates. */
+/** The real connection of a request, even below the translating stream. */
 export function socketOf({ socket }: IncomingMessage): Socket {
   return socket instanceof ListConnection ? socket.socket : socket;
 }
 
-/** Gives a request its real method back. To be called first for every request. */
+/** Restores a request's real method. Call it first for every request. */
 export function restoreMethod(request: IncomingMessage): void {
   const connection: unknown = request.socket;
   if (!(connection instanceof ListConnection)) return;

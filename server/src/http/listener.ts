@@ -14,9 +14,12 @@ export type Listener = {
   readonly config: ListenerConfig;
   /** As of the last reload. */
   settings(): HttpSettings;
-  /** Takes response headers and certificates of `config` anew (SIGHUP). Throws Error and changes nothing when the files are wrong. */
+  /**
+   * Applies the response headers and certificates of `config` (SIGHUP). Throws Error and changes nothing if the files are
+   * invalid.
+   */
   reload(config: ListenerConfig): void;
-  /** Stops accepting; waits up to `graceMs` for requests in flight, then cuts what is left. */
+  /** Stops accepting; waits up to `graceMs` for requests in flight, then destroys the remaining connections. */
   close(graceMs: number): Promise<void>;
 };
 
@@ -67,7 +70,7 @@ function loadSettings(config: ListenerConfig, { clock, log }: HttpServerDeps): H
   return { config, tls: loaded?.options, certificateEnd: loaded?.ends };
 }
 
-/** The `cause` of its Error is the system's. */
+/** Binds the server. On failure, the `cause` of the Error is the system's error. */
 export function bind(server: Server, config: Pick<ListenerConfig, 'address' | 'endpoint'>): Promise<void> {
   const { endpoint } = config;
   return new Promise((resolve, reject) => {
@@ -91,7 +94,7 @@ export function bind(server: Server, config: Pick<ListenerConfig, 'address' | 'e
   });
 }
 
-/** What keeps a server from listening, with what an operator needs to end it. */
+/** Describes why a server cannot listen, with what an operator needs to fix it. */
 function bindProblem(error: Error & { code?: string }, endpoint: ListenerConfig['endpoint']): string {
   if (endpoint.type === 'unix') return error.message;
   const owner = error.code === 'EADDRINUSE' ? portOwner(endpoint.host, endpoint.port) : undefined;
@@ -113,7 +116,7 @@ function restrictSocket(endpoint: UnixEndpoint): void {
   }
 }
 
-/** A socket that an earlier run left behind. Anything else at that path stays, and binding fails. */
+/** Removes a socket that an earlier run left behind. Any other file at that path stays, and binding fails. */
 function removeStaleSocket(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket()) unlinkSync(path);
 }

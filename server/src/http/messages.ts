@@ -1,4 +1,7 @@
-/** What the front uses of a request and its response. They are Node's own, or stand for those of a request worker. */
+/**
+ * The parts of a request and its response that the front end uses. They are Node's own objects, or proxies for those of a request
+ * worker.
+ */
 import type { IncomingMessage } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 

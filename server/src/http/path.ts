@@ -1,10 +1,9 @@
 /**
- * The one place where a request path is read. Router, policy and store all see its result: percent-decoded once,
- * valid UTF-8 as it was given (names composed and decomposed are two names, as in Vault), printable, without `.` and
- * `..` segments. A trailing slash stays, and so does an escaped slash that makes an empty segment, since names may
- * begin with one (groups of Keycloak do).
+ * The one place where a request path is read. Router, policy and store all see its result: percent-decoded once, valid UTF-8 as
+ * it was given (names composed and decomposed are two names, as in Vault), printable, without `.` and `..` segments. A trailing
+ * slash stays, and so does an escaped slash that makes an empty segment, since names may begin with one (groups of Keycloak do).
  *
- * A path that was put together carelessly (`//v1/a`, `/v1/./a`) is moved to its clean form, as Go's server does it.
+ * An unclean path (`//v1/a`, `/v1/./a`) is redirected to its clean form, as by Go's server.
  */
 import { text } from '@holdfast/core/base/bytes';
 import { readElement, SEQUENCE } from '@holdfast/core/base/der';
@@ -18,18 +17,18 @@ export type RequestTarget = {
   /** Decoded, with its leading slash. */
   readonly path: string;
   readonly query: Query;
-  /** Where the client is to ask instead, with the query; undefined when the path was clean. */
+  /** The redirect target, with the query. Undefined if the path was clean. */
   readonly moved: string | undefined;
 };
 
 /** Most targets are canonical as they come: no escape, no query, no segment that is empty or begins with a dot. */
 const CANONICAL = /^(?:\/[\w-][\w.-]*)+$/;
-/** Made so, V8 knows that it has no names without a search. */
+/** When it is created this way, V8 knows without a search that it has no keys. */
 const NO_QUERY: Query = Object.freeze(Object.setPrototypeOf({}, null));
 
 /**
- * Reads the target of a request line as node gives it (bytes as Latin-1). Throws Refusal 400; its texts never
- * repeat more of the path than one escape sequence.
+ * Reads the target of a request line as node gives it (bytes as Latin-1). Throws Refusal 400; its messages never repeat more of
+ * the path than one escape sequence.
  */
 export function readTarget(target: string): RequestTarget {
   if (target.length <= PATH_BYTES_MAX && CANONICAL.test(target)) {
@@ -62,14 +61,14 @@ export function canonicalPath(raw: string): string {
   }
   if (!isPrintable(decoded)) throw badRequest('path contains unprintable characters');
   for (const segment of decoded.split('/')) {
-    // Only escaped ones are left, and nobody escapes a dot by mistake.
+    // Only escaped dot segments are left, and no client escapes a dot by mistake.
     if (segment === '..') throw badRequest('path cannot contain parent references');
     if (segment === '.') throw badRequest('path cannot contain "." segments');
   }
   return decoded;
 }
 
-/** Many OCSP clients leave the slashes of their base64 unescaped (RFC 6960, A.1). Two in a row are then data, not a careless path. */
+/** Many OCSP clients leave the slashes of their base64 unescaped (RFC 6960, A.1). Two in a row are then data, not an unclean path. */
 function withOcspRequestKept(raw: string): string {
   if (raw.length > PATH_BYTES_MAX || !raw.includes('ocsp/')) return raw;
   const [, responder, request = ''] = /^(.*?\/(?:unified-)?ocsp\/)\/*(M[\w+/=%-]+)$/.exec(raw) ?? [];
@@ -89,7 +88,10 @@ function withoutDots(raw: string): string {
   return `/${kept.join('/')}${raw.endsWith('/') && kept.length > 0 ? '/' : ''}`;
 }
 
-/** One slash at the beginning, so that it cannot lead to another host; every letter escaped that has a meaning elsewhere. */
+/**
+ * The Location of a redirect. It has one leading slash, so that it cannot lead to another host, and every reserved character is
+ * escaped.
+ */
 function locationOf(cleaned: string, rawQuery: string): string {
   const escaped = (text: string, plain: RegExp): string =>
     text.replace(plain, (letter) => `%${letter.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);
@@ -105,7 +107,7 @@ function percentDecode(raw: string): Uint8Array {
     if (code === 0x23) throw badRequest('path contains a fragment');
     if (code === 0x25) {
       const sequence = raw.slice(at, at + 3);
-      // Go's words for it (url.EscapeError).
+      // The message is Go's (url.EscapeError).
       if (!/^%[0-9a-fA-F]{2}$/.test(sequence))
         throw badRequest(`invalid URL escape ${JSON.stringify(sequence)}`);
       code = Number.parseInt(sequence.slice(1), 16);

@@ -1,10 +1,10 @@
 /**
- * Connections that come through a proxy which speaks the PROXY protocol. Its header is taken off before TLS and HTTP see
- * the first byte, and what it says of the client counts as the address of the connection.
+ * Connections that come through a proxy with the PROXY protocol. The header is removed before TLS and HTTP see the first byte,
+ * and the client address in it becomes the address of the connection.
  *
  * Invariants
- *   -    Nobody but an authorized proxy can give a connection another address than its own.
- *   -    A connection that never brings a whole header, or breaks while it does, ends by itself.
+ *   -    Only an authorized proxy can give a connection an address other than its own.
+ *   -    A connection that never sends a complete header, or fails while it does, is closed.
  */
 import { type Server, Socket } from 'node:net';
 import type { Clock, Log, Metrics } from '@holdfast/core/base/env';
@@ -12,36 +12,39 @@ import { addressIn } from '../config/address.ts';
 import type { ProxyProtocolConfig } from '../config/proxy-protocol.ts';
 import { type Peer, readProxyHeader } from './proxy-header.ts';
 
-/** What is known of the other end of a socket, or of a stream that stands for one. */
-type End = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
+/** The remote address of a socket, or of a stream that wraps one. */
+type RemoteEnd = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
 
 export type ProxiedConnections = {
-  /** Who is at the other end of the connection below `end`, be it TLS or not. */
-  client(end: End): Peer;
+  /** The client of the connection below `end`, with or without TLS. */
+  client(end: RemoteEnd): Peer;
 };
 
 /** When each single authorized address last connected, in seconds since 1970. */
 export const PROXY_CONTACT = 'holdfast.listener.proxy_contact_time';
 
-/** Vault's. */
+/** The time limit for the header, as in Vault. */
 const HEADER_MS_MAX = 10_000;
-/** Between two lines in the log about refused connections, ms: a balancer tries again every second. */
-const TELL_MS = 60_000;
+/** The interval between log lines about refused connections, ms. A load balancer retries every second. */
+const LOG_INTERVAL_MS = 60_000;
 
-/** To be called before anything else listens to the connections of `server`. `rules` are asked for each of them. */
+/**
+ * Strips PROXY headers. To be called before anything else listens to the connections of `server`. `rules` is called for each of
+ * them.
+ */
 export function unwrapProxied(
   server: Server,
   rules: () => ProxyProtocolConfig | undefined,
   deps: { readonly log: Log; readonly clock: Clock; readonly metrics?: Pick<Metrics, 'gauge'> },
 ): ProxiedConnections {
-  /** By the real other end: the socket of TLS is another one than that below it. */
+  /** Keyed by the real remote address, because the TLS socket is a different object from the one below it. */
   const clients = new Map<string, Peer>();
   const listeners = server.listeners('connection');
   let told = Number.NEGATIVE_INFINITY;
 
   const refuse = (socket: Socket, problem: string): void => {
     const now = deps.clock.monotonic();
-    if (now - told >= TELL_MS) {
+    if (now - told >= LOG_INTERVAL_MS) {
       told = now;
       deps.log.write('warn', problem, { client: socket.remoteAddress ?? '' });
     }
@@ -81,11 +84,11 @@ export function unwrapProxied(
   };
 }
 
-function endName({ remoteAddress = '', remotePort = 0 }: End): string {
+function endName({ remoteAddress = '', remotePort = 0 }: RemoteEnd): string {
   return `${remoteAddress} ${remotePort}`;
 }
 
-/** Reads the header from `socket`, leaves every byte after it there, and says who the client is, if the header does. */
+/** Reads the header from `socket`, leaves all later bytes unread, and reports the client if the header names one. */
 function takeHeader(socket: Socket, done: (client: Peer | 'malformed' | undefined) => void): void {
   let held = Buffer.alloc(0);
   const end = (): void => {

@@ -7,7 +7,7 @@ import { isIP, SocketAddress } from 'node:net';
 export type Peer = { readonly address: string; readonly port: number };
 
 export type ProxyHeader =
-  /** These bytes are the client's own. */
+  /** There is no header: these bytes are from the client. */
   | { readonly kind: 'absent' }
   /** More bytes are needed to know. */
   | { readonly kind: 'partial' }
@@ -25,17 +25,17 @@ const LINE_BYTES_MAX = 107;
 const BINARY = Buffer.from('\r\n\r\n\0\r\nQUIT\n', 'latin1');
 /** Signature, version and command, family, length. */
 const BINARY_HEAD_BYTES = 16;
-/** Addresses take 36 bytes; what a proxy tells besides (TLS names, its own id) some hundred more. */
+/** Addresses take 36 bytes, and a proxy's extra fields (TLS names, its own ID) a few hundred more. */
 const BINARY_BODY_BYTES_MAX = 4096;
 
-/** What the first bytes of a connection are. */
+/** Parses the first bytes of a connection. */
 export function readProxyHeader(bytes: Buffer): ProxyHeader {
   if (begins(bytes, TEXT)) return bytes.length < TEXT.length ? PARTIAL : readText(bytes);
   if (begins(bytes, BINARY)) return bytes.length < BINARY_HEAD_BYTES ? PARTIAL : readBinary(bytes);
   return ABSENT;
 }
 
-/** Whether `bytes` begin with `signature`, as far as they are there. */
+/** Whether `bytes` match `signature`, as far as they have arrived. */
 function begins(bytes: Buffer, signature: Buffer): boolean {
   const length = Math.min(bytes.length, signature.length);
   return bytes.subarray(0, length).equals(signature.subarray(0, length));

@@ -1,4 +1,4 @@
-/** Makes core's request of an HTTP request: method, headers, body. */
+/** Converts an HTTP request to core's request: method, headers, body. */
 
 import type { OperationName } from '@holdfast/api';
 import { RECOVER_SOURCE_HEADER } from '@holdfast/api/loaded-snapshot';
@@ -20,7 +20,7 @@ export type Incoming = {
   /** Canonical, with `/v1/`. */
   readonly path: string;
   readonly query: Query;
-  /** Lower-case names; every value that came. */
+  /** Lower-case names, with every value that was sent. */
   readonly headers: Readonly<Record<string, readonly string[] | undefined>>;
   readonly body: Uint8Array;
   readonly remoteAddress: string;
@@ -56,13 +56,13 @@ export function takesBody(method: string): boolean {
   return METHODS.get(method)?.body ?? false;
 }
 
-/** Throws Refusal: 405 for an unknown method, 415 for a PATCH of another type, 400 for the rest. */
+/** Builds core's request. Throws Refusal: 405 for an unknown method, 415 for a PATCH of another type, 400 for the rest. */
 export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Request> {
   const { method, query } = incoming;
   const known = METHODS.get(method);
-  // As in Vault without text; OPTIONS comes here when no rules for other origins are set.
+  // No message, as in Vault. OPTIONS gets here when CORS is not configured.
   if (known === undefined) throw new Refusal(405, []);
-  const { operation, query: rest } = listAsked(method, known.operation, query);
+  const { operation, query: rest } = requestedOperation(method, known.operation, query);
   const contentType = header(incoming, 'content-type') ?? '';
   if (operation === 'patch' && mediaType(contentType) !== MERGE_PATCH) throw wrongPatchType(contentType);
   const path = incoming.path.slice(API_PREFIX.length);
@@ -107,7 +107,7 @@ function wrongPatchType(contentType: string): Refusal {
 }
 
 /** `GET …?list=true` is LIST, and `GET …?scan=true` is otherwise SCAN. A plain list loses `scan` from its query. */
-function listAsked(
+function requestedOperation(
   method: string,
   operation: OperationName,
   query: Query,
@@ -123,7 +123,7 @@ function listAsked(
   return { operation: isList || isScan ? 'list' : operation, query: rest };
 }
 
-/** A value that is no truth value is refused without text, as in Vault. */
+/** Reads a boolean parameter. Any other value is refused without a message, as in Vault. */
 function isTrue(query: Query, name: string): boolean {
   const value = query[name]?.[0] ?? '';
   const asked = value !== '' && parseBool(value);

@@ -1,4 +1,4 @@
-/** The room beyond the limits of the process that only health checks and the root namespace's operators may use. */
+/** Capacity beyond the limits of the process, which only health checks and the root namespace's operators may use. */
 import { isOperatorPath } from '@holdfast/core/requests/kernel/bulkheads/operator-paths';
 import { STATUS_PATHS } from '@holdfast/core/requests/kernel/response/respond';
 import type { HttpRequest } from './messages.ts';
@@ -7,7 +7,10 @@ type Reserve = { readonly requests: number; readonly bodyBytes: number };
 
 const NONE: Reserve = { requests: 0, bodyBytes: 0 };
 const OPERATORS: Reserve = { requests: 256, bodyBytes: 1024 * 1024 };
-/** Nobody is authenticated yet, so anybody can fill the operators' reserve with slow bodies. A probe has no body. */
+/**
+ * Probes have their own reserve. No caller is authenticated yet, so anyone can fill the operators' reserve with slow bodies,
+ * whereas a probe has no body.
+ */
 const PROBES: Reserve = { requests: 512, bodyBytes: 0 };
 
 export function reserveFor(

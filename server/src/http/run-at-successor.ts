@@ -1,25 +1,25 @@
-/** After a switchover: sends a request that reached the former primary to its successor. Core says whether, and where. */
+/** After a switchover: sends a request that reached the former primary to its successor. Core decides whether, and where. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { HOLD_MS_MAX } from '@holdfast/core/replication/dr/forwarding';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
-import type { Forwarder, Outgoing, Place } from './forward.ts';
+import type { ForwardDestination, Forwarder, Outgoing } from './forward.ts';
 import { type Relayed, redirect } from './run-request.ts';
 
-/** Between two tries, ms. */
+/** The pause between attempts, ms. */
 const PAUSE_MS = 50;
 
 /**
- * `first` is the answer of this cluster, which names the successor. While it is certain that the request did not run there,
- * `inCluster` is asked again: after a failback it runs here. Throws Refusal.
+ * Forwards the request. `first` is this cluster's response, which names the successor. While it is certain that the request did
+ * not run there, `inCluster` is called again, because after a failback the request runs here. Throws Refusal.
  */
 export async function runAtSuccessor(
   first: HttpResult,
   options: {
     readonly forwarder: Forwarder;
     readonly noForwarding: boolean;
-    /** Path and query as they came. Undefined when the client must not be redirected. */
+    /** Path and query as received. Undefined when the client must not be redirected. */
     readonly url: string | undefined;
-    /** Longest wait for an answer of the successor, ms. */
+    /** The longest wait for the successor's response, ms. */
     readonly msMax: number;
     readonly inCluster: () => Promise<HttpResult | Relayed>;
     readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
@@ -30,16 +30,16 @@ export async function runAtSuccessor(
   while (!('relayed' in answer) && answer.successor !== undefined && performance.now() < until) {
     const { apiAddress, address, material, pin } = answer.successor;
     if (options.noForwarding) return redirect(apiAddress, options.url);
-    const place: Place = {
+    const destination: ForwardDestination = {
       kind: 'forward',
       to: { apiAddress, clusterAddress: `https://${address}` },
       material,
       pin,
     };
-    // A cluster that hands over again still answers what it has begun.
+    // A cluster that switches over again still completes the requests that it has begun.
     const late = performance.now() + options.msMax;
     const relayed = await options.forwarder.send(
-      place,
+      destination,
       await options.outgoing(async () => performance.now() < late),
     );
     if (relayed !== undefined) return { relayed, isLast: true };

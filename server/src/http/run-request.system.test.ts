@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { skippedTime } from '../testing/system-env.ts';
-import type { Forwarder, Outgoing, Place } from './forward.ts';
+import type { ForwardDestination, Forwarder, Outgoing } from './forward.ts';
 import { redirect, runRequest } from './run-request.ts';
 
 test('a read that a standby node declines after a long wait still goes to the active node', async (t) => {
@@ -36,7 +36,8 @@ test('a request outlasts the longer lease of a dead node under a performance_mul
   const answer = await runRequest({
     handler: {
       handle: async () => served,
-      elsewhere: async () => (skipped.ms < 12_500 ? ({ kind: 'forward', to } as Place) : undefined),
+      elsewhere: async () =>
+        skipped.ms < 12_500 ? ({ kind: 'forward', to } as ForwardDestination) : undefined,
     },
     forwarder: { multiplier: 5, send, isCutOff: () => false },
     head: { method: 'GET', path: 'kv/a', noForwarding: false },
@@ -60,7 +61,7 @@ test('a listener that redacts addresses answers 503 when forwarding fails, howev
       runRequest({
         handler: {
           handle: () => assert.fail('it is a standby node'),
-          elsewhere: async () => ({ kind: 'forward', to }) as Place,
+          elsewhere: async () => ({ kind: 'forward', to }) as ForwardDestination,
         },
         forwarder: { multiplier: 1, send, isCutOff: () => isCutOff },
         head: { method: 'PUT', path: 'kv/a', noForwarding: false },

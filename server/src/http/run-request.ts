@@ -1,4 +1,4 @@
-/** Where a request of the API runs: on this node when it is the one that answers it, else on the active one. */
+/** Routes an API request: it runs on this node if this node can serve it, and otherwise on the active node. */
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ACTIVE_NODE_WAIT_MS_MAX } from '@holdfast/core/base/limits';
@@ -7,28 +7,28 @@ import type { ForwardTarget, HttpResult, RequestHandler } from '@holdfast/core/r
 import type { Forwarder, Outgoing } from './forward.ts';
 import { CLOSE_HEADER } from './forward-protocol.ts';
 
-/** The answer of another node, whose body is still to come. */
+/** Another node's response, whose body has not been read yet. */
 export type Relayed = {
   readonly relayed: IncomingMessage;
-  /** The client is to connect anew, so that a load balancer can lead it elsewhere. */
+  /** The client must reconnect, so that a load balancer can route it elsewhere. */
   readonly isLast?: boolean;
-  /** The active node that answers, and whether this node would still send the request there. Absent for another cluster. */
+  /** The active node that responds, and whether this node would still send the request there. Absent for another cluster. */
   readonly from?: { readonly address: string; readonly isCurrent: Outgoing['isCurrent'] };
 };
 
-/** Between two tries, ms. */
+/** The pause between attempts, ms. */
 const PAUSE_MS = 50;
 const UNREACHABLE = 'this node cannot reach the active node, and the request did not run: try again';
 
 /**
- * `here` answers on this node, `outgoing` makes the request ready to be sent. Both may be called again, because a request goes
- * on to the next active node as long as it is certain that it did not run. Throws Refusal.
+ * Runs or forwards a request. `here` serves it on this node, and `outgoing` prepares it for forwarding. Both may be called again,
+ * because a request moves on to the next active node as long as it is certain that it did not run. Throws Refusal.
  */
 export async function runRequest(options: {
   readonly handler: RequestHandler;
   readonly forwarder: Forwarder;
   readonly head: { readonly method: string; readonly path: string; readonly noForwarding: boolean };
-  /** Path and query as they came. Undefined when the client must not be redirected. */
+  /** Path and query as received. Undefined when the client must not be redirected. */
   readonly url: string | undefined;
   /** The listener has `redact_addresses`, so its clients may be unable to reach a node by its own address. */
   readonly hidesAddresses: boolean;
@@ -45,8 +45,8 @@ export async function runRequest(options: {
     return redirect(apiAddress, options.url);
   };
   for (;;) {
-    const place = await handler.elsewhere?.({ ...head, refused, declined });
-    if (place === undefined) {
+    const destination = await handler.elsewhere?.({ ...head, refused, declined });
+    if (destination === undefined) {
       const answer = await options.here();
       if (answer.misdirected === undefined) return answer;
       if (!declined) {
@@ -57,18 +57,18 @@ export async function runRequest(options: {
       }
       if (performance.now() > until) return answer;
     } else {
-      if (place.kind === 'redirect') return redirect(place.apiAddress, options.url);
-      if (place.to.clusterAddress === '' || forwarder.isCutOff(place)) {
+      if (destination.kind === 'redirect') return redirect(destination.apiAddress, options.url);
+      if (destination.to.clusterAddress === '' || forwarder.isCutOff(destination)) {
         if (!refused) {
           refused = true;
           continue;
         }
-        return unforwarded(place.to.apiAddress);
+        return unforwarded(destination.to.apiAddress);
       }
       const isCurrent = async () =>
-        isSame(await handler.elsewhere?.({ ...head, declined: true, sentTo: place }), place);
-      const relayed = await forwarder.send(place, await options.outgoing(isCurrent));
-      const from = { address: place.to.clusterAddress, isCurrent };
+        isSame(await handler.elsewhere?.({ ...head, declined: true, sentTo: destination }), destination);
+      const relayed = await forwarder.send(destination, await options.outgoing(isCurrent));
+      const from = { address: destination.to.clusterAddress, isCurrent };
       if (relayed !== undefined)
         return {
           relayed,
@@ -76,7 +76,7 @@ export async function runRequest(options: {
           isLast: relayed.headers.connection === 'close' || CLOSE_HEADER in relayed.headers,
         };
       refused = true;
-      if (performance.now() > until) return unforwarded(place.to.apiAddress);
+      if (performance.now() > until) return unforwarded(destination.to.apiAddress);
     }
     await pause(PAUSE_MS);
   }

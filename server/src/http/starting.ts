@@ -1,14 +1,14 @@
-/** Answers to API requests that arrive before the storage is open. */
+/** Responses to API requests that arrive before the storage is open. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import type { RequestTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
-import { refusalAnswer } from './write-answer.ts';
+import { refusalResult } from './write-response.ts';
 
 export type Start = {
-  /** Ends when the start does, well or not. */
+  /** Settles when startup has finished or failed. */
   readonly started: Promise<void>;
   readonly startMsMax?: number;
   /** Whether the start converts the storage of an earlier version, which can take minutes. */
@@ -16,14 +16,14 @@ export type Start = {
 };
 
 /**
- * How long an API request waits for a server that starts, ms. Scripts send the first one as soon as the port is open; the
- * storage is open some 100 ms later, and a probe should hear soon that it is not.
+ * How long an API request waits for a server that starts, ms. Scripts send the first one as soon as the port is open; the storage
+ * is open some 100 ms later, and a probe should learn soon that it is not.
  */
 const START_MS_MAX = 2000;
 /** The same for `sys/health` during a conversion. A probe of Kubernetes gives up after a second. */
 const PROBE_MS_MAX = 500;
 
-/** Waits for the start for a while. Gives the answer for the case that it has not ended well by then. */
+/** Waits a limited time for startup. Returns the response to send if startup has not succeeded by then. */
 export async function awaitStart(start: Start, { path, query }: RequestTarget): Promise<HttpResult> {
   const isProbe = path === `${API_PREFIX}sys/health` && start.isConverting?.() === true;
   const waiting = new AbortController();
@@ -33,7 +33,7 @@ export async function awaitStart(start: Start, { path, query }: RequestTarget): 
     pause(ms, undefined, { signal: waiting.signal }).catch(() => undefined),
   ]);
   waiting.abort();
-  return isProbe ? sealedHealth(query['sealedcode']?.[0] ?? '') : refusalAnswer(startingRefusal());
+  return isProbe ? sealedHealth(query['sealedcode']?.[0] ?? '') : refusalResult(startingRefusal());
 }
 
 export function startingRefusal(): Refusal {

@@ -1,4 +1,4 @@
-/** The page that stands in when the web interface was not built: the seal status, without any script. */
+/** The fallback page for a build without the web UI: the seal status, without any script. */
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';
@@ -21,7 +21,7 @@ type SealStatus = {
   readonly version?: unknown;
 };
 
-/** The page as of now. `handler` is asked for sys/seal-status, which needs no token. */
+/** Renders the page from sys/seal-status, which needs no token. */
 export async function statusPage(handler: RequestHandler | undefined, entropy: Entropy): Promise<UiFile> {
   const status = handler === undefined ? undefined : await sealStatus(handler, entropy);
   return uiFile('index.html', utf8(html(status)));
@@ -82,7 +82,7 @@ folder <code>docs</code>.</p>
 `;
 }
 
-/** A fact as text that cannot be markup. */
+/** Formats a value as text that cannot be markup. */
 function plain(value: unknown): string {
   return typeof value === 'number' || typeof value === 'string'
     ? String(value).replace(/[^\w.+ -]/g, '')

@@ -1,4 +1,4 @@
-/** Certificates of a listener: read, checked, and made into options for node's TLS. */
+/** Reads and checks the certificates of a listener, and converts them to options for Node's TLS. */
 import { type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
@@ -15,11 +15,11 @@ export type LoadedTls = {
   };
   /** When the certificate expires, ms since 1970. */
   readonly ends: number;
-  /** What an operator should know: open key file, certificate that runs out. */
+  /** Warnings for the operator, such as a key file that others can read or a certificate that expires soon. */
   readonly warnings: readonly string[];
 };
 
-/** A certificate that runs out within this time is worth a warning, ms. */
+/** A certificate that expires within this time is worth a warning, ms. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 /** As Node takes them: a name, an HMAC key and an AES key. */
@@ -38,11 +38,11 @@ const CIPHERS = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ].join(':');
 
-/** What is wrong with a file of a listener. The message begins with the place where the file is named, if known. */
+/** What is wrong with a file of a listener. The message begins with the position at which the file is named, if known. */
 export class TlsFileError extends Error {
   override readonly name = 'TlsFileError';
   readonly place: SourcePosition | undefined;
-  /** The message without the place. */
+  /** The message without the position. */
   readonly text: string;
   constructor(config: TlsConfig, setting: TlsFileSetting, problem: string) {
     const place = config.places?.[setting];
@@ -80,7 +80,7 @@ export function loadTls(config: TlsConfig, now: number): LoadedTls {
       // Node's defaults differ between threads, and a session must resume on any of them.
       ticketKeys: randomBytes(TICKET_KEYS_BYTES),
       sessionIdContext: 'holdfast',
-      // Without authorities any certificate may come: the auth method says whom it trusts.
+      // Without a client CA any certificate is accepted here, and the auth method decides whom it trusts.
       requestCert: config.asksClients || ca !== undefined,
       rejectUnauthorized: ca !== undefined,
     },
@@ -161,7 +161,7 @@ function read(file: string): Buffer {
   }
 }
 
-/** The first certificate of the file. Node's TLS would silently stop at a damaged one behind it. */
+/** The first certificate of the file. Node's TLS would silently stop at a damaged one after it. */
 function parseCertificate(file: string, bytes: Buffer): X509Certificate {
   const blocks = pemBlocks(pemText(bytes)).filter(isCertificate);
   const [first, ...others] = blocks.map(({ label, base64 }) => parsed(pem(label, base64)));

@@ -1,4 +1,4 @@
-/** The files of the built web interface, in memory from their first use on. An upgrade may replace them below a running server. */
+/** The files of the built web interface, in memory from their first use on. An upgrade may replace them while the server runs. */
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { extname, join, relative, sep } from 'node:path';
@@ -15,7 +15,7 @@ export type UiFile = {
 
 export type Coding = 'br' | 'gzip';
 
-/** The better one first. */
+/** The content codings, in order of preference. */
 export const CODINGS: readonly { readonly coding: Coding; readonly ending: string }[] = [
   { coding: 'br', ending: '.br' },
   { coding: 'gzip', ending: '.gz' },
@@ -45,15 +45,18 @@ const TYPE: Readonly<Record<string, string>> = {
   '.yml': 'text/plain; charset=utf-8',
 };
 
-/** All files with their tags, as one. Reading and hashing some 500 files one by one would take a fifth of a start. */
+/**
+ * One file that holds all files with their ETags. Reading and hashing some 500 files one by one would take a fifth of the startup
+ * time.
+ */
 const PACK = 'files.pack';
 
-/** The last step of a build. The next build empties the folder first. */
+/** Writes the pack, as the last step of a build. The next build empties the folder first. */
 export function packUiFiles(folder: string): void {
   writeFileSync(join(folder, PACK), serialize(readUiFiles(folder)));
 }
 
-/** Holds on to the build in `folder`, and gives the function that reads it at its first call. Undefined when there is no build. */
+/** Keeps the build in `folder` open, and returns a function that reads it at its first call. Undefined if there is no build. */
 export function holdUiFiles(folder: string): (() => UiFiles) | undefined {
   if (!existsSync(join(folder, PACK))) {
     const files = readUiFiles(folder);

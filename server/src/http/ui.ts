@@ -1,7 +1,7 @@
 /**
- * Serves the web interface under /ui/, and the manual under /ui/manual/. All files are in memory, so no request path ever
- * becomes a file name; each answer carries a content security policy under which no injected script runs. Files that the build
- * compressed (`x.js.br`, `x.js.gz` beside `x.js`) are sent so to browsers that take it.
+ * Serves the web interface under /ui/, and the manual under /ui/manual/. All files are in memory, so no request path ever becomes
+ * a file name; each response carries a content security policy under which no injected script runs. Files that the build
+ * compressed (`x.js.br`, `x.js.gz` beside `x.js`) are sent compressed to browsers that accept that.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { extname } from 'node:path';
@@ -12,7 +12,7 @@ import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { CODINGS, type Coding, MANUAL, type UiFile, type UiFiles } from './ui-files.ts';
 
 export type Ui = {
-  /** Answers everything outside of /v1/. Throws Refusal 404 or 405. */
+  /** Serves everything outside of /v1/. Throws Refusal 404 or 405. */
   answer(path: string, method: string, headers: IncomingHttpHeaders): Promise<HttpResult>;
 };
 
@@ -38,7 +38,10 @@ const HEADERS: Readonly<Record<string, string>> = {
   'cross-origin-resource-policy': 'same-origin',
 };
 
-/** A worker has the policy of its own script. This one alone may ask the peers, and only whether they serve. */
+/**
+ * A web worker runs under the policy of its own script. Only this one may contact peer clusters, and only to check whether they
+ * serve.
+ */
 const LOOKOUT = 'lookout.js';
 
 /** Applications open the login of an OIDC provider in a popup, which has to find its opener when it returns to them. */
@@ -50,12 +53,12 @@ const HASHED_NAME = /^assets\/.+-[\w-]{8}\.\w+$/;
 
 const A_YEAR = 'public, max-age=31536000, immutable';
 
-/** Ask each time whether it changed: a new version of the server shows at once. */
-const ASK_AGAIN = 'no-cache';
+/** Revalidate on every use, so that a new version of the server shows immediately. */
+const REVALIDATE = 'no-cache';
 
 /**
- * `index` gives the page for every path of the application that is no file (its routes live in the browser);
- * `custom` the headers that operators set (sys/config/ui/headers), which win over ours.
+ * Creates the handler. `index` returns the page for every application path that is not a file, since routing happens in the
+ * browser. `custom` returns the headers that operators set (sys/config/ui/headers), which override ours.
  */
 export function createUi(
   files: Pick<UiFiles, 'get'>,
@@ -77,18 +80,18 @@ export function createUi(
         return fileAnswer(file, headers, 'no-store', { 'content-security-policy': policy, ...custom() });
       }
       if (file !== undefined && name !== 'index.html') {
-        return fileAnswer(file, headers, HASHED_NAME.test(name) ? A_YEAR : ASK_AGAIN, custom());
+        return fileAnswer(file, headers, HASHED_NAME.test(name) ? A_YEAR : REVALIDATE, custom());
       }
       const wantsPage =
         (headers.accept ?? '*/*').includes('html') || extname(name) === '' || name === 'index.html';
       if (!wantsPage) throw notFound();
       const own = AUTHORIZE_PAGE.test(name) ? KEEPS_OPENER : {};
-      return fileAnswer(await index(), headers, ASK_AGAIN, { ...own, ...custom() });
+      return fileAnswer(await index(), headers, REVALIDATE, { ...own, ...custom() });
     },
   };
 }
 
-/** The answer with `ui = false`. An alert may have linked to the manual, so its reader learns where else to find it. */
+/** The response with `ui = false`. An alert may have linked to the manual, so its reader learns where else to find it. */
 export function uiDisabled(path: string): Refusal {
   if (!isManual(path)) return notFound();
   return new Refusal(
@@ -111,7 +114,7 @@ function manualAnswer(
   if (!path.startsWith(MANUAL_PATH)) return redirect(MANUAL_PATH, custom);
   const name = path.slice(MANUAL_PATH.length) || 'index.html';
   const file = files.get(MANUAL + name);
-  if (file !== undefined) return fileAnswer(file, asked, ASK_AGAIN, custom);
+  if (file !== undefined) return fileAnswer(file, asked, REVALIDATE, custom);
   // Help texts name a page by its source, such as docs/deploy.md.
   const page = name.replace(/^docs\/|\.md$|\/$/g, '');
   if (files.get(`${MANUAL}${page}.html`) !== undefined) return redirect(manualPath(page), custom);
@@ -127,8 +130,10 @@ function fileAnswer(
   cacheControl: string,
   custom: Readonly<Record<string, string>>,
 ): HttpResult {
-  const coding = CODINGS.find((entry) => file.coded.has(entry.coding) && takes(asked, entry.coding))?.coding;
-  // Each form has a tag of its own: one is not the other byte for byte.
+  const coding = CODINGS.find(
+    (entry) => file.coded.has(entry.coding) && acceptsCoding(asked, entry.coding),
+  )?.coding;
+  // Each coding has its own ETag, because the bytes differ.
   const etag = coding === undefined ? `"${file.etag}"` : `"${file.etag}-${coding}"`;
   const headers = {
     ...HEADERS,
@@ -151,7 +156,7 @@ function fileAnswer(
 }
 
 /** Whether Accept-Encoding names `coding`, or `*`, without a weight of zero (RFC 9110, 12.5.3). */
-function takes(headers: IncomingHttpHeaders, coding: Coding): boolean {
+function acceptsCoding(headers: IncomingHttpHeaders, coding: Coding): boolean {
   const wanted = String(headers['accept-encoding'] ?? '')
     .split(',')
     .map((entry) =>

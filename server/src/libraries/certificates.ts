@@ -1,4 +1,7 @@
-/** X.509 certificates of a replication set or a deployment: its own authority and the leaves that nodes show each other. */
+/**
+ * X.509 certificates of a replication set or a deployment: its own CA, and the leaf certificates that nodes present to each
+ * other.
+ */
 
 import { createPrivateKey, createPublicKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -19,14 +22,14 @@ const ALGORITHMS = {
 } as const satisfies Record<CertificateCurve, unknown>;
 const SERIAL_BYTES = 16;
 
-/** Loaded when the first certificate is made: it takes about 150 ms, which start-up need not pay. */
+/** Loads the library when the first certificate is created. That takes about 150 ms, which startup need not pay. */
 async function library() {
   // The library's container asks for this polyfill before it is loaded itself.
   await import('reflect-metadata');
   return import('@peculiar/x509');
 }
 
-/** A self-signed authority that signs leaves only. Times are ms since 1970; X.509 keeps whole seconds. */
+/** Creates a self-signed CA that signs only leaf certificates. Times are ms since 1970; X.509 keeps whole seconds. */
 export async function createAuthority(options: {
   commonName: string;
   notBefore: number;
@@ -55,7 +58,7 @@ export async function createAuthority(options: {
   return { certificate: new Uint8Array(certificate.rawData), privateKey: await exported(keys.privateKey) };
 }
 
-/** A leaf signed by `authority`, for both ends of a TLS connection. */
+/** Creates a leaf certificate signed by `authority`, for both ends of a TLS connection. */
 export async function createLeaf(
   authority: Certificate,
   options: {
@@ -127,7 +130,7 @@ export async function isRequestFor(der: Uint8Array, subject: Subject): Promise<b
     const hasExtensions = wanted.extensions.every((extension, at) => extension.equal(found.extensions[at]));
     return hasExtensions && (await found.verify(webcrypto)) && found.publicKey.equal(wanted.publicKey);
   } catch {
-    // The library says only by throwing that the bytes are no request.
+    // The library reports an invalid request only by throwing.
     return false;
   }
 }

@@ -30,7 +30,7 @@ export const directLibraries: Libraries & CryptoLibraries = {
   },
   async qrModules(text) {
     const { encode } = await import('uqr');
-    // Readers take any mask. Rating all eight would take five times as long.
+    // QR readers accept any mask. Rating all eight would take five times as long.
     return encode(text, { ecc: 'M', border: 0, maskPattern: 0 }).data.map((row) =>
       Uint8Array.from(row, Number),
     );

@@ -29,7 +29,7 @@ export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspResponse 
     if (responseBytes?.responseType !== ocsp.id_pkix_ocsp_basic) return 'the response has an unknown type';
     return answerOf(AsnConvert.parse(responseBytes.response.buffer, ocsp.BasicOCSPResponse), id);
   } catch {
-    // The library says only by throwing that a document is malformed.
+    // The library reports a malformed document only by throwing.
     return 'the response is not an OCSP response';
   }
 }
@@ -72,7 +72,7 @@ function certIdOf({ nameHash, keyHash, serial }: CertificateId): ocsp.CertID {
   });
 }
 
-/** Without the algorithm, which responders write in two ways. */
+/** A comparable form of a certificate ID. It omits the algorithm, which responders write in two ways. */
 function textOf({ issuerNameHash, issuerKeyHash, serialNumber }: ocsp.CertID): string {
   return [issuerNameHash.buffer, issuerKeyHash.buffer, serialNumber]
     .map((part) => Buffer.from(part).toString('hex'))

@@ -10,7 +10,7 @@ const FLAG_POLICY_CHECK = 0x80;
 /** A trust anchor need not be self-signed. */
 const FLAG_PARTIAL_CHAIN = 0x80000;
 const FLAG_NO_CHECK_TIME = 0x200000;
-/** Of `openssl/x509v3.h`. */
+/** From `openssl/x509v3.h`. */
 const NEVER_CHECK_SUBJECT = 0x20;
 /** 80 bits: no signature with SHA-1 or MD5, and no RSA key below 1024 bits. */
 const AUTH_LEVEL = 1;

@@ -21,7 +21,7 @@ export async function pgpFingerprint(publicKey: string): Promise<string> {
   return (await read(openpgp, publicKey)).getFingerprint();
 }
 
-/** Vault's clients send base64 of the binary key; people paste armoured text. */
+/** Vault's clients send base64 of the binary key; users paste armoured text. */
 async function read(openpgp: Library, publicKey: string): Promise<PublicKey> {
   const key = await parse(openpgp, publicKey);
   if (key.isPrivate()) throw new Error('this is a private PGP key: give the public one');

@@ -10,7 +10,10 @@ const thread = new Thread<typeof directLibraries>('libraries', { callsMax: 2048,
 
 export const threadLibraries: typeof directLibraries = librariesOn(thread);
 
-/** A call takes some milliseconds, and the thread serves them in order. So those of mounts reach it a few at a time. */
+/**
+ * A call takes some milliseconds, and the thread serves them in order. So calls from mounts are queued fairly, and reach it a few
+ * at a time.
+ */
 const queue = new FairQueue(32);
 
 export function librariesOf(owner: Owner): typeof directLibraries {

@@ -15,7 +15,7 @@ export type MigrationConfig = {
 
 const TOP = { line: 1, column: 1 };
 
-/** Throws ConfigError with every mistake and its place. */
+/** Reads the file. Throws ConfigError with every mistake and its position. */
 export function loadMigration(file: string, environment: Environment): MigrationConfig {
   const findings = new Findings();
   const text = readText(file, findings);

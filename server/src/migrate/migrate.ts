@@ -11,8 +11,8 @@ import { openSide } from './open-side.ts';
 
 export { ConfigError } from '../config/findings.ts';
 
-/** How often the log says how far it is, ms. */
-const SAY_MS = 1000;
+/** How often progress is logged, ms. */
+const LOG_INTERVAL_MS = 1000;
 
 export type MigrationOptions = {
   readonly configPath: string;
@@ -23,7 +23,7 @@ export type MigrationOptions = {
   readonly environment: Readonly<Record<string, string | undefined>>;
 };
 
-/** Throws ConfigError for mistakes in the file, and Fault for all that stands in the way of the move. */
+/** Runs the migration. Throws ConfigError for mistakes in the file, and Fault for anything else that prevents it. */
 export async function migrate(options: MigrationOptions): Promise<CopyResult> {
   const { source, destination, warnings } = loadMigration(options.configPath, options.environment);
   const level = parseLogLevel(options.logLevel || 'info');
@@ -35,7 +35,7 @@ export async function migrate(options: MigrationOptions): Promise<CopyResult> {
   try {
     const to = await openSide('destination', destination, env);
     try {
-      // A server that is started meanwhile is noticed: it needs this turn to write.
+      // Become the source's writer, so that a server that starts meanwhile is detected when it takes over.
       await from.engine.acquire();
       return await copyStorage(from.engine, to.engine, {
         crypto: env.crypto,
@@ -58,7 +58,7 @@ function tell(log: Log): (step: CopyStep) => void {
     if (step.kind === 'resumed') log.write('info', 'resuming an earlier run');
     if (step.kind === 'cleared') log.write('info', 'removed the data of an earlier run from the destination');
     if (step.kind === 'comparing') log.write('info', 'verifying the copy');
-    if (step.kind !== 'copied' || performance.now() - said < SAY_MS) return;
+    if (step.kind !== 'copied' || performance.now() - said < LOG_INTERVAL_MS) return;
     said = performance.now();
     log.write('info', 'copied', { rows: step.rows, bytes: step.bytes, to: step.next.replace(/\0$/, '') });
   };

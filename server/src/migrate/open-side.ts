@@ -26,14 +26,15 @@ export async function openSide(
     if (role === 'source') return openMember(storage.path, env);
     throw new Fault(`${storage.path} belongs to a node of a Raft cluster: migrate into an empty directory`);
   }
-  // The earlier version must still open a source of its own.
+  // The earlier version must still be able to open a source that it wrote, so the source is not converted.
   const isSourceFolder = storage.kind === 'embedded' && role === 'source';
   const unconverted = isSourceFolder ? await openUnconverted(storage.path, storage.type) : undefined;
   // It may be that of a member whose "raft" folder is lost.
   if (isSourceFolder && unconverted === undefined) return openMember(storage.path, env);
   // A folder is locked by its server.
   const engine =
-    unconverted ?? (await openStorage(storage.kind === 'postgresql' ? await unused(storage) : storage, env));
+    unconverted ??
+    (await openStorage(storage.kind === 'postgresql' ? await requireUnused(storage) : storage, env));
   return { engine, close: () => engine.close() };
 }
 
@@ -56,8 +57,8 @@ async function openMember(path: string, env: Env): Promise<Side> {
   return { engine, close: () => opened.disposeAsync() };
 }
 
-/** Only its sessions tell whether a database is in use, so those of the migration get a name of their own. */
-async function unused(storage: PostgresqlConfig): Promise<PostgresqlConfig> {
+/** Rejects a database that a server is using. Only its sessions show that, so those of the migration get their own name. */
+async function requireUnused(storage: PostgresqlConfig): Promise<PostgresqlConfig> {
   const { serverSessions } = await import('../storage/postgresql/sessions.ts');
   const sessions = await serverSessions(storage);
   if (sessions > 0) {

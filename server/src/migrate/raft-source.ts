@@ -1,4 +1,4 @@
-/** The directory of a stopped Raft member as the source of a migration. The member stays as it is. */
+/** The directory of a stopped Raft member as the source of a migration. The member is not modified. */
 import { constants, cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -19,7 +19,10 @@ import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 
 const COPY_FOLDER = 'store.offline';
 
-/** `opened` gets all that has to be closed. The embedded store is among it: its lock keeps a server out, also one in another container. */
+/**
+ * Opens the member's data. Everything that has to be closed is added to `opened`. That includes the embedded store, whose lock
+ * keeps a server out, even one in another container.
+ */
 export async function openRaftSource(
   path: string,
   env: Env,

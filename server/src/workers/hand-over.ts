@@ -4,7 +4,7 @@
  */
 import { STATUS_CODES } from 'node:http';
 import { HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
-import type { Way } from '../http/forward-protocol.ts';
+import type { Ingress } from '../http/forward-protocol.ts';
 import type { HttpRequest, HttpResponse } from '../http/messages.ts';
 import type { BodyPart, OfRequest, OfResponse, Outbox } from './protocol.ts';
 
@@ -20,14 +20,14 @@ export class HandOver {
   }
 
   /** `body` is undefined while it has not been read. */
-  begin(listener: number, exchange: Exchange, way: Way, body: Uint8Array | undefined): void {
+  begin(listener: number, exchange: Exchange, ingress: Ingress, body: Uint8Array | undefined): void {
     if (body !== undefined) {
-      this.#send(listener, exchange, way, { latin1: latin1Of(body), isLast: exchange.request.complete });
+      this.#send(listener, exchange, ingress, { latin1: latin1Of(body), isLast: exchange.request.complete });
       return;
     }
     // By then the parser has read the body that came with the head, and one message carries both.
     setImmediate(() => {
-      if (!exchange.request.destroyed) this.#send(listener, exchange, way, buffered(exchange.request));
+      if (!exchange.request.destroyed) this.#send(listener, exchange, ingress, buffered(exchange.request));
     });
   }
 
@@ -67,7 +67,7 @@ export class HandOver {
     }
   }
 
-  #send(listener: number, exchange: Exchange, way: Way, part: BodyPart): void {
+  #send(listener: number, exchange: Exchange, ingress: Ingress, part: BodyPart): void {
     const { request, response } = exchange;
     const id = ++this.#lastId;
     this.#open.set(id, exchange);
@@ -77,7 +77,7 @@ export class HandOver {
       kind: 'request',
       id,
       listener,
-      way,
+      ingress,
       method,
       url,
       httpVersion,

@@ -4,7 +4,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { SharedBudget } from '../http/budget.ts';
 import type { PresentedChain } from '../http/client-certificates.ts';
-import type { Way } from '../http/forward-protocol.ts';
+import type { Ingress } from '../http/forward-protocol.ts';
 import type { HttpSettings } from '../http/http-server.ts';
 import type { LogFields } from '../process/log-line.ts';
 import type { Load } from './load-meter.ts';
@@ -31,7 +31,7 @@ export const CLOSED = 1;
 /** The head of a request that is handed over, with the start of its body. */
 export type HandedHead = {
   readonly listener: number;
-  readonly way: Way;
+  readonly ingress: Ingress;
   readonly method: string;
   readonly url: string;
   readonly httpVersion: string;

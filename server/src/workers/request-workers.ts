@@ -286,10 +286,10 @@ export class RequestWorkers {
         env,
         writer: this.writer,
         mainServes: this.#plan.mainServes,
-        serve(request, response, { listener, way }) {
+        serve(request, response, { listener, ingress }) {
           const rules = listeners[listener]?.settings().config;
           assert(rules !== undefined, 'a request of an unknown listener');
-          front.serve(request, response, rules, way);
+          front.serve(request, response, rules, ingress);
         },
         onReady: (ready) => this.#greet(ready),
       },

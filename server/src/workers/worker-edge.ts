@@ -108,8 +108,8 @@ export class WorkerEdge {
           request.headers.origin === undefined &&
           hasSmallBody(request) &&
           core.tries(path.slice(API_PREFIX.length)),
-        handOver: (request, response, way, body) =>
-          this.#handOver.begin(listener, { request, response }, way, body),
+        handOver: (request, response, ingress, body) =>
+          this.#handOver.begin(listener, { request, response }, ingress, body),
       },
     });
     const chains = new SharedChains(listener);

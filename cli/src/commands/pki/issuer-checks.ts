@@ -42,7 +42,7 @@ export const ISSUER_CHECKS: Readonly<Record<string, Check>> = {
   crl_validity_period: {
     settings: { crl_expiry_pct_critical: 95, delta_crl_expiry_pct_critical: 95 },
     async *run(examined) {
-      const { listTimes } = await import('@holdfast/server/inspect');
+      const { crlTimes: listTimes } = await import('@holdfast/server/inspect');
       for (const issuer of await issuersOf(examined)) {
         for (const [path, kind] of [
           [`${issuer.path}/crl`, 'crl'],

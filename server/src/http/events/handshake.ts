@@ -3,9 +3,9 @@ import type { IncomingMessage } from 'node:http';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { CATCH_UP_HEADER, isGoClient } from '@holdfast/core/requests/kernel/events/caches';
-import type { Way } from '../forward-protocol.ts';
+import type { Ingress } from '../forward-protocol.ts';
 import type { HttpRequest } from '../messages.ts';
-import { refusalAnswer } from '../write-answer.ts';
+import { refusalResult } from '../write-response.ts';
 
 /** A namespace may precede it. */
 const SUBSCRIBE = /^[^?]*\/sys\/events\/subscribe\//;
@@ -50,19 +50,19 @@ export function mergeRepeatedHeaders(request: IncomingMessage): void {
 /** Returns the refusal if this client cannot have the subscription that core has granted. */
 export function handshakeRefusal(
   { headers }: HttpRequest,
-  way: Way,
+  ingress: Ingress,
   isAllowedByCors: boolean,
 ): HttpResult | undefined {
-  if (!way.webSocket) {
+  if (!ingress.webSocket) {
     const refusal = new Refusal(
       426,
       'event subscriptions need a WebSocket: the client and each proxy must send the Upgrade header',
     );
-    return { ...refusalAnswer(refusal), headers: { upgrade: 'websocket' } };
+    return { ...refusalResult(refusal), headers: { upgrade: 'websocket' } };
   }
   // Browsers apply no CORS rules to a WebSocket, and a proxy in between may add the token.
   if (!headers.origin || isAllowedByCors || isSameHost(headers.origin, headers.host)) return undefined;
-  return refusalAnswer(new Refusal(403, 'origin not allowed'));
+  return refusalResult(new Refusal(403, 'origin not allowed'));
 }
 
 function isSameHost(origin: string, host = ''): boolean {

@@ -5,7 +5,7 @@ import { Writable } from 'node:stream';
 import { badRequest } from '@holdfast/core/base/refusal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { HttpResponse } from '../messages.ts';
-import { refusalAnswer } from '../write-answer.ts';
+import { refusalResult } from '../write-response.ts';
 import { CLOSE, FRAME, FRAMES_HEADER, readFrames } from './frames.ts';
 
 /** Vault's ping interval, which keeps the connection open at load balancers. */
@@ -104,7 +104,7 @@ export class SocketResponse extends Writable implements HttpResponse {
     });
     server.on('headers', (head) => head.push(...lines));
     server.on('wsClientError', ({ message }) => {
-      const { status, body } = refusalAnswer(badRequest(`invalid WebSocket handshake: ${message}`));
+      const { status, body } = refusalResult(badRequest(`invalid WebSocket handshake: ${message}`));
       const own = [
         'Sec-WebSocket-Version: 13',
         'Content-Type: application/json',

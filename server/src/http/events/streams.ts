@@ -3,24 +3,24 @@
  *
  * Invariants
  *   -    Nothing waits for a subscriber.
- *   -    A stream has no gap: one that cannot take an event ends, so that its client reads again what it caches.
+ *   -    A stream has no gap: one that cannot accept an event ends, so that its client refreshes its cache.
  */
 import type { Log, Metrics } from '@holdfast/core/base/env';
 import type { Event, Subscription } from '@holdfast/core/model/events/event';
-import type { Way } from '../forward-protocol.ts';
+import type { Ingress } from '../forward-protocol.ts';
 import type { HttpResponse } from '../messages.ts';
 import type { Relayed } from '../run-request.ts';
 import { encodeEvent } from './encodings.ts';
 import { CLOSE, closeFrame, FRAME, frameOf } from './frames.ts';
 
-/** What may wait for one subscriber: several thousand events, as one commit can have. */
+/** The backlog limit of one subscriber: several thousand events, which one commit can produce. */
 const BACKLOG_BYTES_MAX = 4 * 1024 * 1024;
-/** Shared evenly by the subscribers that are behind. */
+/** The limit of all backlogs together, shared evenly by the subscribers that are behind. */
 const BACKLOGS_BYTES_MAX = 64 * 1024 * 1024;
-/** For the client to take the rest of a stream that has ended, ms. */
+/** Time for the client to read the rest of a stream that has ended, ms. */
 const FLUSH_MS_MAX = 10_000;
-/** Between two checks that a relay still comes from the active node, ms. */
-const LOOK_MS = 1_000;
+/** The interval between checks that a relay still comes from the active node, ms. */
+const CHECK_INTERVAL_MS = 1_000;
 
 type Relays = Map<HttpResponse, () => Promise<boolean>>;
 
@@ -39,15 +39,18 @@ export class EventStreams {
     this.#metrics = metrics;
   }
 
-  /** One that another node relays takes no connection here. */
-  hasRoom(way: Way, directMax: number): boolean {
-    return way.believed !== undefined || this.#direct.size < directMax;
+  /** Whether another subscription is allowed. One that another node relays uses no connection here, and always is. */
+  hasCapacity(ingress: Ingress, directMax: number): boolean {
+    return ingress.believed !== undefined || this.#direct.size < directMax;
   }
 
-  /** To be called in the turn that writes the head, so that the client misses nothing after its handshake. */
-  serve(subscription: Subscription, response: HttpResponse, way: Way): void {
+  /**
+   * Streams a subscription. Call it in the same tick that writes the response headers, so that the client misses nothing after
+   * its handshake.
+   */
+  serve(subscription: Subscription, response: HttpResponse, ingress: Ingress): void {
     if (response.destroyed) return;
-    this.#add(response, way);
+    this.#add(response, ingress);
     const isOpen = (): boolean => !response.writableEnded && !response.destroyed;
     const end = (code: number, reason: string): void => {
       if (!isOpen()) return;
@@ -65,7 +68,7 @@ export class EventStreams {
       end(CLOSE.slow, 'the subscriber reads too slowly');
       this.#metrics.increment('vault.events.dropped');
       this.#log.write('warn', 'dropped an event subscriber that reads too slowly', {
-        client: way.client.address,
+        client: ingress.client.address,
       });
     };
     const stop = subscription.open({
@@ -76,16 +79,19 @@ export class EventStreams {
     response.once('close', stop).on('drain', () => this.#behind.delete(response));
   }
 
-  /** A node that has been deposed may not know it, and the client would take its silence for "no change". */
-  watchRelay({ from }: Relayed, response: HttpResponse, way: Way): void {
-    this.#add(response, way);
+  /**
+   * Ends a relayed stream when its source is no longer the active node. A deposed node may not know it, and the client would read
+   * its silence as "no change".
+   */
+  watchRelay({ from }: Relayed, response: HttpResponse, ingress: Ingress): void {
+    this.#add(response, ingress);
     if (from === undefined) return;
     const relays = this.#relays.get(from.address) ?? this.#watch(from.address);
     relays.set(response, from.isCurrent);
     response.once('close', () => relays.delete(response));
   }
 
-  /** One check stands for all relays from that node. */
+  /** Starts the periodic check of a node, which covers all relays from it. */
   #watch(address: string): Relays {
     const relays: Relays = new Map();
     this.#relays.set(address, relays);
@@ -94,12 +100,12 @@ export class EventStreams {
       if (isCurrent !== undefined && (await isCurrent().catch(() => false))) return void look.refresh();
       this.#relays.delete(address);
       for (const response of relays.keys()) response.destroy();
-    }, LOOK_MS).unref();
+    }, CHECK_INTERVAL_MS).unref();
     return relays;
   }
 
-  #add(response: HttpResponse, way: Way): void {
-    if (way.believed === undefined) this.#direct.add(response);
+  #add(response: HttpResponse, ingress: Ingress): void {
+    if (ingress.believed === undefined) this.#direct.add(response);
     response.once('close', () => {
       this.#direct.delete(response);
       this.#behind.delete(response);

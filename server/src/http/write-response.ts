@@ -1,4 +1,4 @@
-/** Sends an answer: transport and safety headers added, then the bytes. */
+/** Sends a response: adds the transport and security headers, then writes the body. */
 import { STATUS_CODES } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
@@ -15,12 +15,12 @@ import type { HttpResponse } from './messages.ts';
 /** Vault's value. */
 const STRICT_TRANSPORT_SECURITY = 'max-age=31536000; includeSubDomains';
 
-/** Most bytes that wait for a client that follows the log; it is told how many lines it missed. */
+/** The backlog limit for a client that streams the log. It is told how many lines it missed. */
 const FEED_WAITING_BYTES_MAX = 1024 * 1024;
 
-export type AnswerContext = {
+export type ResponseContext = {
   readonly secure: boolean;
-  /** Whether the connection ends with this answer. */
+  /** Whether the connection ends with this response. */
   readonly close: boolean;
   readonly custom: ResponseHeaders;
   /** Headers of the edge: CORS, host name, namespace. */
@@ -28,7 +28,7 @@ export type AnswerContext = {
 };
 
 /** `{"errors": […]}` with the line end that Go's encoder writes. */
-export function refusalAnswer(refusal: Refusal): HttpResult {
+export function refusalResult(refusal: Refusal): HttpResult {
   return {
     status: refusal.status,
     headers: refusal instanceof NotServing ? { connection: 'close' } : {},
@@ -36,7 +36,7 @@ export function refusalAnswer(refusal: Refusal): HttpResult {
   };
 }
 
-/** `content-type` as `Content-Type`: HTTP does not care, scripts that search a head do. */
+/** Spells `content-type` as `Content-Type`. HTTP ignores case, but scripts that search the headers do not. */
 function spelled(name: string): string {
   return name.replace(/(?:^|-)[a-z]/g, (letters) => letters.toUpperCase());
 }
@@ -44,11 +44,11 @@ function spelled(name: string): string {
 /** Bytes that are encrypted and handed to the system in one step. */
 const STEP_BYTES: number = 256 * 1024;
 
-/** Ends `response` with `answer`. Headers given later in this list win: defaults, edge, custom, answer. */
-export function writeAnswer(
+/** Ends `response` with `answer`. Headers override each other in this order: defaults, edge, custom, the answer's own. */
+export function writeResponse(
   response: HttpResponse,
   answer: HttpResult,
-  context: AnswerContext,
+  context: ResponseContext,
 ): Promise<void> | void {
   const isBodiless = answer.status === 204 || answer.status === 304;
   writeHead(response, answer, context, isBodiless ? undefined : answer.body.length);
@@ -59,37 +59,37 @@ export function writeAnswer(
 async function* stepsOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < body.length; at += STEP_BYTES) {
     yield body.subarray(at, at + STEP_BYTES);
-    // The system may take all of it at once.
+    // Yield, because the kernel may accept every step without blocking.
     await turnOfOthers();
   }
 }
 
-/** Sends a file as fast as the client takes it. One that goes away, or takes nothing for long, ends it. */
-export async function writeFileAnswer(
+/** Sends a file as fast as the client reads it. The transfer ends if the client disconnects or stalls. */
+export async function writeFileResponse(
   response: HttpResponse,
   answer: HttpResult,
   file: PackedFile,
-  context: AnswerContext,
+  context: ResponseContext,
 ): Promise<void> {
   writeHead(response, answer, context, file.length);
   response.setTimeout(FILE_SILENCE_MS_MAX);
-  // Half a file is no answer: the connection is cut, and the client sees that something is missing.
+  // After a partial file the connection is destroyed, so that the client sees that it is incomplete.
   await pipeline(file.bytes, response);
 }
 
 /** Begins a response without a length, which may be silent for hours. The connection ends with it. */
-export function writeStreamHead(response: HttpResponse, answer: HttpResult, context: AnswerContext): void {
+export function writeStreamHead(response: HttpResponse, answer: HttpResult, context: ResponseContext): void {
   writeHead(response, answer, { ...context, close: true });
   response.setTimeout(0);
   response.flushHeaders();
 }
 
 /** Sends lines as they come. */
-export function writeFeedAnswer(
+export function writeFeedResponse(
   response: HttpResponse,
   answer: HttpResult,
   feed: Feed,
-  context: AnswerContext,
+  context: ResponseContext,
 ): void {
   writeStreamHead(response, answer, context);
   if (response.req.method === 'HEAD') {
@@ -100,7 +100,7 @@ export function writeFeedAnswer(
   const stop = feed(
     (line) => sink.write(line),
     () => {
-      // A reader that has stalled never takes the end.
+      // A stalled reader would never read the end.
       response.setTimeout(FILE_SILENCE_MS_MAX);
       response.end();
     },
@@ -112,7 +112,7 @@ export function writeFeedAnswer(
 function writeHead(
   response: HttpResponse,
   answer: HttpResult,
-  context: AnswerContext,
+  context: ResponseContext,
   length?: number,
 ): void {
   const names = ['cache-control', 'x-content-type-options', 'content-type'];
@@ -141,6 +141,6 @@ function writeHead(
   for (const [name, value] of Object.entries(answer.headers)) set(name, value);
   if (context.close) set('connection', 'close');
   if (length !== undefined) set('content-length', String(length), 'Content-Length');
-  // With its own reason: Node would keep that of a head that it has refused.
+  // Pass the reason phrase, because Node would keep that of headers that it has rejected.
   response.writeHead(answer.status, STATUS_CODES[answer.status], head);
 }
