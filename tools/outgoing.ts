@@ -29,7 +29,7 @@ const ELSEWHERE = /(?<![.\w])fetch\(|new (?:WebSocket|MetadataService)\(|new (?:
 export const CONNECTS_ITSELF: Readonly<Record<string, string>> = {
   'server/src/outside/dial.ts': 'the dialler',
   'server/src/outside/trust.ts': 'the TLS settings',
-  'server/src/outside/authorities.ts': 'the CAs of the machine',
+  'server/src/outside/system-cas.ts': 'the CAs of the machine',
   'server/src/outside/request.ts': 'HTTP over the dialler',
   'server/src/outside/proxy.ts': 'CONNECT over the dialler',
   'server/src/process/udp.ts': 'UDP has no connection',

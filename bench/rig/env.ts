@@ -4,7 +4,7 @@ import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env } from '@holdfast/core/base/env';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { directLibraries } from '@holdfast/server/libraries/direct';
-import { systemClock, systemEntropy, systemTimers } from '@holdfast/server/process/world';
+import { systemClock, systemEntropy, systemTimers } from '@holdfast/server/process/system-env';
 
 const silent = { write: () => undefined, named: () => silent };
 

@@ -34,7 +34,7 @@ import { nodeStatus } from './process/node-status.ts';
 import { writePidFile } from './process/pid-file.ts';
 import { showProcessAs } from './process/process-name.ts';
 import { openSupervisor, type Supervisor } from './process/supervisor.ts';
-import { systemClock } from './process/world.ts';
+import { systemClock } from './process/system-env.ts';
 import { type Release, release } from './release.ts';
 import { type RunningServer, startServer } from './start-server.ts';
 
@@ -115,7 +115,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   });
   ending.started();
   const { log } = server.env;
-  supervisor.complainTo(log);
+  supervisor.setLog(log);
   const out = args.combineLogs ? process.stderr : process.stdout;
   // Node prints an uncaught exception and exits. The log file should have it too.
   process.on('uncaughtExceptionMonitor', (error) => {

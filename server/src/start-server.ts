@@ -47,7 +47,7 @@ import { type LogFile, openLogFile } from './process/log-file.ts';
 import { memoryLimit } from './process/memory-limit.ts';
 import { nodeFacts } from './process/node-facts.ts';
 import { openMetrics } from './process/open-metrics.ts';
-import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
+import { systemClock, systemEntropy, systemTimers } from './process/system-env.ts';
 import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
 import { Seals } from './seal/seals.ts';

@@ -1,8 +1,8 @@
 /** The TLS files named by flags or environment variables. They are read only when a TLS connection is opened. */
 import { readFileSync } from 'node:fs';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
-import { filesBelow } from '@holdfast/server/outside/authorities';
 import { type KeyPair, keyPair } from '@holdfast/server/outside/key-pair';
+import { filesBelow } from '@holdfast/server/outside/system-cas';
 import type { Trust } from '@holdfast/server/outside/trust';
 import { Failure } from '../failure.ts';
 import { fileCause } from '../input/file-cause.ts';

@@ -18,7 +18,7 @@ import {
 } from '@holdfast/core/replication/operations/doctor/cluster-port';
 import type { Findings } from '@holdfast/core/replication/operations/doctor/hops';
 import { testCertificates } from '../http/testing/certificates.ts';
-import { systemClock } from '../process/world.ts';
+import { systemClock } from '../process/system-env.ts';
 import { systemEnv } from '../testing/system-env.ts';
 import { credentials } from './credentials.ts';
 import { networkProber } from './prober.ts';

@@ -14,7 +14,7 @@ import type {
 } from '@holdfast/core/replication/operations/doctor/prober';
 import { checkAddress } from '../outside/addresses.ts';
 import { dial, type Resolve, startTls, systemAddresses, type TlsOptions } from '../outside/dial.ts';
-import { placeOf } from '../outside/proxy.ts';
+import { hostAndPortOf } from '../outside/proxy.ts';
 import { tlsOptions } from '../outside/trust.ts';
 import { reasonOf } from './credentials.ts';
 import { serverNameOf, splitAddress } from './tls-network.ts';
@@ -45,7 +45,7 @@ export function networkProber(calls: NetworkCalls = SYSTEM): Prober {
             reason: 'it is not a URL with a scheme, a host and a port',
           },
         };
-      const { host, port } = placeOf(url);
+      const { host, port } = hostAndPortOf(url);
       const trust = await trustOf(url, access);
       return trace(calls, host, port, trust && (await tlsOptions(trust)));
     },

@@ -18,7 +18,7 @@ import type { ForwardTarget } from '@holdfast/core/requests/kernel/answer';
 import { caHint, clusterTls, reasonOf, sameMaterial } from '../cluster/credentials.ts';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';
-import { placeOf } from '../outside/proxy.ts';
+import { hostAndPortOf } from '../outside/proxy.ts';
 import { FILE_SILENCE_MS_MAX } from '../snapshot/upload.ts';
 import { Channel, Channels } from './channels.ts';
 import {
@@ -164,7 +164,7 @@ function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): 
  * request.
  */
 function agentOf({ material, pin, to }: ForwardDestination, connectMsMax: number): Agent {
-  const address = placeOf(new URL(to.clusterAddress));
+  const address = hostAndPortOf(new URL(to.clusterAddress));
   const options: ConnectionOptions = {
     ...address,
     timeout: IDLE_MS,

@@ -9,7 +9,7 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { makeDevCertificates } from '../dev/dev-certificates.ts';
-import { systemClock } from '../process/world.ts';
+import { systemClock } from '../process/system-env.ts';
 import { continueWithList, HTTP_LISTENER, restoreMethod } from './list-method.ts';
 import { openEdge, RawClient } from './testing/edge.ts';
 

@@ -5,7 +5,7 @@ import { type CopyResult, type CopyStep, copyStorage } from '@holdfast/core/stor
 import { commandEnv } from '../process/command-env.ts';
 import { createLog, streamSink } from '../process/log.ts';
 import { parseLogLevel } from '../process/log-line.ts';
-import { systemClock } from '../process/world.ts';
+import { systemClock } from '../process/system-env.ts';
 import { loadMigration } from './config.ts';
 import { openSide } from './open-side.ts';
 

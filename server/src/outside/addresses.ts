@@ -1,4 +1,4 @@
-/** Where this server never goes, whatever address it was given: cloud metadata and what is no host at all. */
+/** Addresses that this server never connects to, whatever it was given: cloud metadata, and addresses that are not hosts. */
 import { BlockList, isIP } from 'node:net';
 import { Fault } from '@holdfast/core/base/refusal';
 import { systemAddresses } from './dial.ts';
@@ -25,21 +25,21 @@ for (const [network, bits] of [
   FORBIDDEN.addSubnet(network, bits, 'ipv6');
 }
 
-/** Throws Fault when `address`, as isIP takes it, is one that `host` must not lead to. */
+/** Throws Fault if the IP address `address`, to which `host` resolves, is forbidden. */
 export function checkAddress(host: string, address: string): void {
   if (FORBIDDEN.check(address.replace(/%.*$/, ''), isIP(address) === 6 ? 'ipv6' : 'ipv4')) {
     throw new Fault(`${host} is a link-local or unspecified address`);
   }
 }
 
-/** The host of a URL as the resolver takes it. Throws Fault for an address that is forbidden. */
+/** The host of a URL in the form that the resolver accepts. Throws Fault for an address that is forbidden. */
 export function hostOf(url: URL): string {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   if (isIP(host) > 0) checkAddress(host, host);
   return host;
 }
 
-/** The system's resolver; what it checks is what is dialled, so no second answer can lead elsewhere. */
+/** Resolves a host and checks its addresses. Exactly these are dialled, so a second DNS response cannot lead elsewhere. */
 export async function checkedAddresses(host: string): Promise<readonly string[]> {
   const addresses = await systemAddresses(host);
   for (const address of addresses) checkAddress(host, address);

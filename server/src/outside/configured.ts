@@ -6,7 +6,7 @@ import { HTTP_REPLY_BYTES_MAX, type HttpReply } from '@holdfast/core/base/outsid
 import { type Exchange, exchange } from './exchange.ts';
 import { withRetries } from './retries.ts';
 
-export type Question = Pick<Exchange, 'method' | 'url' | 'headers' | 'body' | 'socketPath' | 'tls'> &
+export type ConfiguredRequest = Pick<Exchange, 'method' | 'url' | 'headers' | 'body' | 'socketPath' | 'tls'> &
   Partial<Pick<Exchange, 'replyBytesMax'>> & {
     /** The caller has its own schedule, and a retry here would delay it or repeat an old state. */
     readonly isRetriedByCaller?: boolean;
@@ -19,15 +19,15 @@ const REASON_CHARACTERS_MAX = 400;
 /** A proxy cannot reach the metadata service of this machine, and must not see its tokens. */
 const METADATA_HOST = /^(?:169\.254\.\d+\.\d+|\[fd00:ec2::254\]|metadata\.google\.internal\.?)$/;
 
-/** Repeats the request after a passing failure. Throws Fault when the last attempt gets no response. */
-export function askConfigured(question: Question, signal?: Signal): Promise<HttpReply> {
-  const isDirect = question.socketPath !== undefined || METADATA_HOST.test(question.url.hostname);
+/** Sends a request, and retries it after a transient failure. Throws Fault if the last attempt gets no response. */
+export function callConfigured(request: ConfiguredRequest, signal?: Signal): Promise<HttpReply> {
+  const isDirect = request.socketPath !== undefined || METADATA_HOST.test(request.url.hostname);
   const limits = { replyBytesMax: HTTP_REPLY_BYTES_MAX, msMax: ATTEMPT_MS_MAX };
-  const attempt = () => exchange({ ...limits, ...question, isConfigured: true, isDirect }, signal);
-  return question.isRetriedByCaller ? attempt() : withRetries(attempt, signal);
+  const attempt = () => exchange({ ...limits, ...request, isConfigured: true, isDirect }, signal);
+  return request.isRetriedByCaller ? attempt() : withRetries(attempt, signal);
 }
 
-/** Empty for anything else. A parser's error would quote the text, which may hold a key. */
+/** Parses a JSON object, and returns an empty one for anything else. A parser's error would quote the text, which may hold a key. */
 export function jsonObjectOf(bytes: Bytes): Readonly<Record<string, unknown>> {
   try {
     const json: unknown = JSON.parse(new TextDecoder().decode(bytes));
@@ -37,7 +37,7 @@ export function jsonObjectOf(bytes: Bytes): Readonly<Record<string, unknown>> {
   }
 }
 
-/** A service's own words, on one line of bounded length. */
+/** A service's own error message, on one line of bounded length. */
 export function quoted(reason: unknown): string {
   const text = typeof reason === 'string' ? reason.replace(/\s+/g, ' ').trim() : '';
   return text.slice(0, REASON_CHARACTERS_MAX) || 'no reason given';

@@ -6,7 +6,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { until } from '../../../tools/cluster/node.ts';
-import { dial, dialTls, isPassingError, racingLookup } from './dial.ts';
+import { dial, dialTls, isTransientNetworkError, racingLookup } from './dial.ts';
 import { listening } from './testing/proxies.ts';
 
 const [NEAR, FAR, CLOSED] = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
@@ -67,7 +67,7 @@ test('a failure names each address, and a deadline or a signal leaves no socket 
     code: 'ECONNREFUSED',
     message: `connect ECONNREFUSED ${CLOSED}:${port}; connect ECONNREFUSED 127.0.0.4:${port}`,
   });
-  await assert.rejects(dial(at(FAR), { msMax: 20 }), isPassingError);
+  await assert.rejects(dial(at(FAR), { msMax: 20 }), isTransientNetworkError);
   await assert.rejects(dialTls(at(NEAR), { ca: [] }, { msMax: 20 }), { message: 'timed out' });
   for (const signal of [AbortSignal.abort(), AbortSignal.timeout(20)])
     await assert.rejects(dial(at(FAR), { signal }), { code: 'ABORT_ERR' });

@@ -1,7 +1,7 @@
 /**
  * Every outgoing TCP, TLS and Unix connection of the server and the command line.
  *
- * The addresses of a host race as in RFC 8305: the next attempt begins after a delay or a failure, and the earlier ones go on.
+ * The addresses of a host race as in RFC 8305: the next attempt begins after a delay or a failure, and the earlier ones continue.
  * Node.js would abandon each but the last after 250 ms, which is less than a round trip between continents.
  *
  * Every command loads this file, so Node's network modules load on first use.
@@ -25,7 +25,7 @@ export type TcpTarget = {
 /** Over a Unix socket, `host` is only the name in the server's certificate. */
 export type Target = TcpTarget | { readonly path: string; readonly host?: string };
 
-export type Limits = {
+export type DialLimits = {
   readonly signal?: Signal | undefined;
   /** For the lookup, the connection and the handshake together. */
   readonly msMax?: number | undefined;
@@ -46,12 +46,12 @@ const SLOW_LOOKUP_MS = 1000;
 const ANSWER_AGE_MS_MAX = 86_400_000;
 const ANSWERS_MAX = 4096;
 
-/** An address family that this machine lacks says least about a host. */
+/** Errors of an address family that this machine lacks. They are the least informative about a host. */
 const NO_ROUTE = /^(?:ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL|EAFNOSUPPORT)$/;
-const PASSING =
+const TRANSIENT =
   /^E(?:CONN(?:REFUSED|RESET|ABORTED)|PIPE|TIMEDOUT|(?:NET|HOST)(?:UNREACH|DOWN)|ADDRNOTAVAIL|AI_AGAIN|AGAIN|[MN]FILE)$/;
 
-/** No connection came about, so nothing was sent. */
+/** No connection was established, so nothing was sent. */
 export class DialError extends Error {
   override readonly name = 'DialError';
   /** Node's code for the reason; ETIMEDOUT after the deadline, and ABORT_ERR after the signal. */
@@ -68,16 +68,19 @@ const tls = () => process.getBuiltinModule('node:tls');
 
 /** A lookup holds a thread of Node's pool until it ends, so concurrent callers share it. */
 const lookups = new SingleFlight<readonly string[]>();
-/** Names that hang can fill those threads. Other names then keep their last answer, as in RFC 8767. */
+/**
+ * The last result for each name. Lookups that hang can occupy all those threads, and other names are then served stale, as in RFC
+ * 8767.
+ */
 const answers = new RecentlyUsed<{ readonly addresses: readonly string[]; readonly at: number }>(ANSWERS_MAX);
 
-/** Throws DialError. A later error of the socket needs no listener. */
-export function dial(target: Target, limits: Limits = {}): Promise<Socket> {
+/** Opens a connection. Throws DialError. A later error of the socket needs no listener. */
+export function dial(target: Target, limits: DialLimits = {}): Promise<Socket> {
   return establish(limits, (own) => race(target, (place) => own(net().connect(place))));
 }
 
-/** The same, with a completed handshake. */
-export function dialTls(target: Target, options: TlsOptions, limits: Limits = {}): Promise<TLSSocket> {
+/** Like `dial`, and completes a TLS handshake. */
+export function dialTls(target: Target, options: TlsOptions, limits: DialLimits = {}): Promise<TLSSocket> {
   const named = withName(target.host ?? 'localhost', options);
   return establish(limits, async (own) =>
     reached(await race(target, (place) => own(tls().connect({ ...named, ...place }))), 'secureConnect'),
@@ -89,7 +92,7 @@ export function startTls(
   socket: Socket,
   host: string,
   options: TlsOptions,
-  limits: Limits = {},
+  limits: DialLimits = {},
 ): Promise<TLSSocket> {
   return establish(limits, async (own) =>
     reached(own(tls().connect({ ...withName(host, options), socket: own(socket) })), 'secureConnect'),
@@ -110,7 +113,7 @@ export function withName(host: string, options: TlsOptions): TlsOptions {
 }
 
 /** For a pool that needs its socket before it is connected. With several addresses, a connection that is closed at once finds one. */
-export function racingLookup(port: number, limits: Limits): LookupFunction {
+export function racingLookup(port: number, limits: DialLimits): LookupFunction {
   const find = async (host: string): Promise<string> => {
     const addresses = await systemAddresses(host);
     if (addresses.length < 2) return addresses.join();
@@ -129,7 +132,7 @@ export function racingLookup(port: number, limits: Limits): LookupFunction {
     );
 }
 
-/** In the order of the system's resolver. A `family` of 0 is either. Throws DialError. */
+/** Resolves a host, in the order of the system's resolver. A `family` of 0 is either. Throws DialError. */
 export function systemAddresses(host: string, family: 0 | 4 | 6 = 0): Promise<readonly string[]> {
   if (net().isIP(host) > 0) return Promise.resolve([host]);
   const key = `${family} ${host}`;
@@ -140,7 +143,7 @@ export function systemAddresses(host: string, family: 0 | 4 | 6 = 0): Promise<re
         return addresses;
       },
       (error: unknown) => {
-        if (!isPassingError(error)) answers.delete(key);
+        if (!isTransientNetworkError(error)) answers.delete(key);
         throw new DialError(`${host} cannot be resolved (${codeOf(error)})`, codeOf(error), error);
       },
     );
@@ -155,20 +158,25 @@ export function systemAddresses(host: string, family: 0 | 4 | 6 = 0): Promise<re
   });
 }
 
-/** Where only one address can be used. Go prefers IPv4 too, and a collector at "localhost" often listens only there. */
+/** Resolves a host to a single address, preferring IPv4 as Go does. A collector at "localhost" often listens only there. */
 export async function oneAddress(host: string, family: 0 | 4 | 6 = 0): Promise<string> {
   const addresses = await systemAddresses(host, family);
   return addresses.find(net().isIPv4) ?? addresses[0] ?? host;
 }
 
-/** Whether the network is behind `error`, so that a later attempt may succeed. A refused certificate or an unknown name stays. */
-export function isPassingError(error: unknown): boolean {
-  return error instanceof Error && (PASSING.test(codeOf(error) ?? '') || isPassingError(error.cause));
+/**
+ * Whether `error` is a transient network error, so that a later attempt may succeed. A refused certificate or an unknown name is
+ * permanent.
+ */
+export function isTransientNetworkError(error: unknown): boolean {
+  return (
+    error instanceof Error && (TRANSIENT.test(codeOf(error) ?? '') || isTransientNetworkError(error.cause))
+  );
 }
 
 /** Runs `work` within `limits`. When it fails or is late, each socket that it gave to `own` is closed. Throws DialError. */
 export async function establish<S extends Socket>(
-  { signal, msMax = DIAL_MS_MAX, isBackground }: Limits,
+  { signal, msMax = DIAL_MS_MAX, isBackground }: DialLimits,
   work: (own: <T extends Socket>(socket: T) => T) => Promise<S>,
 ): Promise<S> {
   const sockets: Socket[] = [];
@@ -199,7 +207,7 @@ export async function establish<S extends Socket>(
   }
 }
 
-/** Asks the system's resolver, and never uses an earlier answer. */
+/** Queries the system's resolver, and never uses a cached result. */
 export function lookUp(host: string, family: number): Promise<readonly string[]> {
   return new Promise((resolve, reject) =>
     process
@@ -244,7 +252,7 @@ async function race<S extends Socket>(
   return winner;
 }
 
-/** IPv6 and IPv4 in turn, so that a family without a route costs one delay. */
+/** Alternates IPv6 and IPv4, so that a family without a route costs only one delay. */
 function alternating(addresses: readonly string[]): readonly string[] {
   const distinct = [...new Set(addresses)];
   const isPreferred = (address: string) => address.includes(':') === distinct[0]?.includes(':');

@@ -1,4 +1,4 @@
-/** One HTTP request of this server and its answer. Every call to the outside shares its proxy rules, trust and address checks. */
+/** One outgoing HTTP request and its response. All calls to external services share these proxy rules, CAs and address checks. */
 
 import type { Agent, IncomingMessage } from 'node:http';
 import { messageOf } from '@holdfast/api/values';
@@ -10,7 +10,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { release } from '../release.ts';
 import { checkedAddresses, hostOf } from './addresses.ts';
 import type { Resolve } from './dial.ts';
-import { agentUntil, keptTlsOptions, overKeptConnection } from './kept.ts';
+import { agentUntil, cachedTlsOptions, overKeptConnection } from './keep-alive.ts';
 import { proxyFor } from './proxy.ts';
 import { openRequest } from './request.ts';
 import type { Trust } from './trust.ts';
@@ -34,9 +34,12 @@ export type Exchange = {
   readonly msMax?: number;
   /** A unix socket to dial in place of the URL's host. */
   readonly socketPath?: string | undefined;
-  /** Keeps the TLS context. If the request is repeatable and its address is checked, it also keeps the connection. */
+  /**
+   * The owner for which the TLS context is cached. If the request is repeatable and its address is checked, the connection is
+   * kept for it too.
+   */
   readonly keeper?: ConnectionOwner | undefined;
-  /** It does no harm if it arrives twice. */
+  /** Whether the request is idempotent. */
   readonly isRepeatable?: boolean | undefined;
   readonly connection?: StreamRequest['connection'];
 };
@@ -52,10 +55,10 @@ export function userAgent(): string {
 }
 
 /** One attempt, which follows no redirect. Throws Fault, whose cause is the error of the connection. */
-export async function exchange(question: Exchange, signal?: Signal): Promise<HttpReply> {
-  const { url, msMax } = question;
+export async function exchange(outgoing: Exchange, signal?: Signal): Promise<HttpReply> {
+  const { url, msMax } = outgoing;
   // A proxy resolves names itself, but an address can be checked here.
-  if (!question.isConfigured) hostOf(url);
+  if (!outgoing.isConfigured) hostOf(url);
   const ending = new AbortController();
   const end = () => ending.abort();
   if (signal?.aborted) end();
@@ -63,8 +66,8 @@ export async function exchange(question: Exchange, signal?: Signal): Promise<Htt
   const deadline = msMax === undefined ? undefined : setTimeout(end, msMax);
   let response: IncomingMessage | undefined;
   try {
-    response = await send(question, ending.signal);
-    return await replyOf(response, question.replyBytesMax);
+    response = await send(outgoing, ending.signal);
+    return await replyOf(response, outgoing.replyBytesMax);
   } catch (error) {
     if (msMax !== undefined && ending.signal.aborted && !signal?.aborted) {
       const late = Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' });
@@ -84,13 +87,13 @@ export async function exchange(question: Exchange, signal?: Signal): Promise<Htt
   }
 }
 
-/** As `exchange`, for an answer that is read as it arrives. It fails when the server is silent for `msMax`. */
+/** As `exchange`, for a response that is read as it arrives. It fails when the server is silent for `msMax`. */
 export async function streamed(
-  question: Omit<Exchange, 'replyBytesMax'>,
+  outgoing: Omit<Exchange, 'replyBytesMax'>,
   signal: Signal,
 ): Promise<StreamReply> {
-  const { url, msMax } = question;
-  if (!question.isConfigured) hostOf(url);
+  const { url, msMax } = outgoing;
+  if (!outgoing.isConfigured) hostOf(url);
   const ending = new AbortController();
   let isKept = false;
   const end = () => {
@@ -106,7 +109,7 @@ export async function streamed(
     end();
     throw new Fault(`${what}: ${reason}`, error);
   };
-  const response = await send(question, ending.signal).catch((error) =>
+  const response = await send(outgoing, ending.signal).catch((error) =>
     fail(`${url.host} is not responding`, error),
   );
   async function* body(): AsyncGenerator<Bytes> {
@@ -115,7 +118,7 @@ export async function streamed(
         silence?.refresh();
         yield chunk;
       }
-      isKept = question.connection?.aborted === false;
+      isKept = outgoing.connection?.aborted === false;
     } catch (error) {
       fail(`the response from ${url.host} was truncated`, error);
     } finally {
@@ -126,29 +129,29 @@ export async function streamed(
 }
 
 async function send(
-  question: Omit<Exchange, 'replyBytesMax'>,
+  outgoing: Omit<Exchange, 'replyBytesMax'>,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
-  const { method, url, body, tls, socketPath, keeper } = question;
+  const { method, url, body, tls, socketPath, keeper } = outgoing;
   const headers = {
     'user-agent': userAgent(),
-    ...question.headers,
+    ...outgoing.headers,
     ...(body !== undefined && { 'content-length': String(Buffer.byteLength(body)) }),
   };
-  const proxy = question.isDirect ? undefined : proxyFor(url, process.env);
-  const resolve = question.isConfigured ? question.resolve : checkedAddresses;
-  const optionsOf = (trust?: Trust) => keptTlsOptions(trust, keeper);
+  const proxy = outgoing.isDirect ? undefined : proxyFor(url, process.env);
+  const resolve = outgoing.isConfigured ? outgoing.resolve : checkedAddresses;
+  const optionsOf = (trust?: Trust) => cachedTlsOptions(trust, keeper);
   const route = { url, tls, optionsOf, proxy, verifiesProxy: true, socketPath, resolve };
   const open = (agent?: Agent) => openRequest(route, { method, headers, signal, agent }).end(body);
-  if (keeper && question.isRepeatable && !question.isConfigured && hasClearEnd(question))
+  if (keeper && outgoing.isRepeatable && !outgoing.isConfigured && hasClearEnd(outgoing))
     return overKeptConnection(route, keeper, open);
-  const shared = question.connection && agentUntil(question.connection);
+  const shared = outgoing.connection && agentUntil(outgoing.connection);
   return new Promise((answered, reject) => open(shared).on('response', answered).on('error', reject));
 }
 
 /**
- * The headers and body of an AWS login are the client's. If the server could see the end of that request elsewhere, the next
- * login on the connection might get its response.
+ * Whether the request's framing is unambiguous. The headers and body of an AWS login are the client's. If the server could see
+ * the end of that request elsewhere, the next login on the connection might get its response.
  */
 function hasClearEnd({ method, headers, body = '' }: Pick<Exchange, 'method' | 'headers' | 'body'>): boolean {
   if (body.length > 0 && method !== 'POST' && method !== 'PUT') return false;
@@ -175,7 +178,7 @@ async function replyOf(response: IncomingMessage, bytesMax: number): Promise<Htt
   const body = Buffer.concat(chunks, bytes);
   return {
     ...headOf(response),
-    // The same memory: an answer may be large.
+    // Not copied, because a response may be large.
     body: new Uint8Array(body.buffer, body.byteOffset, body.length),
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Asks servers outside of this cluster as Go's HTTP client does: basic authentication from the URL, redirects and gzip.
- * Bounded in time by its caller, in size here. Errors name a server by its host alone. Knows the pod it runs in.
+ * Calls external servers as Go's HTTP client does: basic authentication from the URL, redirects and gzip. The caller limits the
+ * time, and this file the size. Errors name a server only by its host. It also reads the service account files of its pod.
  */
 import { promisify } from 'node:util';
 import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
@@ -30,30 +30,30 @@ const AMBIGUOUS = /^\s*https?:\/\/[^/?#@]*(?::\d*[?#][^/]*@|@[^/?#]*[/?#].*@)/is
 export const httpOutside: Outside = {
   validation,
   podFiles: () => readPodFiles(),
-  stream: async ({ url, headers = {}, ...question }, signal) =>
-    streamed({ ...question, url: parseUrl(url), headers, msMax: STREAM_SILENT_MS_MAX }, signal),
+  stream: async ({ url, headers = {}, ...outgoing }, signal) =>
+    streamed({ ...outgoing, url: parseUrl(url), headers, msMax: STREAM_SILENT_MS_MAX }, signal),
   async http(first, signal, keeper) {
-    let question = first;
-    let url = parseUrl(question.url);
+    let outgoing = first;
+    let url = parseUrl(outgoing.url);
     for (let hop = 0; hop <= REDIRECTS_MAX; hop++) {
-      const reply = await ask(url, question, signal, keeper);
+      const reply = await sendFollowingRedirects(url, outgoing, signal, keeper);
       const { location } = reply.headers;
       const isRedirect = REDIRECTS_AS_GET.has(reply.status) || REDIRECTS_WITH_BODY.has(reply.status);
-      if (question.unverified || question.followsNoRedirect || !isRedirect || location === undefined)
+      if (outgoing.unverified || outgoing.followsNoRedirect || !isRedirect || location === undefined)
         return reply;
       const next = parseUrl(location, url);
-      // Go follows this one too. Keys and revocations that come in the clear prove nothing.
+      // Go would follow this redirect, but keys and revocation lists that arrive unencrypted prove nothing.
       if (url.protocol === 'https:' && next.protocol !== 'https:') {
         throw new Fault(`${url.host} redirects from https to plain http`);
       }
       if (REDIRECTS_AS_GET.has(reply.status)) {
-        const { body: _body, bytes: _bytes, ...bare } = withoutHeader(question, 'content-type');
-        question = { ...bare, method: 'GET', hasSecretBody: false };
+        const { body: _body, bytes: _bytes, ...bare } = withoutHeader(outgoing, 'content-type');
+        outgoing = { ...bare, method: 'GET', hasSecretBody: false };
       }
-      if (question.hasSecretBody && next.host !== url.host)
+      if (outgoing.hasSecretBody && next.host !== url.host)
         throw new Fault(`${url.host} redirects to ${next.host}, to which the stored secret is not sent`);
-      // A token that was meant for one server is not shown to another.
-      if (!`.${next.host}`.endsWith(`.${url.host}`)) question = withoutHeader(question, 'authorization');
+      // A token that was meant for one server is not sent to another.
+      if (!`.${next.host}`.endsWith(`.${url.host}`)) outgoing = withoutHeader(outgoing, 'authorization');
       url = next;
     }
     throw new Fault(`${url.host} redirects more than ${REDIRECTS_MAX} times`);
@@ -70,27 +70,27 @@ function parseUrl(text: string, base?: URL): URL {
   throw new Fault(`the address is not a URL like https://host/path${hint}`);
 }
 
-function withoutHeader(question: OutboundRequest, name: string): OutboundRequest {
-  const { [name]: _dropped, ...headers } = question.headers ?? {};
-  return { ...question, headers };
+function withoutHeader(outgoing: OutboundRequest, name: string): OutboundRequest {
+  const { [name]: _dropped, ...headers } = outgoing.headers ?? {};
+  return { ...outgoing, headers };
 }
 
-async function ask(
+async function sendFollowingRedirects(
   url: URL,
-  question: OutboundRequest,
+  outgoing: OutboundRequest,
   signal: Signal,
   keeper?: ConnectionOwner,
 ): Promise<HttpReply> {
-  const { method, isRepeatable, replyBytesMax = HTTP_REPLY_BYTES_MAX } = question;
+  const { method, isRepeatable, replyBytesMax = HTTP_REPLY_BYTES_MAX } = outgoing;
   const authorization = basicAuthOf(url);
   const headers = {
     accept: 'application/json, */*',
     'accept-encoding': 'gzip',
     ...(authorization && { authorization }),
-    ...question.headers,
+    ...outgoing.headers,
   };
-  const tls = { ca: question.caPem || undefined, skipVerify: question.unverified };
-  const body = question.bytes ?? question.body;
+  const tls = { ca: outgoing.caPem || undefined, skipVerify: outgoing.unverified };
+  const body = outgoing.bytes ?? outgoing.body;
   const reply = await exchange(
     { method, url, headers, body, tls, replyBytesMax, keeper, isRepeatable },
     signal,

@@ -4,12 +4,12 @@ import { certificatesPem, pemBlocks } from '@holdfast/api/pem';
 
 export type KeyPair = { readonly cert: string; readonly key: string };
 
-/** Of RFC 1421, such as a comment. */
+/** PEM header lines (RFC 1421), such as a comment. */
 const HEADER_LINES = /(?<=KEY-----\r?\n)(?:[\w-]+:.*\r?\n)+/g;
 
 const crypto = () => process.getBuiltinModule('node:crypto');
 
-/** As OpenSSL reads them. Both may be the same text. Throws Error, which quotes neither. */
+/** Normalizes a certificate and its key for OpenSSL. Both may be in the same text. Throws Error, which quotes neither. */
 export function keyPair(certificates: string, keyText: string, passphrase?: string): KeyPair {
   const cert = certificatesPem(certificates);
   if (cert === '') throw new Error('failed to find any PEM data in the certificate');

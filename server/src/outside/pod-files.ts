@@ -1,4 +1,4 @@
-/** The files that Kubernetes lays into every pod for the service account it runs as. */
+/** The service account files that Kubernetes mounts in every pod. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PodFiles } from '@holdfast/core/base/outside';

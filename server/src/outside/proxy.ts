@@ -8,7 +8,7 @@ import type { ClientRequestArgs, OutgoingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { isTransientStatus } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
-import { DialError, dial, dialTls, establish, isPassingError } from './dial.ts';
+import { DialError, dial, dialTls, establish, isTransientNetworkError } from './dial.ts';
 import { type Trust, tlsOptions } from './trust.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -24,7 +24,7 @@ const SOCKS_UNREACHED: ReadonlySet<unknown> = new Set([1, 3, 4, 5, 6]);
 
 const net = () => process.getBuiltinModule('node:net');
 
-/** The proxy that HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or their lowercase twins, give `url`. Throws for a malformed one. */
+/** The proxy that HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or their lowercase forms, select for `url`. Throws for a malformed one. */
 export function proxyFor(url: URL, env: Variables): URL | undefined {
   const variable = (name: string) => (env[name] || env[name.toLowerCase()] || '').trim();
   const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
@@ -37,7 +37,7 @@ export function proxyFor(url: URL, env: Variables): URL | undefined {
 /** A URL, or `host:port` for an http proxy. `name` is that of its variable. */
 export function parseProxy(text: string, name: string): URL {
   const url = URL.parse(text.includes('://') ? text.trim() : `http://${text.trim()}`);
-  // An "@" behind the host shows that a part of the password was taken for it.
+  // An "@" after the host shows that part of the password was parsed as the host.
   if (url?.hostname && url.protocol in PORTS && !(url.pathname + url.search + url.hash).includes('@'))
     return url;
   throw new Error(
@@ -60,8 +60,8 @@ export function forwarded(proxy: URL, url: URL, headers: OutgoingHttpHeaders): C
   };
 }
 
-/** What to dial for `url`. */
-export function placeOf(url: URL): { readonly host: string; readonly port: number } {
+/** The host and port to dial for `url`. */
+export function hostAndPortOf(url: URL): { readonly host: string; readonly port: number } {
   return { host: hostOf(url), port: portOf(url) };
 }
 
@@ -74,11 +74,11 @@ export function dialThrough(
 ): Promise<Socket> {
   return establish({ signal }, async (own) => {
     const socket = own(await connectTo(proxy, trust, signal));
-    if (proxy.protocol.startsWith('socks')) await askSocks(socket, proxy, url);
-    else if (!isForwarded(proxy, url)) await askConnect(socket, proxy, url);
+    if (proxy.protocol.startsWith('socks')) await socksHandshake(socket, proxy, url);
+    else if (!isForwarded(proxy, url)) await httpConnect(socket, proxy, url);
     return socket;
   }).catch((cause: unknown) => {
-    // A code would be taken for that of the server behind the proxy.
+    // No error code, which would be mistaken for that of the server behind the proxy.
     throw new DialError(`proxyconnect tcp ${proxy.host}: ${messageOf(cause)}`, undefined, cause);
   });
 }
@@ -106,22 +106,25 @@ function isWithin(address: string, network: string, bits: number | undefined): b
   return range.check(address, family(address));
 }
 
-/** As in Go, the TLS settings of the call hold for an https proxy too. The CAs of this machine also vouch for it. */
+/**
+ * Connects to the proxy. As in Go, the call's TLS settings apply to an https proxy too. The CAs of this machine are also trusted
+ * for it.
+ */
 async function connectTo(
   proxy: URL,
   trust: Trust | undefined,
   signal: AbortSignal | undefined,
 ): Promise<Socket> {
-  if (proxy.protocol !== 'https:') return dial(placeOf(proxy), { signal });
+  if (proxy.protocol !== 'https:') return dial(hostAndPortOf(proxy), { signal });
   const trusting = async (ca: string | undefined) =>
-    dialTls(placeOf(proxy), await tlsOptions({ ...trust, ca, serverName: undefined }), { signal });
+    dialTls(hostAndPortOf(proxy), await tlsOptions({ ...trust, ca, serverName: undefined }), { signal });
   return trusting(trust?.ca).catch((error: unknown) => {
-    if (trust?.ca === undefined || isPassingError(error)) throw error;
+    if (trust?.ca === undefined || isTransientNetworkError(error)) throw error;
     return trusting(undefined).catch(() => Promise.reject(error));
   });
 }
 
-async function askConnect(socket: Socket, proxy: URL, url: URL): Promise<void> {
+async function httpConnect(socket: Socket, proxy: URL, url: URL): Promise<void> {
   const authority = `${url.hostname}:${portOf(url)}`;
   const request = process.getBuiltinModule('node:http').request({
     method: 'CONNECT',
@@ -143,8 +146,8 @@ async function askConnect(socket: Socket, proxy: URL, url: URL): Promise<void> {
   );
 }
 
-/** RFC 1928, with the password of RFC 1929. As in Go, the proxy resolves the name. */
-async function askSocks(socket: Socket, proxy: URL, url: URL): Promise<void> {
+/** The SOCKS5 handshake (RFC 1928), with the password of RFC 1929. As in Go, the proxy resolves the name. */
+async function socksHandshake(socket: Socket, proxy: URL, url: URL): Promise<void> {
   const counted = (bytes: Buffer) => {
     if (bytes.length > 255) throw new Error('SOCKS takes at most 255 bytes for a host, user or password');
     return [bytes.length, ...bytes];

@@ -3,13 +3,13 @@ import type { Agent, ClientRequest, ClientRequestArgs, OutgoingHttpHeaders } fro
 import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
 import { dial, dialTls, type Resolve, startTls } from './dial.ts';
-import { dialThrough, forwarded, placeOf } from './proxy.ts';
+import { dialThrough, forwarded, hostAndPortOf } from './proxy.ts';
 import { type Trust, tlsOptions } from './trust.ts';
 
 export type Route = {
   readonly url: URL;
   readonly tls?: Trust | undefined;
-  /** In place of `tlsOptions`, for a caller that keeps them. */
+  /** Replaces `tlsOptions`, for a caller that caches them. */
   readonly optionsOf?: typeof tlsOptions;
   readonly proxy?: URL | undefined;
   /** An https proxy is verified even if the server is not: the proxy's password is not the caller's to risk. */
@@ -19,29 +19,29 @@ export type Route = {
   readonly resolve?: Resolve | undefined;
 };
 
-export type Asking = {
+export type OutgoingOptions = {
   readonly method: string;
   readonly headers: OutgoingHttpHeaders;
   readonly signal: AbortSignal | undefined;
-  /** Of `connectionPool`. Without one the connection ends with the request. */
+  /** An agent from `connectionPool`. Without one the connection ends with the request. */
   readonly agent?: Agent | undefined;
 };
 
 /** An `import` would load all of the module, WebSockets included, which takes longer than the rest of a command. */
 const http = () => process.getBuiltinModule('node:http');
 
-/** The caller sends the body. A failure to connect is the request's `error`. */
-export function openRequest(route: Route, asking: Asking): ClientRequest {
-  return http().request(requestOptions(route, asking));
+/** Opens a request. The caller sends the body. A failure to connect is the request's `error`. */
+export function openRequest(route: Route, outgoing: OutgoingOptions): ClientRequest {
+  return http().request(requestOptions(route, outgoing));
 }
 
-/** The handshake is under way. A failure to connect is the socket's `error`. */
+/** Opens a WebSocket, and returns while its handshake is in progress. A failure to connect is the socket's `error`. */
 export async function openWebSocket(
   route: Route,
-  asking: Pick<Asking, 'headers' | 'signal'>,
+  outgoing: Pick<OutgoingOptions, 'headers' | 'signal'>,
 ): Promise<WebSocket> {
   const { WebSocket } = await import('ws');
-  const options = requestOptions(route, { ...asking, method: 'GET' });
+  const options = requestOptions(route, { ...outgoing, method: 'GET' });
   const finishRequest = (sent: ClientRequest): void => {
     // The library sets its own path, and a proxy needs the whole URL.
     sent.path = options.path ?? sent.path;
@@ -50,18 +50,18 @@ export async function openWebSocket(
   return new WebSocket(route.url, { ...options, perMessageDeflate: false, finishRequest });
 }
 
-function requestOptions(route: Route, asking: Asking): ClientRequestArgs {
+function requestOptions(route: Route, outgoing: OutgoingOptions): ClientRequestArgs {
   const { url, proxy } = route;
   return {
-    ...asking,
-    ...placeOf(url),
+    ...outgoing,
+    ...hostAndPortOf(url),
     defaultPort: url.protocol === 'https:' ? 443 : 80,
     path: url.pathname + url.search,
-    ...(proxy && forwarded(proxy, url, asking.headers)),
+    ...(proxy && forwarded(proxy, url, outgoing.headers)),
     createConnection: (_options, done) =>
-      void connect(route, asking.signal).then(
+      void connect(route, outgoing.signal).then(
         (socket) => done(null, socket),
-        // Node reads no socket beside an error.
+        // Node ignores the socket argument when there is an error.
         (error) => done(error, undefined as never),
       ),
   };
@@ -78,7 +78,7 @@ async function connect(
   { url, tls, proxy, verifiesProxy, socketPath, resolve, optionsOf = tlsOptions }: Route,
   signal: AbortSignal | undefined,
 ): Promise<Socket> {
-  const { host, port } = placeOf(url);
+  const { host, port } = hostAndPortOf(url);
   const options = url.protocol === 'https:' ? await optionsOf(tls) : undefined;
   if (proxy !== undefined) {
     const tunnel = await dialThrough(proxy, url, verifiesProxy ? { ...tls, skipVerify: false } : tls, signal);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
-import { askConfigured } from './configured.ts';
+import { callConfigured } from './configured.ts';
 import { Faults } from './testing/faults.ts';
 import { listening } from './testing/proxies.ts';
 
@@ -12,7 +12,7 @@ test('a refusal, a wrong protocol and a long Retry-After are not retried, and lo
   let connections = 0;
   server.on('connection', () => connections++);
   const ask = (scheme = 'http') =>
-    askConfigured({
+    callConfigured({
       method: 'GET',
       url: new URL(`${scheme}://127.0.0.1:${port}`),
       headers: {},

@@ -5,17 +5,17 @@ import { Outage, Unreachable } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import { DialError, isPassingError } from './dial.ts';
+import { DialError, isTransientNetworkError } from './dial.ts';
 
 const RETRIES_MAX = 3;
-/** Each pause doubles. A service that asks for patience gets about 3 s in all, as from Vault's client. */
+/** The first backoff, which then doubles. A service that asks to be retried gets about 3 s in all, as from Vault's client. */
 export const FIRST_PAUSE_MS = 400;
 /** A new connection often reaches another server at once, and a service that is down should be reported soon. */
 const FIRST_REDIAL_MS = 50;
 /** After this, only a first retry begins, so that the last failure is known before the deadline of a call to a seal. */
 const LAST_BEGIN_MS = 11_000;
 
-/** The first outcome that is no passing failure, or else the last. `attempt` must be safe to repeat. */
+/** Retries transient failures, and returns the first other outcome or else the last. `attempt` must be safe to repeat. */
 export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'headers'>>(
   attempt: () => Promise<Reply>,
   signal: Signal = new AbortController().signal,
@@ -28,7 +28,7 @@ export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'head
         isTransientStatus(status)
           ? Math.max(backoffMs(retry, FIRST_PAUSE_MS), retryAfterMs(headers['retry-after'], Date.now()) ?? 0)
           : undefined,
-      (error: unknown) => (isPassingError(error) ? backoffMs(retry, FIRST_REDIAL_MS) : undefined),
+      (error: unknown) => (isTransientNetworkError(error) ? backoffMs(retry, FIRST_REDIAL_MS) : undefined),
     );
     const leftMs = retry === 0 ? LAST_BEGIN_MS : lastBegin - performance.now();
     if (leastMs === undefined || leastMs > leftMs || retry === RETRIES_MAX) return outcome;
@@ -39,8 +39,8 @@ export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'head
   }
 }
 
-/** The kind of Fault that core needs to choose a status, for the error of a connection. */
+/** Converts a connection error to the kind of Fault from which core chooses a status. */
 export function connectionFault(message: string, cause: unknown): Fault {
-  if (!isPassingError(cause)) return new Fault(message, cause);
+  if (!isTransientNetworkError(cause)) return new Fault(message, cause);
   return cause instanceof DialError ? new Unreachable(message, cause) : new Outage(message, cause);
 }

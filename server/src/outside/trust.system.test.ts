@@ -20,11 +20,11 @@ import { configWith, NEVER, openSeal, stanza } from '../seal/testing/open-seal.t
 import { endpointOf } from '../storage/etcd/endpoints.ts';
 import { Connection } from '../storage/postgresql/connection.ts';
 import { serverHome } from '../testing/server-process.ts';
-import { filesBelow, readAuthorities } from './authorities.ts';
 import { linkOperations } from './databases/links.ts';
 import { createDirectories } from './directories/directories.ts';
 import { httpOutside } from './http.ts';
 import { keyPair } from './key-pair.ts';
+import { filesBelow, readSystemCas } from './system-cas.ts';
 import { listening, withVariables } from './testing/proxies.ts';
 
 type Given = Readonly<
@@ -280,7 +280,7 @@ test('SSL_CERT_DIR is a list of folders, and a CA path has subfolders', async ()
   const folders = ['a', 'a/b'].map((name) => join(home.path, name));
   for (const folder of folders) mkdirSync(folder);
   const files = [home.write('a/b/any name', leaf.pem), home.write('a/ca', asPasted(intermediate.pem))];
-  const found = await readAuthorities({
+  const found = await readSystemCas({
     SSL_CERT_FILE: home.write(
       'file',
       root.pem + stranger.pem.replaceAll('CERTIFICATE', 'TRUSTED CERTIFICATE'),

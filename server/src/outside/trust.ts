@@ -2,9 +2,9 @@
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { isCertificate, pem, pemBlocks } from '@holdfast/api/pem';
 import { RecentlyUsed } from '@holdfast/core/base/recently-used';
-import { machineAuthorities } from './authorities.ts';
 import type { TlsOptions } from './dial.ts';
 import { keyPair } from './key-pair.ts';
+import { systemCas } from './system-cas.ts';
 
 export type Trust = Pick<
   SecureContextOptions,
@@ -21,13 +21,13 @@ export type Trust = Pick<
 };
 
 /** Parsed in one turn of the event loop. Those of a machine take 40 ms in all. */
-const AUTHORITIES_PER_STEP = 10;
+const CAS_PER_STEP = 10;
 const CONTEXTS_MAX = 32;
 
-/** Only those that take several steps to build. */
+/** A cache of the contexts that take several steps to build. */
 const contexts = new RecentlyUsed<Promise<SecureContext>>(CONTEXTS_MAX);
 
-/** Throws Error for a certificate or key that cannot be used. */
+/** Builds the TLS options. Throws Error for a certificate or key that cannot be used. */
 export async function tlsOptions({ serverName, skipVerify, ...trust }: Trust = {}): Promise<TlsOptions> {
   return {
     secureContext: await contextFor(skipVerify ? { ...trust, ca: '' } : trust),
@@ -39,11 +39,11 @@ export async function tlsOptions({ serverName, skipVerify, ...trust }: Trust = {
 async function contextFor(trust: Trust): Promise<SecureContext> {
   const authorities =
     trust.ca === undefined
-      ? await machineAuthorities()
+      ? await systemCas()
       : pemBlocks(trust.ca)
           .filter(isCertificate)
           .map(({ label, base64 }) => pem(label, base64));
-  if (authorities.length <= AUTHORITIES_PER_STEP) return build(trust, authorities);
+  if (authorities.length <= CAS_PER_STEP) return build(trust, authorities);
   const name = process.getBuiltinModule('node:crypto').hash('sha256', JSON.stringify(trust));
   const context = contexts.get(name) ?? build(trust, authorities);
   contexts.set(name, context);
@@ -63,7 +63,7 @@ async function build(
     allowPartialTrustChain: true,
   });
   for (const [at, authority] of authorities.entries()) {
-    if (at > 0 && at % AUTHORITIES_PER_STEP === 0) await new Promise(setImmediate);
+    if (at > 0 && at % CAS_PER_STEP === 0) await new Promise(setImmediate);
     made.context.addCACert(authority);
   }
   return made;

@@ -1,6 +1,6 @@
 /**
- * Looks at the hosts that ACME clients claim. Strangers name these hosts, so this goes to ports 80 and 443 alone, past every
- * proxy, and its errors tell nothing of a page.
+ * Validates ACME challenges at the hosts that clients claim. Untrusted clients name these hosts, so it connects only to ports 80
+ * and 443, bypasses every proxy, and reveals nothing of a page in its errors.
  */
 import { Resolver } from 'node:dns/promises';
 import type { IncomingMessage } from 'node:http';
@@ -15,15 +15,15 @@ import { userAgent } from './exchange.ts';
 import { openRequest } from './request.ts';
 import { tlsOptions } from './trust.ts';
 
-const LOOK_MS_MAX = 10_000;
+const VALIDATION_MS_MAX = 10_000;
 const DNS_MS_MAX = 2000;
 const REDIRECTS_MAX = 10;
-/** A key authorization has 87. */
+/** A key authorization has 87 bytes. */
 const PAGE_BYTES_MAX = 512;
-/** As in Vault 2.0: a stranger must not point the server at services of its own host. */
+/** As in Vault 2.0: an untrusted client must not point the server at services of its own host. */
 const LOOPBACK = ['127.0.0.0/8', '::1'];
 const PROTOCOL = 'acme-tls/1';
-/** The host has no trusted certificate yet: that is why it asks. */
+/** The host has no trusted certificate yet, which is why it requests one. */
 const UNVERIFIED = { skipVerify: true };
 
 export const validation: AcmeValidation = {
@@ -35,17 +35,17 @@ export const validation: AcmeValidation = {
   certificate: (claimed, signal) => bounded(signal, (ended) => certificate(claimed, ended)),
 };
 
-/** The share of its mount bounds how many run at once. */
-async function bounded<T>(signal: Signal, look: (ended: AbortSignal) => Promise<T>): Promise<T> {
+/** Runs one validation under a deadline. The share of its mount limits how many run at once. */
+async function bounded<T>(signal: Signal, validate: (ended: AbortSignal) => Promise<T>): Promise<T> {
   if (signal.aborted) throw new Fault('the request was cancelled');
   const ending = new AbortController();
   const end = () => ending.abort();
-  const timer = setTimeout(end, LOOK_MS_MAX);
+  const timer = setTimeout(end, VALIDATION_MS_MAX);
   signal.addEventListener('abort', end, { once: true });
   try {
-    return await look(ending.signal);
+    return await validate(ending.signal);
   } catch (failure) {
-    if (ending.signal.aborted) throw new Fault(`no response within ${LOOK_MS_MAX / 1000} s`);
+    if (ending.signal.aborted) throw new Fault(`no response within ${VALIDATION_MS_MAX / 1000} s`);
     throw failure;
   } finally {
     clearTimeout(timer);
@@ -67,7 +67,7 @@ async function addressesOf(host: string, server: string, ended: AbortSignal): Pr
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
 }
 
-/** Throws Fault when the settings of the mount allow none. */
+/** Filters addresses by the mount's settings. Throws Fault if none is allowed. */
 function allowedAmong(host: string, addresses: readonly string[], claimed: ClaimedHost): readonly string[] {
   const { permitted = [], excluded = [], allowsLoopback = false } = claimed;
   const allowed = addresses.filter((address) => {
@@ -89,7 +89,7 @@ function unmapped(address: string): string {
   return /^0{20}ffff.{8}$/.test(bytes.toString('hex')) ? bytes.subarray(-4).join('.') : address;
 }
 
-/** The addresses that it checks are those that are dialled. */
+/** A resolver that checks the addresses, so that exactly the checked ones are dialled. */
 function checking(claimed: ClaimedHost, ended: AbortSignal): Resolve {
   return async (host) => {
     const addresses = await addressesOf(host, claimed.resolver, ended);

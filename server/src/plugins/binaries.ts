@@ -45,20 +45,20 @@ export class Binaries {
 
   check(binary: PluginBinary): Promise<BinaryProblem | undefined> {
     return this.#flights.share(`${binary.sha256} ${binary.command}`, () =>
-      this.#inTurn(binary, true).then(
+      this.#openSerially(binary, true).then(
         ({ file }) => file.close().then(() => undefined),
         ({ kind, message }: Unusable) => ({ kind, message }),
       ),
     );
   }
 
-  /** Always hashes the file. Rejects with a message that may be shown. */
+  /** Opens and verifies a binary, and always hashes it. Rejects with a message that may be shown to clients. */
   open(binary: PluginBinary): Promise<VerifiedBinary> {
-    return this.#inTurn(binary, false);
+    return this.#openSerially(binary, false);
   }
 
-  /** One file at a time, so that a volume that hangs takes one thread of the pool. */
-  async #inTurn(binary: PluginBinary, trustsStamp: boolean): Promise<VerifiedBinary> {
+  /** Opens one file at a time, so that a hung volume blocks only one thread of the pool. */
+  async #openSerially(binary: PluginBinary, trustsStamp: boolean): Promise<VerifiedBinary> {
     try {
       return await this.#opening.queue('', () => this.#verify(binary, trustsStamp));
     } catch (error) {
@@ -142,7 +142,7 @@ export async function sha256Of(file: FileHandle): Promise<string> {
   }
 }
 
-/** Unlike the modification time, the change time cannot be set. */
+/** Identifies a version of a file. Unlike the modification time, the change time cannot be set. */
 function stampOf({ dev, ino, size, ctimeNs }: BigIntStats): string {
   return `${dev} ${ino} ${size} ${ctimeNs}`;
 }

@@ -1,7 +1,7 @@
 /**
  * Serves the callbacks of one plugin. Each mount has its own socket, so no callback names a mount.
  *
- * A flood is slowed, not refused: HTTP/2 bounds the callbacks under way, and those beyond a rate wait.
+ * A flood is slowed, not refused: HTTP/2 bounds the callbacks in progress, and those beyond a rate wait.
  */
 import { subscribe } from 'node:diagnostics_channel';
 import type { EventEmitter } from 'node:events';
@@ -19,10 +19,10 @@ import type { HostDeps } from './on-demand.ts';
 import type { Started } from './start.ts';
 import { BROKER } from './wire/process.ts';
 
-/** Of a mount. The SDK has one, and a second while it reconnects. */
+/** Connections per mount. The SDK has one, and a second while it reconnects. */
 const CONNECTIONS_MAX = 2;
 const STREAMS_MAX = 64;
-/** A cancelled callback frees its stream, but goes on. */
+/** A cancelled callback frees its stream, but keeps running. */
 const RUNNING_MAX = 4 * STREAMS_MAX;
 /** Above the largest entry, so that storage refuses a value that is a little too large with its own message. */
 const CALLBACK_BYTES_MAX = ENTRY_BYTES_CONFIGURED_MAX + 1024 * 1024;
@@ -110,7 +110,7 @@ export class Broker {
           const now = clock.monotonic();
           this.#dueAt = Math.max(this.#dueAt, now - BURST_MS) + CALLBACK_MS;
           if (this.#dueAt > now) await timers.sleep(this.#dueAt - now, until);
-          // A write that the plugin has given up must not overtake its next one.
+          // A write that the plugin has cancelled must not overtake its next one.
           if (!until.aborted && !call.cancelled) answer(null, await callback(call.request));
         } catch (error) {
           answer({ code: status.UNKNOWN, details: messageOf(error).slice(0, DETAILS_MAX).toWellFormed() });

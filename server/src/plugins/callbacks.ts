@@ -79,7 +79,7 @@ function storageOf(host: () => PluginHost, pace: () => Pace): Callbacks {
   };
 }
 
-/** Messages that are joined have their lists joined. */
+/** Encodes a list of keys in steps. Concatenating protobuf messages concatenates their lists. */
 function* encodeKeys(keys: readonly string[]): Steps<Buffer> {
   const parts: Buffer[] = [];
   for (let at = 0; at < keys.length; at += STEP_KEYS) {
@@ -138,16 +138,19 @@ function servicesOf(host: () => PluginHost, pace: () => Pace): Callbacks {
   };
 }
 
-/** A failure goes into the reply's `error` where it has one, because the SDK passes only that text on unchanged. */
+/**
+ * Builds a callback from its schemas and handler. A failure goes into the reply's `error` where it has one, because the SDK
+ * passes only that text on unchanged.
+ */
 function served<const Q extends Schema, const A extends Schema>(
   request: Q,
   reply: A,
-  answer: (question: Decoded<Q>) => Promise<NoInfer<Encodable<A>> | Buffer>,
+  answer: (input: Decoded<Q>) => Promise<NoInfer<Encodable<A>> | Buffer>,
 ): Callback {
   return async (bytes) => {
-    const question = readMessage(request, bytes);
+    const input = readMessage(request, bytes);
     try {
-      const given = await answer(question);
+      const given = await answer(input);
       return Buffer.isBuffer(given) ? given : encode(reply, given);
     } catch (failure) {
       const field = reply['error'];

@@ -35,7 +35,7 @@ export type Child = {
   readonly exited: Promise<string>;
 };
 
-/** It is killed when `until` is aborted. The `protocol` variables override the registered ones. */
+/** Starts the process, which is killed when `until` is aborted. The `protocol` variables override the registered ones. */
 export async function startChild(
   deps: HostDeps,
   launch: PluginLaunch,

@@ -6,7 +6,7 @@ import { PluginFailure } from '@holdfast/core/base/plugins';
 import { createCohorts } from '../http/cohort.ts';
 import { type Encodable, encode } from '../libraries/protobuf.ts';
 import { type MutualTls, TLS_NAME } from './identity.ts';
-import { invalidAnswer, type Method, REPLY_BYTES_MAX, readMessage } from './wire/values.ts';
+import { invalidReply, type Method, REPLY_BYTES_MAX, readMessage } from './wire/values.ts';
 
 /** HTTP/2's default of 64 KiB would cost a round trip for each 64 KiB. */
 const WINDOW_BYTES = 1024 * 1024;
@@ -54,12 +54,12 @@ export class Connection {
     if (instance !== undefined) metadata.set('multiplex_id', instance);
     return async (method, request, signal) => {
       const reply = await this.#unary(method, metadata, encode(method.request, request), signal);
-      // Each reply is an event of its own, so its request would otherwise go on alone.
+      // Each reply is a separate event, so its request would otherwise continue outside a cohort.
       await this.#joinCohort();
       try {
         return readMessage(method.reply, reply);
       } catch (error) {
-        throw invalidAnswer(error);
+        throw invalidReply(error);
       }
     };
   }

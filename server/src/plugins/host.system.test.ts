@@ -23,7 +23,7 @@ import type { PluginBinary } from '@holdfast/core/base/plugins';
 import { createScope } from '@holdfast/core/base/scope';
 import koffi from 'koffi';
 import { startGuard } from '../process/guard.ts';
-import { systemClock, systemTimers } from '../process/world.ts';
+import { systemClock, systemTimers } from '../process/system-env.ts';
 import { Binaries } from './binaries.ts';
 import { startChild } from './child.ts';
 import { createIdentity } from './identity.ts';

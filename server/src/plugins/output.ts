@@ -6,9 +6,9 @@ import { type LogEntry, parseLogLevel } from '../process/log-line.ts';
 
 const LINE_BYTES_MAX = 8192;
 const WINDOW_MS = 1000;
-/** Beyond it the plugin has to wait. */
+/** Beyond this many bytes, reading pauses and the plugin has to wait. */
 const READ_BYTES_MAX = 8 * 1024 * 1024;
-/** The least that one read counts. */
+/** Each read counts as at least this many bytes. */
 const READ_BYTES_MIN = 1024;
 const PARSED_LINES_MAX = 1000;
 /** For each level, so that trace lines do not displace errors. */

@@ -29,7 +29,7 @@ export type Started = {
   readonly alive: Signal;
 };
 
-/** The plugin wanted to unwrap its key. */
+/** The plugin predates AutoMTLS, and tried to unwrap its key. */
 class NoAutoMtls extends Fault {}
 
 export async function startPlugin(
@@ -105,7 +105,7 @@ function handshakeOf(child: Child, output: Output, kind: PluginKind): Promise<st
   });
 }
 
-/** What go-plugin prints when its cookie is missing. */
+/** Whether the output is what go-plugin prints when its cookie is missing. */
 function isOfOtherKind({ tail }: Output): boolean {
   return tail.includes('This binary is a plugin');
 }

@@ -1,4 +1,4 @@
-/** What the tenants of this process share, by its descriptors, memory and threads. */
+/** Computes the capacity that the tenants of this process share, from its descriptors, memory and threads. */
 import { CALLS_MAX, MAIN_REQUESTS_MAX, WORKER_REQUESTS_MAX } from '@holdfast/core/base/limits';
 import type { CoreConfig } from '@holdfast/core/requests/kernel/core';
 import type { ServerConfig } from '../config/server-config.ts';

@@ -2,15 +2,15 @@
 import { readdirSync } from 'node:fs';
 import { nodeLibrary } from '../crypto/node-library.ts';
 
-/** The first after the standard streams. */
+/** The first descriptor after the standard streams. */
 export const FIRST_DESCRIPTOR = 3;
-/** Of Linux, on every processor. */
+/** The number of Linux's close_range system call, on every architecture. */
 const CLOSE_RANGE = 436;
 const CLOSE_RANGE_CLOEXEC = 4;
 const F_SETFD = 2;
 const FD_CLOEXEC = 1;
 
-/** Call it just before a spawn. On macOS, Node closes all descriptors by itself. */
+/** Marks every descriptor close-on-exec. Call it just before a spawn. On macOS, Node closes all descriptors by itself. */
 export function closeAllOnExec(): void {
   if (process.platform !== 'linux') return;
   const libc = nodeLibrary(import.meta.url);
@@ -22,7 +22,7 @@ export function closeAllOnExec(): void {
     if (descriptor >= FIRST_DESCRIPTOR) fcntl(descriptor, F_SETFD, FD_CLOEXEC);
 }
 
-/** For a child that an unseal or a failover depends on, which must start in any case. */
+/** Like `closeAllOnExec`, but ignores errors. For a child that an unseal or a failover depends on, which must start in any case. */
 export function tryCloseAllOnExec(): void {
   try {
     closeAllOnExec();

@@ -1,6 +1,6 @@
 /**
- * The label `cluster` of a node that has not been unsealed since its start. A generated name is stored behind the barrier, so
- * the node keeps a copy in its storage directory. `sys/health` tells it to anybody, and only metrics depend on the copy.
+ * The label `cluster` of a node that has not been unsealed since its start. A generated name is stored behind the barrier, so the
+ * node keeps a copy in its storage directory. `sys/health` reveals it to anyone, and only metrics depend on the copy.
  */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ const FILE = 'cluster-name';
 /** Not empty, because rules for Vault select `cluster!=""`. */
 const UNKNOWN = 'unknown';
 
-export function keptClusterName({ clusterName, storage }: ServerConfig, log: Log): ClusterName {
+export function cachedClusterName({ clusterName, storage }: ServerConfig, log: Log): ClusterName {
   if (clusterName || storage.kind !== 'embedded')
     return { name: clusterName || UNKNOWN, changed: () => undefined };
   const path = join(storage.path, FILE);

@@ -18,7 +18,7 @@ export const RELOADED = {
   registration: ['service_registration'],
 } as const;
 
-/** It changes on every node when a host is replaced, and a member has no use for it. */
+/** This setting changes on every node when a host is replaced, and a node that has joined does not use it. */
 const ONLY_TO_JOIN = 'storage.raft.retry_join';
 
 /** A listener reads these when it opens its socket, and its other settings at each request or handshake. */
@@ -72,7 +72,7 @@ export function successorOf({ config }: Listener, next: ServerConfig): ListenerC
   return (wanted?.tls === undefined) === (config.tls === undefined) ? wanted : undefined;
 }
 
-/** `read` reads the configuration as a start does. */
+/** Compares the configuration on disk with the running one. `read` reads it as a start does. */
 export function examineDisk(running: Running, read: () => ServerConfig, now: number): ConfigFacts['disk'] {
   try {
     const next = read();
@@ -93,7 +93,10 @@ export function examineDisk(running: Running, read: () => ServerConfig, now: num
   }
 }
 
-/** For a caller who may not read the files: it keeps places and the names of settings, and drops the values that the loader quotes. */
+/**
+ * Summarizes errors for a caller who may not read the files. It keeps positions and the names of settings, and drops the values
+ * that the loader quotes.
+ */
 export function causeOf(errors: readonly unknown[]): string {
   const problems = errors.flatMap((error) =>
     error instanceof ConfigError ? error.problems : [messageOf(error)],

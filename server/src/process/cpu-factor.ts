@@ -1,4 +1,7 @@
-/** How many times longer a backup's work takes on this CPU than core estimates. SHA-256 stands for that work, and varies most among CPUs. */
+/**
+ * How many times longer a backup's work takes on this CPU than core estimates. SHA-256 represents that work, and varies most
+ * among CPUs.
+ */
 import { hash } from 'node:crypto';
 import type { Clock } from '@holdfast/core/base/env';
 

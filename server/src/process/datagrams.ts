@@ -18,7 +18,7 @@ const PATH_BYTES_MAX = 108;
 export type MessageSocketType = keyof typeof TYPES;
 
 export type Datagrams = {
-  /** Sends without waiting. False when the receiver has no room now; throws when the address takes nothing. */
+  /** Sends without blocking. Returns false if the receiver's queue is full, and throws if the address does not accept messages. */
   send(text: string): boolean;
   close(): void;
 };
@@ -65,7 +65,7 @@ function newSocket(type: number): number {
   return file;
 }
 
-/** `struct sockaddr_un`: the family in the order of this machine, then the path. */
+/** `struct sockaddr_un`: the family in host byte order, then the path. */
 function socketAddress(address: string): Buffer {
   const abstract = address.startsWith('@');
   const path = Buffer.from(abstract ? `\0${address.slice(1)}` : `${address}\0`);

@@ -1,29 +1,29 @@
-/** How the descriptors that this process may open are shared out. */
+/** Divides the file descriptors that this process may open. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { HANDSHAKES_MAX, HTTP_CONNECTIONS_MAX, LINKS_MAX } from '@holdfast/core/base/limits';
 
-export type Shares = {
+export type DescriptorShares = {
   /** Client connections of all listeners together. */
   readonly connections: number;
-  /** Connections to the cluster port that have not shown a certificate yet. */
+  /** Connections to the cluster port that have not presented a certificate yet. */
   readonly strangers: number;
 };
 
 /**
- * Kept for the process itself: Node has some 25 open, LevelDB 10 and more while it merges, the audit devices 16 at most,
- * and configuration, certificates and logs are opened anew while the server runs.
+ * Kept for the process itself: Node has some 25 open, LevelDB 10 and more while it compacts, the audit devices 16 at most, and
+ * configuration, certificates and logs are reopened while the server runs.
  */
 const OWN_MAX = 96;
 /** For the event loop of each request worker. */
 const PER_WORKER = 6;
-/** Of a limit so low that not even that is there. */
-const OWN_PART = 5 / 8;
-/** The cluster port gets twice this part of the rest: for strangers, and for links to secondaries. */
-const CLUSTER_PART = 1 / 8;
-/** With fewer client connections than this the operator should know. */
+/** The fraction that the process keeps if the limit is too low for OWN_MAX. */
+const OWN_FRACTION = 5 / 8;
+/** The cluster port gets twice this fraction of the rest: once for handshakes, and once for links to secondaries. */
+const CLUSTER_FRACTION = 1 / 8;
+/** A limit of fewer client connections than this causes a warning. */
 const CONNECTIONS_LOW = 1024;
 
-/** The limit of the system; infinite where it cannot be read. Node has raised it as far as it may. */
+/** The process's descriptor limit, or infinity if it cannot be read. Node has already raised it to the hard limit. */
 export function descriptorLimit(): number {
   try {
     const found = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'));
@@ -33,7 +33,7 @@ export function descriptorLimit(): number {
   }
 }
 
-/** How many are open; NaN where that cannot be read. Since Linux 6.2 it needs no listing. */
+/** The number of open descriptors, or NaN if it cannot be read. Since Linux 6.2 it needs no directory listing. */
 export function openDescriptors(): number {
   try {
     return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
@@ -49,21 +49,21 @@ export function hasDescriptorsForTables(): boolean {
   return descriptorLimit() >= LIMIT_FOR_TABLES_MIN;
 }
 
-export function shareDescriptors(limit: number, listeners: number, workers = 0): Shares {
-  const rest = limit - Math.min(OWN_MAX + workers * PER_WORKER, Math.ceil(limit * OWN_PART));
-  const strangers = Math.max(1, Math.min(HANDSHAKES_MAX, Math.floor(rest * CLUSTER_PART)));
+export function shareDescriptors(limit: number, listeners: number, workers = 0): DescriptorShares {
+  const rest = limit - Math.min(OWN_MAX + workers * PER_WORKER, Math.ceil(limit * OWN_FRACTION));
+  const strangers = Math.max(1, Math.min(HANDSHAKES_MAX, Math.floor(rest * CLUSTER_FRACTION)));
   const links = Math.min(LINKS_MAX, strangers);
   const connections = Math.max(1, Math.min(HTTP_CONNECTIONS_MAX * listeners, rest - strangers - links));
   return { connections, strangers };
 }
 
 /** Event subscribers leave a quarter of the connections to requests. */
-export function subscribersMaxOf({ connections }: Shares): number {
+export function subscribersMaxOf({ connections }: DescriptorShares): number {
   return (connections * 3) / 4;
 }
 
-/** A sentence for the log when clients may miss connections. */
-export function lowLimitWarning(limit: number, { connections }: Shares): string | undefined {
+/** A warning for the log if the limit leaves few connections for clients. */
+export function lowLimitWarning(limit: number, { connections }: DescriptorShares): string | undefined {
   if (connections >= CONNECTIONS_LOW) return undefined;
   return `this process may open only ${limit} files, which allows ${connections} client connections at a time; raise the limit (LimitNOFILE= in a systemd unit, ulimit -n in a shell)`;
 }

@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import koffi from 'koffi';
 
-/** Of Linux. A child process, such as etcd, must not inherit a client's connection. */
+/** Linux's value. A child process, such as etcd, must not inherit a client's connection. */
 const F_DUPFD_CLOEXEC = 1030;
 
 /** A second descriptor of the connection, which the caller owns; undefined when the process has none left. */
@@ -16,7 +16,7 @@ export function openDuplicate(): Duplicate {
   if (process.platform !== 'linux') throw new Error('request workers need Linux');
   const fcntl = koffi.load(null).func('int fcntl(int descriptor, int command, int lowest)');
   return (socket) => {
-    // Node has no public way to a socket's descriptor.
+    // Node has no public API for a socket's descriptor.
     const own = (socket as Socket & { readonly _handle?: { readonly fd?: number } })._handle?.fd;
     const copy: number = own === undefined ? -1 : fcntl(own, F_DUPFD_CLOEXEC, 0);
     return copy < 0 ? undefined : copy;

@@ -5,7 +5,7 @@ import type { Clock } from '@holdfast/core/base/env';
 import { PROXY_IDLE } from './load-balancers.ts';
 import type { MetricsRegistry, Series } from './metrics.ts';
 
-/** Anybody may ask, and a reading walks every series. */
+/** How long a result is reused. Any client may request it, and computing it walks every series. */
 const REUSE_MS = 2000;
 const RECENT_MS = 300_000;
 

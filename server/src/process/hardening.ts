@@ -1,11 +1,11 @@
-/** What the process itself does against others on the same machine. */
+/** Protects the process against other users of the same machine. */
 
-/** Files that this process makes are for its user only. */
+/** Sets the umask, so that files that this process creates are accessible only to its user. */
 export function restrictFileMode(): void {
   process.umask(0o077);
 }
 
-/** Node's crash report holds environment and heap facts: none is ever written. */
+/** Disables Node's diagnostic reports, which contain the environment and heap details. */
 export function disableReports(): void {
   if (process.report === undefined) return;
   process.report.reportOnFatalError = false;

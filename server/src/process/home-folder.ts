@@ -1,7 +1,10 @@
 /** The home of the user that runs this process. */
 import { homedir } from 'node:os';
 
-/** Containers run under users that no list of users knows, and services without HOME: their home is the root folder. */
+/**
+ * Returns the home folder, or the root folder if there is none: containers run under users without a passwd entry, and services
+ * without HOME.
+ */
 export function homeFolder(environment: Readonly<Record<string, string | undefined>>): string {
   const named = environment['HOME'] ?? '';
   if (named !== '') return named;

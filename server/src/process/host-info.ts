@@ -1,4 +1,4 @@
-/** Facts of the host for `sys/host-info`, with the member names that Vault takes from gopsutil. */
+/** Facts of the host for `sys/host-info`, with the field names that Vault takes from gopsutil. */
 import { statfs } from 'node:fs/promises';
 import {
   arch,

@@ -17,17 +17,17 @@ import { makeFolderSync } from './make-folder.ts';
 export type LogFileOptions = {
   /** A path that ends in "/" names a folder: the file in it is `vault.log`, as in Vault. */
   readonly path: string;
-  /** Rotate when the file would grow beyond; 0 never. */
+  /** Rotate when the file would grow beyond this size. 0 means never. */
   readonly rotateBytes: number;
-  /** Rotate when the file is older, ms; 0 never. */
+  /** Rotate when the file is older than this, ms. 0 means never. */
   readonly rotateMs: number;
-  /** How many rotated files stay; 0 all, -1 none. */
+  /** How many rotated files to keep. 0 keeps all, and -1 none. */
   readonly maxFiles: number;
   readonly clock: Clock;
 };
 
 export type LogFile = LogSink & {
-  /** Opens the path again, for outside rotation (logrotate and SIGHUP). */
+  /** Opens the path again, for external rotation (logrotate and SIGHUP). */
   reopen(): void;
   close(): void;
 };
@@ -55,7 +55,7 @@ export function openLogFile(options: LogFileOptions): LogFile {
     if (!complained) process.stderr.write(`log file ${path}: ${String(error)}\n`);
     complained = true;
   };
-  /** The file of before stays in use until the next one is open. */
+  /** The previous file stays in use until the next one is open. */
   const open = (): void => {
     makeFolderSync(dirname(path), 0o700);
     const next = openSync(path, 'a', 0o600);
@@ -107,7 +107,7 @@ export function openLogFile(options: LogFileOptions): LogFile {
   };
 }
 
-/** `vault.log` becomes `vault-<nanoseconds>.log`, as Vault names it; never the name of a file that is there. */
+/** `vault.log` becomes `vault-<nanoseconds>.log`, as Vault names it. It never returns the name of an existing file. */
 function rotatedName(path: string, now: number): string {
   const extension = extname(path);
   const stem = join(dirname(path), basename(path, extension));

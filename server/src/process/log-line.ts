@@ -26,7 +26,7 @@ const TAG: Readonly<Record<LogLevel, string>> = {
   error: '[ERROR]',
 };
 
-/** The level that `name` means, with Vault's aliases; undefined when it is none. */
+/** Parses a level name, with Vault's aliases. Undefined if it is unknown. */
 export function parseLogLevel(name: string): LogLevel | undefined {
   switch (name.trim().toLowerCase()) {
     case 'trace':
@@ -48,7 +48,7 @@ export function parseLogLevel(name: string): LogLevel | undefined {
   }
 }
 
-/** The format that `name` means; undefined when it is none. */
+/** Parses a format name. Undefined if it is unknown. */
 export function parseLogFormat(name: string): LogFormat | undefined {
   switch (name.trim().toLowerCase()) {
     case '':
@@ -61,7 +61,7 @@ export function parseLogFormat(name: string): LogFormat | undefined {
   }
 }
 
-/** The line without its end. Control characters are escaped, so that no value can forge a second line. */
+/** Formats a line, without the line break. Control characters are escaped, so that no value can forge a second line. */
 export function formatLogLine(format: LogFormat, entry: LogEntry): string {
   return format === 'json' ? jsonLine(entry) : standardLine(entry);
 }

@@ -8,7 +8,7 @@ import { formatLogLine, LOG_LEVELS, type LogFields, type LogFormat } from './log
 export type LogSink = {
   /** Never throws: logging must not stop the server. */
   write(line: string): void;
-  /** Resolves when the line was taken; rejects when it was not. */
+  /** Resolves when the line has been written, and rejects if it could not be. */
   mustWrite(line: string): Promise<void>;
 };
 
@@ -17,7 +17,7 @@ export type ServerLog = Log &
   Loggers & {
     level(): LogLevel;
     /**
-     * Writes a line whatever the level is. Resolves when one sink has taken it, rejects when none has: for what
+     * Writes a line regardless of the level. Resolves when one sink has written it, and rejects if none has. For actions that
      * must not happen unrecorded.
      */
     mustWrite(module: string, level: LogLevel, message: string, fields?: LogFields): Promise<void>;
@@ -41,7 +41,7 @@ export function createLog(options: {
   readonly sinks: readonly LogSink[];
 }): ServerLog {
   let level = options.level;
-  /** By subsystem; undefined goes with `level`. */
+  /** Levels by subsystem. Undefined follows `level`. */
   const own = new Map<string, LogLevel | undefined>();
   const levelOf = (module: string): LogLevel => own.get(module) ?? level;
   const child = (module: string): Log => {
@@ -92,35 +92,35 @@ export function createLog(options: {
   };
 }
 
-/** Most lines that a gate keeps back; later ones pass. */
+/** The most lines that a gate holds back. Later ones pass. */
 const GATED_LINES_MAX = 1000;
 
-/** Holds lines back until `open`, so that the start's banner is not torn by log lines (Vault does the same). */
-export function gatedSink(behind: LogSink): LogSink & { open(): void } {
+/** Holds lines back until `open`, so that log lines do not interleave with the startup banner (Vault does the same). */
+export function gatedSink(inner: LogSink): LogSink & { open(): void } {
   let held: string[] | undefined = [];
   const open = (): void => {
     const lines = held ?? [];
     held = undefined;
-    for (const line of lines) behind.write(line);
+    for (const line of lines) inner.write(line);
   };
   return {
     write(line) {
-      if (held === undefined) behind.write(line);
+      if (held === undefined) inner.write(line);
       else {
         held.push(line);
         if (held.length >= GATED_LINES_MAX) open();
       }
     },
-    // It does not wait: a line in memory is not yet a record.
-    mustWrite: (line) => behind.mustWrite(line),
+    // Bypasses the gate: a line in memory is not yet recorded.
+    mustWrite: (line) => inner.mustWrite(line),
     open,
   };
 }
 
-/** Most bytes that wait for a slow reader of standard errors; further lines are left out. */
+/** The backlog limit for a slow reader of standard error. Further lines are dropped. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Lines to a stream, by default that of standard errors. */
+/** A sink that writes to a stream, by default standard error. */
 export function streamSink(stream: Writable = process.stderr, waitingBytesMax = WAITING_BYTES_MAX): LogSink {
   // A reader that went away (a closed pipe) must not end a server that holds secrets for others.
   stream.on('error', () => undefined);

@@ -1,6 +1,6 @@
 /**
- * Folders with their parents. Node's own `recursive` never returns where a file system answers ENOENT although
- * the parent is there, as /proc does: one such path in a request or a setting would keep a thread busy for ever.
+ * Creates folders with their parents. Node's own `recursive` never returns if a file system reports ENOENT although the parent
+ * exists, as /proc does. One such path in a request or a setting would keep a thread busy forever.
  */
 import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
@@ -10,26 +10,26 @@ function codeOf(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
 }
 
-/** Makes `path` and the folders above it with `mode`, unless they are there. Throws the error of the file system. */
+/** Creates `path` and its missing parents with `mode`. Throws the file system's error. */
 export async function makeFolder(path: string, mode: number): Promise<void> {
   try {
     await mkdir(path, { mode });
   } catch (error) {
     if (codeOf(error) === 'ENOENT' && dirname(path) !== path) {
       await makeFolder(dirname(path), mode);
-      // Its parent is there now: a second ENOENT is the answer.
+      // The parent exists now, so a second ENOENT is final.
       await mkdir(path, { mode }).catch((again: unknown) => orFolder(path, again));
     } else await orFolder(path, error);
   }
 }
 
-/** Another may have made it meanwhile, and a file system that cannot be written to may say so first. */
+/** Ignores `error` if the folder exists. Another process may have created it, and a read-only file system may report that first. */
 async function orFolder(path: string, error: unknown): Promise<void> {
   const facts = await stat(path).catch(() => undefined);
   if (facts?.isDirectory() !== true) throw error;
 }
 
-/** `makeFolder` for the time before the server serves. */
+/** The synchronous `makeFolder`, for use before the server serves. */
 export function makeFolderSync(path: string, mode: number): void {
   try {
     mkdirSync(path, { mode });

@@ -13,7 +13,7 @@ export function memoryLimit(): number {
   return limits.length === 0 ? 0 : Math.min(...limits);
 }
 
-/** Those of the process's cgroup and its ancestors, in cgroup v1 and v2. */
+/** The memory limits of the process's cgroup and its ancestors, in cgroup v1 and v2. */
 export function cgroupLimits(read: (path: string) => string): readonly number[] {
   const lines = read('/proc/self/cgroup').matchAll(/^\d+:(memory|):(\/.*)$/gm);
   return [...lines].flatMap(([, controller, path = '']) => {

@@ -18,7 +18,7 @@ function watched(hasWorkers = false) {
   });
   const at = async (residentMib: number, heapMib = 50) => {
     [resident, heap] = [residentMib, heapMib];
-    await pressure.look();
+    await pressure.check();
     return calls.splice(0);
   };
   /** The flag after 20 looks. The heap grows by `stepMib` between two, and is collected before every fifth. */

@@ -6,12 +6,12 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { HEAP_GROWTH_FLAG, HEAP_GROWTH_PERCENT_MAX, heapGrowthFlag } from './v8-flags.ts';
 
 const MIB = 1024 * 1024;
-const LOOK_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 /** The heap may grow by what survives in this time. A full collection then takes about 2% of a core. */
 const COLLECTION_INTERVAL_MS = 4000;
-/** It may never grow by more than this, */
+/** The most that the heap may grow between two full collections. */
 const GARBAGE_BYTES_MAX = 32 * MIB;
-/** unless that is less than this part of it. */
+/** The heap may always grow by this percentage, even if that exceeds GARBAGE_BYTES_MAX. */
 const GROWTH_PERCENT_MIN = 10;
 /** Resident memory, with some 60 MB of mapped program files. A smaller process has little to return. */
 const TRIM_BYTES_MIN = 192 * MIB;
@@ -39,17 +39,17 @@ export type Runtime = {
 export class MemoryPressure {
   readonly #runtime: Runtime;
   #heapBytes = 0;
-  /** For each look: a mean of the last ones, without those that met a collection. */
+  /** The moving average of the bytes that survive per check, without the checks that followed a collection. */
   #survivedBytes = 0;
   #flag = HEAP_GROWTH_FLAG;
-  /** Since the last trim. */
+  /** The lowest resident size since the last trim. */
   #leastBytes = 0;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     this.#use(heapGrowthFlag(this.#growthPercent(this.#runtime.heapBytes())));
     const bytes = this.#runtime.residentBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
@@ -58,7 +58,7 @@ export class MemoryPressure {
     this.#leastBytes = this.#runtime.residentBytes();
   }
 
-  /** Until the next look. */
+  /** Restores the build's V8 flags until the next check. */
   restoreFlags(): void {
     this.#use(HEAP_GROWTH_FLAG);
   }
@@ -67,7 +67,7 @@ export class MemoryPressure {
     const grown = heapBytes - this.#heapBytes;
     if (grown >= 0) this.#survivedBytes = (this.#survivedBytes + grown) / 2;
     this.#heapBytes = heapBytes;
-    const survives = (this.#survivedBytes * COLLECTION_INTERVAL_MS) / LOOK_MS;
+    const survives = (this.#survivedBytes * COLLECTION_INTERVAL_MS) / CHECK_INTERVAL_MS;
     const allowed = this.#runtime.hasWorkers() ? GARBAGE_BYTES_MAX : Math.min(GARBAGE_BYTES_MAX, survives);
     const percent = Math.round((100 * allowed) / heapBytes);
     return Math.min(HEAP_GROWTH_PERCENT_MAX, Math.max(GROWTH_PERCENT_MIN, percent));
@@ -105,7 +105,7 @@ export function watchMemoryPressure(): void {
     },
   });
   // Reading the resident memory needs a free descriptor.
-  const timer = setInterval(() => pressure.look().catch(() => undefined), LOOK_MS).unref();
+  const timer = setInterval(() => pressure.check().catch(() => undefined), CHECK_INTERVAL_MS).unref();
   process.on(LOADING_CODE, () => {
     pressure.restoreFlags();
     timer.refresh();

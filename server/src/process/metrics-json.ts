@@ -1,4 +1,4 @@
-/** The JSON form of the metrics that `GET sys/metrics` answers with: go-metrics' summary of one interval. */
+/** The JSON form of the metrics that `GET sys/metrics` returns: go-metrics' summary of one interval. */
 import type { Labels } from '@holdfast/core/base/env';
 import { type Aggregate, METRICS_INTERVAL_MS, type MetricsRegistry, type Series } from './metrics.ts';
 
@@ -24,8 +24,8 @@ export type MetricsSummary = {
 };
 
 /**
- * The last finished interval; the running one while nothing was reported before it. Gauges show their last
- * value whenever it was set.
+ * Summarizes the last finished interval, or the current one if nothing was reported before it. Gauges show their last value,
+ * whenever it was set.
  */
 export function metricsSummary(registry: MetricsRegistry): MetricsSummary {
   const all = registry.series();

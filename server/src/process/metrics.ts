@@ -6,9 +6,12 @@ import type { Clock, Labels, Metrics } from '@holdfast/core/base/env';
 
 /** Width of an aggregation interval, ms (go-metrics in Vault: 10 s). */
 export const METRICS_INTERVAL_MS = 10_000;
-/** Most series; more are dropped, so that labels from outside cannot fill the memory. */
+/** The series limit. More are dropped, so that labels from clients cannot fill the memory. */
 export const METRICS_SERIES_MAX = 10_000;
-/** Each mount has series of its own. They begin only while there are fewer than this in all, and so leave room for others. */
+/**
+ * Each mount has its own series. They are created only while there are fewer than this many series in all, which leaves capacity
+ * for others.
+ */
 const ROUTE_SERIES_MAX = 1500;
 /** Most values per interval kept for quantiles; the newest win. */
 const QUANTILE_VALUES_MAX = 512;
@@ -45,28 +48,31 @@ export type Series = {
 /** One report of a metric, under the name and labels that are shown. */
 export type Measurement = Pick<Series, 'kind' | 'name' | 'labels'> & { readonly value: number };
 
-/** `prefix_filter` and `filter_default`. The longest prefix that matches a name decides, and of two equal ones the block. */
+/**
+ * `prefix_filter` and `filter_default`. The longest prefix that matches a name decides, and between two equal ones the blocking
+ * rule wins.
+ */
 export type MetricsFilter = {
   readonly rules: readonly { readonly prefix: string; readonly keeps: boolean }[];
   readonly keepsOthers: boolean;
 };
 
 export type MetricsRegistry = Metrics & {
-  /** All live series, by name and then labels, with intervals moved on to now. */
+  /** All live series, by name and then labels, with intervals advanced to the current time. */
   series(): readonly Series[];
   /** The series that were reported as `source`, for a function of `onRead`. */
   peek(source: string): readonly Series[];
   /** Number of the running interval since 1970. */
   interval(): number;
-  /** Shows a series from now on, before its first report and however long it has none. */
+  /** Exposes a series from now on, even before its first report and however long it has none. */
   declare(kind: 'counter' | 'sample', name: string, labels?: Labels): void;
-  /** Gives `follow` each sample of `name`. */
+  /** Calls `follow` with each sample of `name`. */
   onSample(name: string, follow: (value: number) => void): void;
   /** Runs before every reading, to report gauges that cost something to measure. */
   onRead(collect: () => void): void;
   /** Runs those functions without a reading. */
   collect(): void;
-  /** Gives every measurement from now on to `push`. */
+  /** Calls `push` with every measurement from now on. */
   onRecord(push: (measurement: Measurement) => void): void;
 };
 
@@ -78,12 +84,11 @@ const OF_CLUSTER =
 const GAUGE_RETENTION_MS_MIN = 1_200_000;
 
 /**
- * A process serves one cluster. Its name comes as the label `cluster` of one of these metrics, and stands from then on
- * at all of them: no series is left behind when it becomes known.
+ * Creates the registry. A process serves one cluster. Its name arrives as the label `cluster` of one of the cluster's metrics,
+ * and from then on applies to all of them, so no stale series remains when it becomes known.
  *
- * `prefix` replaces the leading "vault" of every name (`telemetry.metrics_prefix`). A series that was not
- * reported for `retentionMs` is forgotten (`prometheus_retention_time`); 0 keeps it for ever. Every series
- * has `labels` after its own.
+ * `prefix` replaces the leading "vault" of every name (`telemetry.metrics_prefix`). A series that was not reported for
+ * `retentionMs` is dropped (`prometheus_retention_time`); 0 keeps it forever. Every series has `labels` after its own.
  */
 export function createMetrics(options: {
   readonly clock: Clock;
@@ -91,7 +96,7 @@ export function createMetrics(options: {
   readonly retentionMs?: number;
   readonly filter?: MetricsFilter | undefined;
   readonly labels?: Labels;
-  /** The cluster's name until one is reported, and who is told of a new one. */
+  /** The cluster's name until one is reported, and a callback for a new one. */
   readonly cluster?: { readonly name: string; changed(name: string): void };
 }): MetricsRegistry {
   const { clock, prefix = 'vault', retentionMs = 0, filter, labels: common = {} } = options;
@@ -120,7 +125,7 @@ export function createMetrics(options: {
   };
   let push: ((measurement: Measurement) => void) | undefined;
   const shown = (name: string) => (prefix === 'vault' ? name : name.replace(/^vault(?=\.|$)/, prefix));
-  const keeps = filter && keeperOf(filter);
+  const keeps = filter && compileFilter(filter);
 
   const interval = (): number => Math.floor(clock.now() / METRICS_INTERVAL_MS);
   const find = (kind: Series['kind'], name: string, labels: Labels): Series | undefined => {
@@ -154,7 +159,7 @@ export function createMetrics(options: {
     const labels = given && 'cluster' in given && OF_CLUSTER.test(name) ? withoutCluster(given) : given;
     const series = labels === undefined ? findPlain(kind, name) : findLabelled(kind, name, labels);
     if (series === undefined) return;
-    moveOn(series, interval());
+    advanceInterval(series, interval());
     if (series.current.count === 0) series.updated = clock.monotonic() + METRICS_INTERVAL_MS;
     series.value = value;
     add(series.total, value, count);
@@ -200,7 +205,7 @@ export function createMetrics(options: {
       for (const [id, series] of all) {
         const kept = series.kind === 'gauge' ? Math.max(retentionMs, GAUGE_RETENTION_MS_MIN) : retentionMs;
         if (retentionMs > 0 && now - series.updated >= kept && !declared.has(series)) forget(id);
-        else moveOn(series, interval());
+        else advanceInterval(series, interval());
       }
       const sorted = [...all.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, series]) => series);
       return sorted.map((series) =>
@@ -210,7 +215,7 @@ export function createMetrics(options: {
   };
 }
 
-function keeperOf({ rules, keepsOthers }: MetricsFilter): (name: string) => boolean {
+function compileFilter({ rules, keepsOthers }: MetricsFilter): (name: string) => boolean {
   const ordered = rules.toSorted(
     (a, b) => b.prefix.length - a.prefix.length || Number(a.keeps) - Number(b.keeps),
   );
@@ -263,7 +268,7 @@ function keep(series: Series, value: number): void {
   else values[series.current.count % QUANTILE_VALUES_MAX] = value;
 }
 
-function moveOn(series: Series, interval: number): void {
+function advanceInterval(series: Series, interval: number): void {
   if (series.interval === interval) return;
   const next = interval === series.interval + 1;
   series.previous = next && series.current.count > 0 ? series.current : undefined;

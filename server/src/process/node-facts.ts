@@ -61,7 +61,7 @@ function textOf(value: Value): string {
   return [...new Set(value.map(textOf))].sort().join(', ') || 'empty';
 }
 
-/** What clients or operators would find changed after a failover. */
+/** The settings whose difference clients or operators would notice after a failover. */
 function ofDeployment(config: ServerConfig): Values {
   const { replication, hooks = [], userLockout } = config;
   const { safety } = replication;

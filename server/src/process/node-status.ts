@@ -1,4 +1,4 @@
-/** What this node does, in a few words for people who look at the service. */
+/** A short description of this node's state, for operators who look at the service's status. */
 import type { NodeState } from '@holdfast/api';
 import type { DrMode } from '@holdfast/core/replication/control';
 

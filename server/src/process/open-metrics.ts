@@ -2,11 +2,11 @@
 import { hostname } from 'node:os';
 import type { Clock, Log } from '@holdfast/core/base/env';
 import type { ServerConfig } from '../config/server-config.ts';
-import { keptClusterName } from './cluster-name.ts';
+import { cachedClusterName } from './cluster-name.ts';
 import { createMetrics, type MetricsRegistry } from './metrics.ts';
 import { reportRuntime } from './runtime-metrics.ts';
 
-/** Prometheus sees the rise only of a series that was there before, so these must not begin with their first event. */
+/** Prometheus detects an increase only in a series that existed before, so these are declared before their first event. */
 const COUNTERS = [
   'holdfast.aws.upkeep_failures',
   'holdfast.database.upkeep_failures',
@@ -42,7 +42,7 @@ const STORAGE_NAMES: Readonly<Record<string, string>> = {
 export function openMetrics(config: ServerConfig, clock: Clock, log: Log): MetricsRegistry {
   const { prefix, filter, prometheusRetentionMs: retentionMs, hostnameLabel } = config.telemetry;
   const labels = hostnameLabel ? { host: hostname() } : {};
-  const cluster = keptClusterName(config, log);
+  const cluster = cachedClusterName(config, log);
   const registry = createMetrics({ clock, prefix, retentionMs, filter, labels, cluster });
   reportRuntime(registry);
   for (const name of COUNTERS) registry.declare('counter', name);

@@ -2,7 +2,7 @@
 import { unlinkSync, writeFileSync } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
 
-/** Writes the process id. Gives the function that removes the file again. Throws when it cannot be written. */
+/** Writes the process ID, and returns a function that removes the file. Throws if it cannot be written. */
 export function writePidFile(path: string, pid: number): () => void {
   try {
     writeFileSync(path, `${pid}`, { mode: 0o644 });
@@ -13,7 +13,7 @@ export function writePidFile(path: string, pid: number): () => void {
     try {
       unlinkSync(path);
     } catch {
-      // Someone removed it already: then the aim is reached.
+      // It has already been removed.
     }
   };
 }

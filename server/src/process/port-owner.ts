@@ -1,4 +1,4 @@
-/** Who listens on a port, for the message of a server that finds it taken. */
+/** Finds the process that listens on a port, for the error message of a server that cannot bind it. */
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 
 export type Holder = { readonly id: string; readonly name: string; readonly files: readonly string[] };
@@ -6,13 +6,13 @@ export type Holder = { readonly id: string; readonly name: string; readonly file
 /** State LISTEN in /proc/net/tcp. */
 const LISTENS = '0A';
 
-/** "vault (process 4711)"; undefined when the system does not tell, as of processes of other users. */
+/** Describes the process as "vault (process 4711)". Undefined if the system does not reveal it, as for other users' processes. */
 export function portOwner(host: string, port: number): string | undefined {
   const owner = listeningProcess(host, port);
   return owner && `${owner.name} (process ${owner.id})`;
 }
 
-/** The same with the files that it has open. */
+/** Like `portOwner`, with the files that the process has open. */
 export function listeningProcess(host: string, port: number): Holder | undefined {
   const sockets = new Set(
     ['tcp', 'tcp6'].flatMap((table) => socketsOn(host, port, read(`/proc/net/${table}`))),
@@ -42,7 +42,7 @@ function isSameFile(process: string, file: string): boolean {
   }
 }
 
-/** The sockets in a table of the kernel that listen on `port` where one of `host` would collide, as /proc names them. */
+/** The names in /proc of the sockets in a kernel table that listen on `port` and would conflict with `host`. */
 function socketsOn(host: string, port: number, table: string): readonly string[] {
   const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   return table
@@ -53,7 +53,7 @@ function socketsOn(host: string, port: number, table: string): readonly string[]
     .map((fields) => `socket:[${fields[9] ?? ''}]`);
 }
 
-/** Whether `host` and an address of the kernel's table (hexadecimal, lowest byte first) may be one. */
+/** Whether `host` and an address of the kernel's table (hexadecimal, lowest byte first) may overlap. */
 function collides(host: string, listed: string): boolean {
   const wanted = /^(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(host)?.slice(1).reverse();
   if (wanted === undefined || host === '0.0.0.0' || /^0+$/.test(listed)) return true;

@@ -1,9 +1,9 @@
-/** What Linux tells of the machine in /proc, with the member names that Vault takes from gopsutil. */
+/** Reads information about the machine from Linux's /proc, with the field names that Vault takes from gopsutil. */
 import { readdir, readFile } from 'node:fs/promises';
 
-type Members = Readonly<Record<string, string | number | readonly string[]>>;
+type Fields = Readonly<Record<string, string | number | readonly string[]>>;
 
-/** Members of the memory of `sys/host-info`, by the names that /proc/meminfo has for them. */
+/** The memory fields of `sys/host-info`, with their names in /proc/meminfo. */
 const MEMORY: Readonly<Record<string, string>> = {
   total: 'MemTotal',
   available: 'MemAvailable',
@@ -42,7 +42,7 @@ export async function systemFile(path: string): Promise<string> {
   return readFile(path, 'utf8').catch(() => '');
 }
 
-/** Bytes of memory by member. What the text does not name is 0, as are two numbers that only BSD has. */
+/** Parses /proc/meminfo into bytes by field. A field that it lacks is 0, as are two that only BSD has. */
 export function memoryOf(meminfo: string): Readonly<Record<string, number>> {
   const given = new Map<string, number>();
   for (const [, name = '', amount = '', unit] of meminfo.matchAll(/^([^:\n]+):\s+(\d+)( kB)?$/gm)) {
@@ -54,7 +54,7 @@ export function memoryOf(meminfo: string): Readonly<Record<string, number>> {
 }
 
 /** One row for each processor of /proc/cpuinfo. */
-export function processorsOf(cpuinfo: string): readonly Members[] {
+export function processorsOf(cpuinfo: string): readonly Fields[] {
   const blocks = cpuinfo.split(/\n\s*\n/).filter((block) => /^processor\s*:/m.test(block));
   return blocks.map((block) => {
     const value = (name: string) => new RegExp(`^${name}\\s*:\\s*(.*)$`, 'm').exec(block)?.[1]?.trim() ?? '';
@@ -75,7 +75,7 @@ export function processorsOf(cpuinfo: string): readonly Members[] {
 }
 
 /** Seconds that each processor waited for its disk and its host, from /proc/stat in hundredths. */
-export function waitsOf(stat: string): readonly Members[] {
+export function waitsOf(stat: string): readonly Fields[] {
   const rows = [...stat.matchAll(/^cpu\d+ (.*)$/gm)];
   return rows.map(([, text = '']) => {
     const [, , , , iowait = 0, , softirq = 0, steal = 0, guest = 0, guestNice = 0] = text
@@ -86,7 +86,7 @@ export function waitsOf(stat: string): readonly Members[] {
 }
 
 /** Distribution and identity of the machine. */
-export async function machineOf(): Promise<Members> {
+export async function machineOf(): Promise<Fields> {
   const release = await systemFile('/etc/os-release');
   const value = (name: string) => new RegExp(`^${name}="?([^"\\n]*)`, 'm').exec(release)?.[1] ?? '';
   const id = (await systemFile('/etc/machine-id')).trim();

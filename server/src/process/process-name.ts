@@ -1,20 +1,20 @@
 /**
- * The name under which the operating system shows this process. `pidof vault`, `pgrep -x vault` and `ps` read it; a
- * program run by Node would be called after a thread of Node.
+ * The name under which the operating system shows this process. `pidof vault`, `pgrep -x vault` and `ps` read it; by default it
+ * would be the name of one of Node's threads.
  */
 import { writeFileSync } from 'node:fs';
 
-/** A flag whose value is a secret: others on the machine may read the line of a process. */
+/** A flag whose value is a secret: other users of the machine may read a process's command line. */
 const SECRET_FLAG = /^(--?dev-root-token-id)(=.*)?$/s;
 
-/** Shows the process as `name`, with `args` behind it in longer lists. */
+/** Shows the process as `name`, followed by `args` in full listings. */
 export function showProcessAs(name: string, args: readonly string[]): void {
   process.title = [name, ...withoutSecrets(args)].join(' ');
   try {
-    // The title names the main thread too, cut after 15 letters: `pidof` looks for the bare name there.
+    // The title also names the main thread, truncated to 15 characters, and `pidof` looks for the bare name there.
     writeFileSync('/proc/self/comm', name);
   } catch {
-    // Only Linux has it, and only where /proc is mounted. The title has to do elsewhere.
+    // Only Linux has it, and only where /proc is mounted. Elsewhere the title has to suffice.
   }
 }
 

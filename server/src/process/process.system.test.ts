@@ -7,7 +7,7 @@ import { startWarnings } from './hardening.ts';
 import { hostInfo } from './host-info.ts';
 import { writePidFile } from './pid-file.ts';
 import { memoryOf, processorsOf, waitsOf } from './proc-files.ts';
-import { systemClock, systemEntropy, systemTimers } from './world.ts';
+import { systemClock, systemEntropy, systemTimers } from './system-env.ts';
 
 test('the clock of the machine tells the time and never goes back', () => {
   const clock = systemClock();

@@ -20,7 +20,7 @@ export function reportRuntime(registry: MetricsRegistry): void {
     registry.gauge('vault.runtime.heap_limit_bytes', heap.heap_size_limit);
     registry.gauge('vault.runtime.native_contexts', heap.number_of_native_contexts);
     registry.gauge('vault.runtime.uptime_seconds', process.uptime());
-    // What is open or under way stands for Go's goroutines: a leak shows in both.
+    // Active resources take the place of Go's goroutines: a leak shows in both.
     registry.gauge('vault.runtime.num_goroutines', process.getActiveResourcesInfo().length);
     registry.gauge('vault.runtime.total_gc_runs', collections);
     registry.gauge('vault.runtime.total_gc_pause_ns', pausedNs);

@@ -11,7 +11,10 @@ export const TOUCH_MS = 3_600_000;
 /** `sun_path` holds 104 bytes on macOS and 108 on Linux, and longer paths are cut silently. 24 are left for the name. */
 const FOLDER_BYTES_MAX = 80;
 
-/** In `folder` if its path is short enough and its file system has sockets, else in a temporary folder. */
+/**
+ * Creates the folder: in `folder` if its path is short enough and its file system supports sockets, and otherwise in a temporary
+ * folder.
+ */
 export async function privateSocketFolder(
   folder: string | undefined,
   name: string,
@@ -38,7 +41,7 @@ export async function privateSocketFolder(
   throw new Fault(`no directory can hold the sockets of ${user}; set TMPDIR to one (${problems.join('; ')})`);
 }
 
-/** Cleaners of temporary folders delete what looks unused for days. */
+/** Updates the sockets' times, because cleaners of temporary folders delete what looks unused for days. */
 export async function touchSockets(sockets: string, now: Date): Promise<void> {
   // A socket may be closed meanwhile.
   await Promise.allSettled(

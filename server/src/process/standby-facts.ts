@@ -1,4 +1,4 @@
-/** What the host knows of the things that a standby needs once it is promoted. Core decides what follows from them. */
+/** Collects what the host knows about the resources that a DR secondary needs once it is promoted. Core evaluates them. */
 import { X509Certificate } from 'node:crypto';
 import { readFile, statfs } from 'node:fs/promises';
 import { certificatesPem } from '@holdfast/api/pem';
@@ -9,8 +9,8 @@ import { dial } from '../outside/dial.ts';
 
 type PortFacts = HostFacts['clusterPorts'][number];
 
-/** A port of this machine answers at once, or nobody is there. */
-const ANSWER_MS_MAX = 1000;
+/** A local port responds immediately, or has no listener. */
+const CONNECT_MS_MAX = 1000;
 
 export async function standbyFacts(config: ServerConfig, isRaftMember = false): Promise<HostFacts> {
   const [clusterPorts, certificates, disk] = await Promise.all([
@@ -43,16 +43,16 @@ function portsOf(config: ServerConfig, isRaftMember: boolean): readonly (PortFac
   return binds.map(portFacts);
 }
 
-/** The port of a standby is closed, so whoever answers there is another program. */
+/** Probes a cluster port. A DR secondary's own is closed, so any listener there is another program. */
 async function portFacts(bind: HostPort): Promise<PortFacts> {
   const address = hostPortText(bind);
-  const problem = (await answers(bind)) ? 'another program listens on the cluster port' : undefined;
+  const problem = (await hasListener(bind)) ? 'another program listens on the cluster port' : undefined;
   return { address, problem };
 }
 
-async function answers({ host, port }: HostPort): Promise<boolean> {
+async function hasListener({ host, port }: HostPort): Promise<boolean> {
   const target = { host: host === '::' || host === '0.0.0.0' ? 'localhost' : host, port };
-  const socket = await dial(target, { msMax: ANSWER_MS_MAX }).catch(() => undefined);
+  const socket = await dial(target, { msMax: CONNECT_MS_MAX }).catch(() => undefined);
   socket?.destroy();
   return socket !== undefined;
 }

@@ -51,7 +51,7 @@ test('an address that nobody listens at is told once, and the server goes on', a
   for (const address of ['/no/such/folder/notify', `/${'x'.repeat(200)}`, 'vsock:2:1']) {
     const lines: string[] = [];
     const supervisor = await openSupervisor({ NOTIFY_SOCKET: address }, process.pid);
-    supervisor.complainTo({
+    supervisor.setLog({
       write: (level, message) => void lines.push(`${level} ${message}`),
       named: () => assert.fail('one log is enough'),
     });

@@ -1,8 +1,8 @@
 /**
- * Tells systemd how the server is (sd_notify): ready, reloading, stopping, one line of status, and that it is alive.
+ * Notifies systemd of the server's state (sd_notify): ready, reloading, stopping, one line of status, and watchdog pings.
  *
- * Every message goes out from the event loop that serves requests: a loop that stands still sends none, and the
- * watchdog of systemd starts the server anew.
+ * Every message is sent from the event loop that serves requests. A blocked loop sends none, and systemd's watchdog restarts the
+ * server.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -10,21 +10,21 @@ import type { Log } from '@holdfast/core/base/env';
 import type { Datagrams } from './datagrams.ts';
 
 export type Supervisor = {
-  /** The listeners take connections. `status` gives the line that is shown from now on. */
+  /** Reports that the listeners accept connections. `status` returns the line that is shown from now on. */
   ready(status: () => string): void;
   reloading(): void;
-  /** The reload is over, well or badly. */
+  /** Reports that the reload has finished, successfully or not. */
   reloaded(): void;
   stopping(): void;
-  /** Where it says that the service manager cannot be reached. */
-  complainTo(log: Log): void;
+  /** Sets the log for errors in reaching the service manager. */
+  setLog(log: Log): void;
 };
 
-/** How often the status is looked at, ms. */
+/** How often the status is polled, ms. */
 const STATUS_MS = 1000;
-/** While the server starts, systemd waits for this much longer than it last heard of it, microseconds. */
+/** During startup, each message extends systemd's timeout by this much, microseconds. */
 const START_USEC_MORE = 60_000_000;
-/** Messages that wait for room; systemd takes them within milliseconds. */
+/** The most messages that wait while systemd's queue is full. It reads them within milliseconds. */
 const MESSAGES_WAITING_MAX = 64;
 
 /** Without a service manager (no `NOTIFY_SOCKET`) nothing is sent. */
@@ -33,13 +33,13 @@ export async function openSupervisor(
   pid: number,
 ): Promise<Supervisor> {
   const address = environment['NOTIFY_SOCKET'] ?? '';
-  const complaints = new Complaints();
-  const datagrams = address === '' ? undefined : await datagramsTo(address, complaints);
-  return supervise(datagrams, watchdogMs(environment, pid), complaints);
+  const errorLog = new DeferredErrorLog();
+  const datagrams = address === '' ? undefined : await datagramsTo(address, errorLog);
+  return supervise(datagrams, watchdogMs(environment, pid), errorLog);
 }
 
-/** One line in the log, which is opened later than the first message goes out. */
-class Complaints {
+/** Holds one error until the log is open, which is after the first message is sent. */
+class DeferredErrorLog {
   #problem: string | undefined;
   #log: Log | undefined;
 
@@ -60,18 +60,18 @@ class Complaints {
   }
 }
 
-async function datagramsTo(address: string, complaints: Complaints): Promise<Datagrams | undefined> {
+async function datagramsTo(address: string, errorLog: DeferredErrorLog): Promise<Datagrams | undefined> {
   try {
     const { openDatagrams } = await import('./datagrams.ts');
     return openDatagrams(address);
   } catch (error) {
-    // The server serves all the same, for as long as systemd lets it.
-    complaints.add(error);
+    // The server keeps serving, for as long as systemd lets it.
+    errorLog.add(error);
     return undefined;
   }
 }
 
-/** Half of what systemd allows, as it advises; undefined when it does not watch this process. */
+/** The ping interval: half of systemd's timeout, as it advises. Undefined if it does not watch this process. */
 export function watchdogMs(
   environment: Readonly<Record<string, string | undefined>>,
   pid: number,
@@ -86,7 +86,7 @@ export function watchdogMs(
 function supervise(
   datagrams: Datagrams | undefined,
   aliveMs: number | undefined,
-  complaints: Complaints,
+  errorLog: DeferredErrorLog,
 ): Supervisor {
   const waiting: string[] = [];
   const send = (...lines: string[]): void => {
@@ -96,7 +96,7 @@ function supervise(
       while (waiting[0] !== undefined && datagrams.send(waiting[0])) waiting.shift();
     } catch (error) {
       waiting.length = 0;
-      complaints.add(error);
+      errorLog.add(error);
     }
   };
   let phase: 'starting' | 'running' | 'reloading' | 'stopping' = 'starting';
@@ -124,7 +124,7 @@ function supervise(
     reloading() {
       if (phase !== 'running') return;
       phase = 'reloading';
-      // systemd ignores an answer that is older than its order, by this clock.
+      // systemd ignores a notification that is older than its reload command, by this clock.
       send('RELOADING=1', `MONOTONIC_USEC=${process.hrtime.bigint() / 1000n}`);
     },
     reloaded() {
@@ -137,6 +137,6 @@ function supervise(
       shown = 'Stopping';
       send('STOPPING=1', `STATUS=${shown}`);
     },
-    complainTo: (log) => complaints.sendTo(log),
+    setLog: (log) => errorLog.sendTo(log),
   };
 }

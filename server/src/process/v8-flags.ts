@@ -25,13 +25,13 @@ export const V8_FLAGS: readonly string[] = [
   '--external-memory-accounted-in-global-limit',
   // V8 would not collect the young generation while it marks the old one. Under load it then grows by 40 MB, which V8 keeps.
   '--no-separate-gc-phases',
-  // A cohort outlives one collection, so V8 would make the objects of all later requests in the old generation.
+  // A cohort outlives one collection, so V8 would allocate the objects of all later requests in the old generation.
   '--no-allocation-site-pretenuring',
   // The collection after 8 s without work would drop the shapes of requests, and with them nearly all optimized code.
   '--no-memory-reducer-favors-memory',
   '--retain-maps-for-n-gc=1000',
   // On a small machine, four helpers of the collector take the processor from the main thread for 100 ms.
   '--v8-pool-size=1',
-  // V8 would polish the bytecode of each pattern, and replace it with machine code at the second use.
+  // V8 would optimize the bytecode of each pattern, and replace it with machine code at the second use.
   '--no-regexp-peephole-optimization',
 ];

@@ -1,4 +1,7 @@
-/** The machine of a Raft node, as its life cycle sees it. A lone node without `retry_join` loads nothing of etcd or of the join. */
+/**
+ * The machine of a Raft node, as its life cycle sees it. A standalone node without `retry_join` loads nothing of etcd or of the
+ * join.
+ */
 import { statfs } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +34,7 @@ export type HostOptions = {
   readonly askVersion?: ClusterNodeDeps['askVersion'];
 };
 
-/** Anybody can make a node look for etcd, which starts a process. So the result is kept for this long, ms. */
+/** How long the result of a search for etcd is cached, ms. Any client can trigger the search, which starts a process. */
 const ETCD_FOUND_MS = 2000;
 
 const calls = () => import('./join-calls.ts');
@@ -136,7 +139,7 @@ export class MachineHost implements RaftHost {
         (reason) => this.#node?.storeWentBack(reason),
         this.#isIsolated,
       );
-      // The listener last: until another node is active, standbys are told that their requests did nothing here.
+      // Close the listener last: until another node is active, it tells standby nodes that their requests did not run here.
       return { ...member, close: () => member.close().finally(() => listener.close()) };
     } catch (error) {
       await listener.close();

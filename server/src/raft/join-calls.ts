@@ -17,7 +17,7 @@ import { discover, discoveredOrigin } from './discovery/discover.ts';
 const REPLY_BYTES_MAX = 1024 * 1024;
 const REDIRECTS_MAX = 2;
 
-/** For the target of a join request. Those of the configuration are checked when it is read. */
+/** Checks the target of a join request. Those of the configuration are checked when it is read. */
 export async function checkTarget(target: JoinTarget): Promise<void> {
   try {
     if (target.kind === 'discovery') checkRequestedAutoJoin(target.query);
@@ -62,7 +62,7 @@ export const call: RaftHost['call'] = async ({ address, tls, path, body, timeout
     }
   } catch (error) {
     if (timeout.aborted) throw new Fault(`${address} did not respond within ${timeoutMs / 1000} s`);
-    // OpenSSL's words for a response that is not TLS.
+    // OpenSSL's messages for a response that is not TLS.
     if (!/wrong version number|packet length too long/.test(messageOf(error))) throw error;
     throw new Fault(
       `${address}: server gave HTTP response to HTTPS client: use an http:// address, or auto_join_scheme = "http"`,

@@ -1,6 +1,7 @@
 /**
- * Tells the copy of a single node from the node. It has no peer to ask and may have no cluster port open, so its directory says
- * where it last ran. Anywhere else it asks that API address first. As for a member, silence is no evidence.
+ * Distinguishes a copy of a single node from the original. Such a node has no peer to query and may have no cluster port open, so
+ * its directory records where it last ran. When it starts anywhere else, it first queries that API address. As for a member, no
+ * response is not evidence.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname, networkInterfaces } from 'node:os';
@@ -12,17 +13,17 @@ import type { Log } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';
 
 export const LAST_RUN_FILE = 'last-run.json';
-const ASK_MS_MAX = 3000;
+const REQUEST_MS_MAX = 3000;
 /** An unchanged address may lead to this process, which does not respond until it has started. */
 const OWN_ADDRESS_MS_MAX = 1000;
 const REPLY_BYTES_MAX = 64 * 1024;
 
-type Here = { readonly apiAddress: string; readonly machine: string };
-type Run = Here & { readonly clusterId: string };
+type RunLocation = { readonly apiAddress: string; readonly machine: string };
+type Run = RunLocation & { readonly clusterId: string };
 
 export class LastRun {
   readonly #path: string;
-  readonly #here: Here;
+  readonly #here: RunLocation;
   readonly #log: Log;
   readonly #writing = new Mutex();
   #stored: Run | undefined;
@@ -39,17 +40,17 @@ export class LastRun {
     this.#log = log;
   }
 
-  /** The evidence, for the operator. An ordinary restart asks nobody. */
+  /** Checks whether the original is still running, and returns the evidence for the operator. An ordinary restart sends no query. */
   async findOriginal(): Promise<string | undefined> {
     if (this.#stored === undefined) return undefined;
     const { clusterId, ...there } = this.#stored;
     if (isDeepStrictEqual(there, this.#here)) return undefined;
-    const msMax = there.apiAddress === this.#here.apiAddress ? OWN_ADDRESS_MS_MAX : ASK_MS_MAX;
+    const msMax = there.apiAddress === this.#here.apiAddress ? OWN_ADDRESS_MS_MAX : REQUEST_MS_MAX;
     const found = await clusterIdAt(there.apiAddress, msMax).catch(() => undefined);
     return found === clusterId ? `the original node is running at ${there.apiAddress}` : undefined;
   }
 
-  /** Undefined deletes the file. It never rejects, and a failed write is repeated by the next call. */
+  /** Records this run. Undefined deletes the file. It never rejects, and a failed write is repeated by the next call. */
   record(clusterId: string | undefined): Promise<void> {
     return this.#writing.run(async () => {
       const run = clusterId === undefined ? undefined : { ...this.#here, clusterId };
@@ -77,7 +78,7 @@ async function storedRun(path: string): Promise<Run | undefined> {
     : undefined;
 }
 
-/** An image of a machine keeps its host name, but not these. A sandbox may refuse to list them. */
+/** This machine's IP addresses. An image of a machine keeps its host name, but not these. A sandbox may refuse to list them. */
 function ownAddresses(): readonly string[] {
   try {
     return Object.values(networkInterfaces())

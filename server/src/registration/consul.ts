@@ -4,8 +4,8 @@ import { certificatesPem, pemText } from '@holdfast/api/pem';
 import type { Signal } from '@holdfast/core/base/env';
 import { statusFault } from '@holdfast/core/base/outage';
 import type { ConsulAgent, ConsulConfig } from '../config/consul-stanza.ts';
-import { filesBelow } from '../outside/authorities.ts';
-import { askConfigured, quoted } from '../outside/configured.ts';
+import { callConfigured, quoted } from '../outside/configured.ts';
+import { filesBelow } from '../outside/system-cas.ts';
 import type { Trust } from '../outside/trust.ts';
 import type { Registry, ServiceState } from './registry.ts';
 
@@ -70,7 +70,7 @@ async function put(
   const tls = url.protocol === 'https:' ? await tlsOf(agent) : undefined;
   const { socketPath } = agent;
   const question = { method: 'PUT', url, headers, body: JSON.stringify(body ?? {}), tls, socketPath };
-  const reply = await askConfigured({ ...question, isRetriedByCaller: true }, signal);
+  const reply = await callConfigured({ ...question, isRetriedByCaller: true }, signal);
   if (reply.status === 200) return;
   throw statusFault(
     reply.status,

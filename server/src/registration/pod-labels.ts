@@ -1,7 +1,7 @@
 /** `service_registration "kubernetes"`: Vault's labels on the pod of this server, by which services select it. */
 import type { Signal } from '@holdfast/core/base/env';
 import type { PodConfig } from '../config/registration-stanza.ts';
-import { askKubernetes, inClusterAccess, podsPath } from '../outside/kubernetes/api.ts';
+import { callKubernetes, inClusterAccess, podsPath } from '../outside/kubernetes/api.ts';
 import { NOT_SERVING, type Registry, type ServiceState } from './registry.ts';
 
 /** Restores labels that something else has changed. A patch that changes nothing is not stored. */
@@ -23,7 +23,7 @@ export function podLabels(
       // A label cannot hold the "+" of a version.
       'vault-version': version.replace(/[^\w.-]/g, '-'),
     };
-    await askKubernetes(
+    await callKubernetes(
       await inClusterAccess(server, podFolder),
       { path, patch: { metadata: { labels } } },
       signal,

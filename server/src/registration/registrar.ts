@@ -8,7 +8,7 @@ import type { Env, Signal } from '@holdfast/core/base/env';
 import { type Tracker, trackerOf } from '@holdfast/core/base/jobs';
 import { Outage, retryDelayMs, withRetries } from '@holdfast/core/base/outage';
 import { createScope } from '@holdfast/core/base/scope';
-import { isPassingError } from '../outside/dial.ts';
+import { isTransientNetworkError } from '../outside/dial.ts';
 import type { Registry, ServiceState } from './registry.ts';
 
 /** The state is read from memory, which costs microseconds, and so no transition can be missed. */
@@ -122,7 +122,7 @@ export class Registrar {
 
   async #withdraw(signal: Signal): Promise<void> {
     const registry = this.#registry;
-    const mayPass = (error: unknown) => error instanceof Outage || isPassingError(error);
+    const mayPass = (error: unknown) => error instanceof Outage || isTransientNetworkError(error);
     const withdraw = () => registry.withdraw(signal);
     await withRetries({ env: this.#world, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
       (error: unknown) => {

@@ -4,14 +4,14 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { fieldOf } from '@holdfast/core/base/parsed';
 import { SealError, type SealErrorKind } from '@holdfast/core/storage/seal/key-wrapper';
-import { askConfigured, jsonObjectOf, type Question } from '../outside/configured.ts';
+import { type ConfiguredRequest, callConfigured, jsonObjectOf } from '../outside/configured.ts';
 
 export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {
   /** Empty when the body is not a JSON object. */
   readonly json: Readonly<Record<string, unknown>>;
 };
 
-type Address = Omit<Question, 'method' | 'body'>;
+type Address = Omit<ConfiguredRequest, 'method' | 'body'>;
 
 /** Both throw SealError when there is no response. */
 export function getJson(address: Address, signal: AbortSignal): Promise<JsonReply> {
@@ -49,9 +49,9 @@ export function kindOfStatus(status: number): SealErrorKind {
   return status === 400 || status === 404 || status === 409 ? 'key-unusable' : 'unreachable';
 }
 
-async function ask(question: Question, signal: AbortSignal): Promise<JsonReply> {
+async function ask(question: ConfiguredRequest, signal: AbortSignal): Promise<JsonReply> {
   try {
-    const { status, headers, body } = await askConfigured(question, signal);
+    const { status, headers, body } = await callConfigured(question, signal);
     return { status, headers, json: jsonObjectOf(body) };
   } catch (error) {
     throw new SealError('unreachable', messageOf(error));

@@ -3,7 +3,7 @@ import { toBase64 } from '@holdfast/core/base/bytes';
 import { base62 } from '@holdfast/core/base/ids';
 import { RANDOM_LETTERS } from '@holdfast/core/model/tokens/token-text';
 import { newUnsealKey, type ShareNumbers } from '@holdfast/core/storage/seal/share-set';
-import { systemEntropy } from '../process/world.ts';
+import { systemEntropy } from '../process/system-env.ts';
 
 /** The shares are base64. */
 export type PreparedKeys = { readonly shares: readonly string[]; readonly rootToken: string };

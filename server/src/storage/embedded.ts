@@ -10,7 +10,7 @@ import { FolderEngine } from '@holdfast/core/storage/ledger/folder/engine';
 import { GENERATIONS_FOLDER } from '@holdfast/core/storage/ledger/folder/generation-store';
 import { formatMarker, hasFormatMarker, ROOT_PREFIX } from '@holdfast/core/storage/ledger/folder/root-rows';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
-import { systemClock } from '../process/world.ts';
+import { systemClock } from '../process/system-env.ts';
 import { openDiskVolume } from './disk-volume.ts';
 import { SpareFile } from './free-space.ts';
 import { openLevelEngine } from './level.ts';

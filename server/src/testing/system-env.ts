@@ -2,7 +2,7 @@
 import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { envWith, type TestClock, type TestEnv } from '@holdfast/core/base/testing/env';
-import { systemClock, systemTimers } from '../process/world.ts';
+import { systemClock, systemTimers } from '../process/system-env.ts';
 
 export type SystemEnv = TestEnv & {
   readonly clock: {

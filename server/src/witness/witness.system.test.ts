@@ -5,7 +5,7 @@ import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/mem
 import { parseConfig } from '../config/load.ts';
 import { Faults } from '../outside/testing/faults.ts';
 import { listening } from '../outside/testing/proxies.ts';
-import { systemEntropy } from '../process/world.ts';
+import { systemEntropy } from '../process/system-env.ts';
 import { bucketStanza, WitnessBucket } from './testing/bucket.ts';
 import { testContract, testServer, witnessOf } from './testing/contract.ts';
 import { Witness } from './witness.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createMetrics } from '../process/metrics.ts';
-import { systemClock } from '../process/world.ts';
+import { systemClock } from '../process/system-env.ts';
 import { MetricsReader, MetricsWriter } from './metrics-ring.ts';
 
 test('every measurement arrives once, also when the ring is full or has wrapped around', () => {

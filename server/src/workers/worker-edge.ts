@@ -16,7 +16,7 @@ import { ConnectionPool } from '../http/connection-pool.ts';
 import { createFront, type Front } from '../http/front.ts';
 import { createHttpServer, type HttpServer, type HttpSettings, socketOptions } from '../http/http-server.ts';
 import { API_PREFIX } from '../http/read-request.ts';
-import { systemClock, systemEntropy, systemTimers } from '../process/world.ts';
+import { systemClock, systemEntropy, systemTimers } from '../process/system-env.ts';
 import { borrowedFile } from '../storage/disk-file.ts';
 import { CorePort } from './core-port.ts';
 import { HandOver } from './hand-over.ts';

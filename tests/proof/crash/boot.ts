@@ -14,7 +14,7 @@ import { nodeCrypto } from '../../../server/src/crypto/node-crypto.ts';
 import { directLibraries } from '../../../server/src/libraries/direct.ts';
 import { NO_CLUSTERING } from '../../../server/src/no-clustering.ts';
 import { createMetrics } from '../../../server/src/process/metrics.ts';
-import { systemClock, systemEntropy, systemTimers } from '../../../server/src/process/world.ts';
+import { systemClock, systemEntropy, systemTimers } from '../../../server/src/process/system-env.ts';
 import { release } from '../../../server/src/release.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Image } from './disk.ts';

@@ -21,7 +21,7 @@ import { configOf } from '@holdfast/core/testing/stage';
 import { LAYOUTS, type Layout, openStore } from '@holdfast/core/testing/stores';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import { systemEntropy } from '../../process/world.ts';
+import { systemEntropy } from '../../process/system-env.ts';
 import { systemEnv } from '../../testing/system-env.ts';
 import { backupEdge } from '../edge.ts';
 

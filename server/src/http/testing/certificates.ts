@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
 import { type DevCertificates, makeDevCertificates } from '../../dev/dev-certificates.ts';
 import { directLibraries } from '../../libraries/direct.ts';
-import { systemClock } from '../../process/world.ts';
+import { systemClock } from '../../process/system-env.ts';
 
 export type TestCertificates = DevCertificates &
   Disposable & { readonly folder: string; readonly ca: string };

@@ -26,7 +26,7 @@ export function destinationOf({
   return { url: new URL(`https://${service}.${region}.${domain}`), region };
 }
 
-/** Undefined for an empty or a malformed one. */
+/** Parses an endpoint. Undefined if it is empty or malformed. */
 export function endpointUrl(endpoint: string): URL | undefined {
   if (!isAwsEndpoint(endpoint)) return undefined;
   return URL.parse(/^https?:\/\//i.test(endpoint) ? endpoint : `https://${endpoint}`) ?? undefined;

@@ -41,7 +41,7 @@ export async function signedHeaders(
   return headers;
 }
 
-/** Undefined for anything else. */
+/** Parses an XML body. Undefined for anything else. */
 export function xmlOf(body: Bytes): unknown {
   try {
     return parseXML(new TextDecoder().decode(body));

@@ -26,7 +26,7 @@ const ERROR_TYPES = {
   refused: 'CLIENT_ERROR',
 } as const satisfies Record<AwsFailureKind, string>;
 
-/** Of a response that is no success. `code` is empty when AWS gave none. */
+/** Classifies an unsuccessful response. `code` is empty if AWS gave none. */
 export function kindOf(status: number, code: string): AwsFailureKind {
   const error = { name: code, message: '', $metadata: { httpStatusCode: status } };
   if (UNKNOWN_KEYS.test(code)) return 'denied';
@@ -34,14 +34,14 @@ export function kindOf(status: number, code: string): AwsFailureKind {
   return isTransientError(error) || isTransientStatus(status) || status < 300 ? 'lost' : 'refused';
 }
 
-/** Whether a client of the SDK has failed for a reason that may pass. */
+/** Whether a client of the SDK has failed for a transient reason. */
 export function isSdkOutage(error: unknown): boolean {
   // The SDK's type only narrows `cause`.
   const thrown = error as Parameters<typeof isTransientError>[0];
   return error instanceof Error && (isThrottlingError(thrown) || isTransientError(thrown));
 }
 
-/** A negative `retriesMax` is the default. `baseDelay` is the first pause after a failure other than throttling, ms. */
+/** A negative `retriesMax` selects the default. `baseDelay` is the first pause after a failure other than throttling, ms. */
 export function retryStrategy(retriesMax: number, baseDelay: number): StandardRetryStrategy {
   const maxAttempts = 1 + (retriesMax < 0 ? RETRIES_DEFAULT : retriesMax);
   return new StandardRetryStrategy({ maxAttempts, baseDelay, backoff: backoffWithFloor() });

@@ -1,4 +1,4 @@
-/** What the drivers of all databases share: the login, the way to a host, and the certificates. */
+/** What all database drivers share: the login, connecting to a host, and the certificates. */
 import type { Socket } from 'node:net';
 import { certificatesPem } from '@holdfast/api/pem';
 import { DatabaseFailure, type DatabaseTarget, failedAs, type Query } from '@holdfast/core/base/databases';
@@ -6,26 +6,27 @@ import { checkedAddresses } from '../addresses.ts';
 import { dial } from '../dial.ts';
 import { keyPair } from '../key-pair.ts';
 
+/** An open session with a database. */
 export type Link = {
   readonly query: Query;
   /** Resolves when the database or the network ends the link. */
   readonly ended: Promise<void>;
-  /** Also ends a statement that is under way. */
+  /** Closes the session, and aborts a statement in progress. */
   readonly close: () => void;
 };
 
 export type Driver = { readonly connect: (target: DatabaseTarget) => Promise<Link> };
 
-/** With `address` the host is not looked up. */
-export type Place = { readonly host: string; readonly port: number; readonly address?: string };
+/** A database host. If `address` is given, the host name is not resolved. */
+export type DatabaseEndpoint = { readonly host: string; readonly port: number; readonly address?: string };
 
 export const CONNECT_MS_MAX = 10_000;
-/** After it a socket is destroyed whose server does not answer the farewell. */
-export const FAREWELL_MS_MAX = 1000;
+/** The socket is destroyed if the server has not closed the session after this long, ms. */
+export const CLOSE_MS_MAX = 1000;
 
 /**
- * Placeholders are filled after the URL was taken apart, so no password needs escaping. A URL that spells out the root user
- * gets the stored password too: its own is wrong after a rotation.
+ * The user and password for a login. Placeholders are filled in after the URL is parsed, so no password needs escaping. A URL
+ * that names the root user gets the stored password too, because its own is wrong after a rotation.
  */
 export function loginOf(
   target: DatabaseTarget,
@@ -43,24 +44,24 @@ export function loginOf(
   return { user, password: urlPassword.replace('{{password}}', () => target.password) };
 }
 
-/** Tries each address of each place, or the path of its socket. A refused password ends the attempts. */
-export async function firstReached<P extends Place>(
+/** Connects to the first host that works, trying each of its addresses or its socket path. A refused password ends the attempts. */
+export async function connectToFirst<P extends DatabaseEndpoint>(
   target: DatabaseTarget,
-  places: readonly P[],
+  endpoints: readonly P[],
   connectMsMax: number,
-  enter: (place: P, socket: Socket) => Promise<Link>,
+  logIn: (endpoint: P, socket: Socket) => Promise<Link>,
 ): Promise<Link> {
-  if (target.isConfined && places.some(({ host, address = host }) => address.startsWith('/')))
+  if (target.isConfined && endpoints.some(({ host, address = host }) => address.startsWith('/')))
     throw notInNamespace('a Unix socket');
   const reasons = new Set<string>();
-  for (const place of places) {
+  for (const endpoint of endpoints) {
     const note = (error: unknown): undefined => {
       if (failedAs(error, 'denied')) throw error;
-      reasons.add(`cannot connect to ${place.host}:${place.port}: ${textOf(error)}`);
+      reasons.add(`cannot connect to ${endpoint.host}:${endpoint.port}: ${textOf(error)}`);
     };
     try {
-      for await (const socket of connectionsTo(place, connectMsMax)) {
-        const link = await enter(place, socket).catch((error: unknown) => {
+      for await (const socket of connectionsTo(endpoint, connectMsMax)) {
+        const link = await logIn(endpoint, socket).catch((error: unknown) => {
           socket.destroy();
           return note(error);
         });
@@ -93,8 +94,11 @@ export function textOf(error: unknown): string {
   return (error instanceof Error ? error.message || error.name : String(error)).split('\n')[0] ?? '';
 }
 
-/** Connections to the addresses of `place`, the first to accept first. One that accepts may still be a replica. */
-async function* connectionsTo({ host, port, address = host }: Place, msMax: number): AsyncGenerator<Socket> {
+/** Yields connections to the addresses of a host, in the order in which they accept. One that accepts may still be a replica. */
+async function* connectionsTo(
+  { host, port, address = host }: DatabaseEndpoint,
+  msMax: number,
+): AsyncGenerator<Socket> {
   if (address.startsWith('/')) return yield await dial({ path: address }, { msMax });
   let left: readonly string[] | undefined;
   const resolve = async () => (left ??= await checkedAddresses(address));

@@ -1,4 +1,7 @@
-/** Sessions with databases: one at a time in each lane, kept for a few seconds. The shares of core bound how many wait. */
+/**
+ * Database sessions, grouped in lanes. A lane runs one request at a time, and keeps its session for a few seconds. Core's
+ * per-tenant shares limit how many wait.
+ */
 import {
   DatabaseFailure,
   type Databases,
@@ -13,7 +16,7 @@ import { connect } from './threaded.ts';
 
 /** Short, so that a sealed or demoted node soon holds no session, and no firewall forgets an idle one. */
 const IDLE_MS_MAX = 3000;
-/** An attempt to connect that fails after so long also fails the requests that were waiting when it began. */
+/** A connection attempt that takes this long to fail also fails the requests that were waiting when it began. */
 const SLOW_FAILURE_MS = 900;
 
 type Lane = {

@@ -30,7 +30,7 @@ export const linkOperations = {
       Array.isArray(row) ? row.map((value) => (Buffer.isBuffer(value) ? String(value) : value)) : [],
     );
   },
-  /** Answers when either side has ended the link. */
+  /** Resolves when either side has closed the link. */
   async ended(id: number): Promise<void> {
     await links.get(id)?.end.promise;
   },

@@ -1,13 +1,13 @@
 /** An address as Go's driver for MySQL reads it: `user:password@tcp(host:port)/database?tls=true`. */
 import { parseDuration } from '@holdfast/core/base/time';
-import { CONNECT_MS_MAX, type Place } from './driver.ts';
+import { CONNECT_MS_MAX, type DatabaseEndpoint } from './driver.ts';
 
 const TLS_MODES = ['', 'false', 'true', 'skip-verify', 'preferred'] as const;
 
 export type MysqlAddress = {
   readonly user: string;
   readonly password: string;
-  readonly places: readonly Place[];
+  readonly places: readonly DatabaseEndpoint[];
   readonly database: string;
   readonly tls: (typeof TLS_MODES)[number];
   readonly connectMsMax: number;
@@ -17,11 +17,11 @@ export type MysqlAddress = {
 
 const FORM = 'invalid DSN: write connection_url as {{username}}:{{password}}@tcp(host:3306)/';
 
-/** Options of Go's driver and of others that restrict the login, and that this driver would not obey. */
+/** Options of Go's driver and of others that restrict the login, and that this driver would not enforce. */
 const RESTRICTIONS = /^(?!tls$)[a-z-]*(?:ssl|tls)[a-z-]*$|^(?:serverPubKey|verifyServerCertificate)$/i;
 const OFF = /^(?:|0|false|disabled?|prefer(?:red)?)$/i;
 
-/** Throws Error with a sentence that repeats no value of the text. */
+/** Parses an address. Throws Error with a message that repeats none of its values. */
 export function parseMysqlAddress(text: string): MysqlAddress {
   const slash = text.lastIndexOf('/');
   const at = text.lastIndexOf('@', slash);
@@ -39,7 +39,7 @@ export function parseMysqlAddress(text: string): MysqlAddress {
       throw new Error(`invalid DSN: "${name}" is not supported; use "tls=true"`);
   }
   const places =
-    protocol === 'unix' ? [{ host: hosts || '/tmp/mysql.sock', port: 0 }] : hosts.split(',').map(placeOf);
+    protocol === 'unix' ? [{ host: hosts || '/tmp/mysql.sock', port: 0 }] : hosts.split(',').map(endpointOf);
   return {
     user,
     password,
@@ -52,7 +52,7 @@ export function parseMysqlAddress(text: string): MysqlAddress {
   };
 }
 
-function placeOf(text: string): Place {
+function endpointOf(text: string): DatabaseEndpoint {
   const found = /^(?:\[(.*)\]|([^:]*))(?::(\d{1,5}))?$/.exec(text.trim());
   if (found === null) throw new Error(FORM);
   return { host: found[1] || found[2] || '127.0.0.1', port: Number(found[3] ?? 3306) };

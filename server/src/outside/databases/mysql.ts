@@ -8,10 +8,10 @@ import type { Connection } from 'mysql2/promise';
 import { startTls, type TlsOptions } from '../dial.ts';
 import { tlsOptions } from '../trust.ts';
 import {
+  CLOSE_MS_MAX,
   CONNECT_MS_MAX,
   certificatesOf,
-  FAREWELL_MS_MAX,
-  firstReached,
+  connectToFirst,
   type Link,
   loginOf,
   textOf,
@@ -22,7 +22,7 @@ const ACCESS_DENIED = 1045;
 const SYNTAX_ERROR = 1064;
 
 /** Core and the library escape with backslashes. */
-const GREETING = `SET SESSION sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', ''), autocommit = 1`;
+const SESSION_SETUP = `SET SESSION sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', ''), autocommit = 1`;
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
   const address = parseMysqlAddress(target.url);
@@ -31,8 +31,8 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const ways = address.places.flatMap((place) =>
     (mayBePlain ? [ssl, undefined] : [ssl]).map((ssl) => ({ ...place, ssl })),
   );
-  return firstReached(target, ways, address.connectMsMax, ({ host, port, ssl }, socket) =>
-    enter(socket, ssl && (() => startTls(socket, host, ssl)), address.variables, {
+  return connectToFirst(target, ways, address.connectMsMax, ({ host, port, ssl }, socket) =>
+    logIn(socket, ssl && (() => startTls(socket, host, ssl)), address.variables, {
       ...loginOf(target, address.user, address.password),
       ...{ host, port, database: address.database, connectTimeout: address.connectMsMax },
     }),
@@ -49,8 +49,8 @@ async function sslOf(target: DatabaseTarget, { tls }: MysqlAddress): Promise<Tls
 }
 
 /**
- * The library's own handshake takes neither a context nor an intermediate as the anchor, so this replaces it. If a later version
- * no longer calls `startTLS`, its handshake trusts nobody, and the tests of every client's TLS fail.
+ * The library's own handshake accepts neither a context nor an intermediate as the anchor, so this replaces it. If a later
+ * version no longer calls `startTLS`, its handshake trusts nobody, and the tests of every client's TLS fail.
  */
 function createSecured(socket: Socket, secure: () => Promise<Socket>, options: ConnectionOptions) {
   const connection = createConnection({ ...options, ssl: { ca: [], rejectUnauthorized: true } });
@@ -68,7 +68,7 @@ function createSecured(socket: Socket, secure: () => Promise<Socket>, options: C
   return Object.assign(connection, { startTLS });
 }
 
-async function enter(
+async function logIn(
   socket: Socket,
   secure: (() => Promise<Socket>) | undefined,
   variables: readonly string[],
@@ -89,14 +89,14 @@ async function enter(
     const opening = secure ? createSecured(socket, secure, settings) : createConnection(settings);
     await once(opening.on('error', ended), 'connect');
     const connection = opening.promise();
-    const sql = [...variables.map((variable) => `SET ${variable}`), GREETING].join(';');
+    const sql = [...variables.map((variable) => `SET ${variable}`), SESSION_SETUP].join(';');
     await connection.query({ sql, timeout: CONNECT_MS_MAX });
     return {
       query: (text, values) => query(connection, text, values),
       ended: end.promise,
       close() {
         connection.end().catch(ended);
-        setTimeout(() => socket.destroy(), FAREWELL_MS_MAX).unref();
+        setTimeout(() => socket.destroy(), CLOSE_MS_MAX).unref();
       },
     };
   } catch (error) {
@@ -114,7 +114,7 @@ async function query(connection: Connection, text: string, values?: readonly str
   }
 }
 
-/** Of an error that the server sent. Those of the operating system are negative. */
+/** The number of an error that the server sent. Those of the operating system are negative. */
 function numberOf(error: unknown): number | undefined {
   const errno = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
   return errno > 0 ? errno : undefined;
@@ -122,7 +122,7 @@ function numberOf(error: unknown): number | undefined {
 
 function reasonOf(error: unknown): string {
   const number = numberOf(error);
-  // The server quotes a cut piece of the statement, perhaps with half a password in it.
+  // The server quotes a fragment of the statement, perhaps with half a password in it.
   const text = number === SYNTAX_ERROR ? textOf(error).replace(/'([A-Z_ ]*\b)?.*/, "'$1...'") : textOf(error);
   return number === undefined ? text : `Error ${number}: ${text}`;
 }

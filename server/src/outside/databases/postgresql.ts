@@ -1,4 +1,4 @@
-/** Sessions with PostgreSQL. The URL means what it means in a storage stanza; of several hosts the primary is taken. */
+/** Sessions with PostgreSQL. The URL means what it means in a storage stanza; of several hosts the primary is used. */
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
 import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress, type TlsMode } from '../../config/database-address.ts';
@@ -11,15 +11,15 @@ import {
 } from '../../storage/postgresql/connection.ts';
 import { logIn } from '../../storage/postgresql/login.ts';
 import { withName } from '../dial.ts';
-import { certificatesOf, firstReached, type Link, loginOf, notInNamespace, textOf } from './driver.ts';
+import { certificatesOf, connectToFirst, type Link, loginOf, notInNamespace, textOf } from './driver.ts';
 
-/** The second is how PgBouncer says it. */
+/** The second alternative is PgBouncer's message. */
 const WRONG_PASSWORD = /SQLSTATE 28P01|(?:password|SASL) authentication failed/;
 
 /** Core escapes values by the standard. */
-const GREETING = 'SET standard_conforming_strings = on; SELECT pg_is_in_recovery()';
+const SESSION_SETUP = 'SET standard_conforming_strings = on; SELECT pg_is_in_recovery()';
 
-const GREETING_MS_MAX = 30_000;
+const SETUP_MS_MAX = 30_000;
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
   const address = parseDatabaseAddress(target.url, { PGUSER: '{{username}}' });
@@ -38,19 +38,19 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
     targetsFor({ ...host, address: dialledAddress(host) }, tls.mode),
   );
   const ssl = sslOptions(tls, { ...certificates, serverName: target.tls.serverName });
-  // Unusable files fail only the ways with TLS.
+  // Unusable files fail only the attempts with TLS.
   await ssl.catch(() => undefined);
   const session = { ...address, user, database: address.database === address.user ? user : address.database };
-  return firstReached(target, ways, address.connectMsMax, async (way, socket) => {
+  return connectToFirst(target, ways, address.connectMsMax, async (way, socket) => {
     const config = {
       password: () => password,
       ssl: way.tls && withName(way.host, await ssl),
     };
-    return enter(address.auth, clientOver(socket, session, config));
+    return openSession(address.auth, clientOver(socket, session, config));
   });
 }
 
-/** An operator who names a CA or a server wants it checked, whatever the URL leaves open. */
+/** The effective `sslmode`. An operator who names a CA or a server wants it verified, whatever the URL leaves open. */
 function modeFor(mode: TlsMode, { isRequired, ca, serverName }: DatabaseTarget['tls']): TlsMode {
   if (mode === 'disable' && !isRequired) return mode;
   if (mode === 'verify-full' || serverName !== '') return 'verify-full';
@@ -58,14 +58,14 @@ function modeFor(mode: TlsMode, { isRequired, ca, serverName }: DatabaseTarget['
   return isRequired ? 'require' : mode;
 }
 
-async function enter(auth: DatabaseAddress['auth'], client: pg.Client): Promise<Link> {
+async function openSession(auth: DatabaseAddress['auth'], client: pg.Client): Promise<Link> {
   const ended = new Promise<void>((resolve) => client.on('error', () => resolve()));
   let late: NodeJS.Timeout | undefined;
   try {
     await logIn(client, auth);
     // Later statements end with their request, which closes the link.
-    late = setTimeout(() => void closeClient(client), GREETING_MS_MAX);
-    const [[isReplica] = []] = await query(client, GREETING);
+    late = setTimeout(() => void closeClient(client), SETUP_MS_MAX);
+    const [[isReplica] = []] = await query(client, SESSION_SETUP);
     if (isReplica) throw new Error('it is a read-only replica');
   } catch (error) {
     void closeClient(client);

@@ -8,10 +8,10 @@ import { hostOf } from '../addresses.ts';
 import { startTls } from '../dial.ts';
 import { tlsOptions } from '../trust.ts';
 import {
+  CLOSE_MS_MAX,
   CONNECT_MS_MAX,
   certificatesOf,
-  FAREWELL_MS_MAX,
-  firstReached,
+  connectToFirst,
   type Link,
   loginOf,
   textOf,
@@ -43,9 +43,9 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const isEncrypted = target.tls.isRequired || ['rediss:', 'valkeys:'].includes(url.protocol);
   const { serverName, skipsVerify: skipVerify } = target.tls;
   const tls = isEncrypted && (await tlsOptions({ ...certificatesOf(target), serverName, skipVerify }));
-  return firstReached(target, [place], CONNECT_MS_MAX, async ({ host }, plain) => {
+  return connectToFirst(target, [place], CONNECT_MS_MAX, async ({ host }, plain) => {
     const socket = tls ? await startTls(plain, host, tls, { msMax: CONNECT_MS_MAX }) : plain;
-    return enter(socket, user || 'default', password);
+    return logIn(socket, user || 'default', password);
   });
 }
 
@@ -53,7 +53,7 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
 function connectorOf(socket: Socket) {
   return class extends AbstractConnector {
     constructor() {
-      super(FAREWELL_MS_MAX);
+      super(CLOSE_MS_MAX);
       this.stream = socket;
     }
 
@@ -63,7 +63,7 @@ function connectorOf(socket: Socket) {
   };
 }
 
-async function enter(socket: Socket, user: string, password: string): Promise<Link> {
+async function logIn(socket: Socket, user: string, password: string): Promise<Link> {
   const client = new Redis({ ...PLAIN_CLIENT, Connector: connectorOf(socket) });
   // A failed `connect` says only that the connection is closed.
   let cause: unknown;

@@ -4,7 +4,7 @@ import { Thread } from '../../threads/thread.ts';
 import { type Link, textOf } from './driver.ts';
 import type { linkOperations } from './links.ts';
 
-/** A lane has two calls under way. The thread outlasts the pause between two hourly leases. */
+/** A lane has two calls in progress. The thread outlasts the pause between two hourly leases. */
 const thread = new Thread<typeof linkOperations>('databases', { callsMax: 65_536, idleMsMax: 7_200_000 });
 
 let lastId = 0;
@@ -12,7 +12,7 @@ let lastId = 0;
 export async function connect(target: DatabaseTarget): Promise<Link> {
   const id = ++lastId;
   await thread.call('connect', id, target);
-  // A thread that breaks takes its sockets along.
+  // If the thread fails, its sockets are closed with it.
   const gone = () => undefined;
   return {
     query: (text, values) =>

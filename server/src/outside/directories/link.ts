@@ -1,16 +1,16 @@
-/** One connection to a directory, with one request at a time. After any trouble it stays closed. */
+/** One connection to a directory, with one request at a time. After any error it stays closed. */
 import type { Socket } from 'node:net';
 import { DirectoryFailure, type Entry } from '@holdfast/core/base/directories';
 import { UnbindRequest } from 'ldapts';
 import { textOf } from '../databases/driver.ts';
 import { messageLength, type Reply, type Request, type Result, readReply } from './messages.ts';
 
-export type Answer = Result & { readonly entries: readonly Entry[] };
+export type LdapResponse = Result & { readonly entries: readonly Entry[] };
 
-/** Of all replies on one connection: the names of 300,000 entries. */
+/** The limit for all replies on one connection, which fits the names of 300,000 entries. */
 const REPLY_BYTES_MAX = 32 * 1024 * 1024;
 
-type Waiting = PromiseWithResolvers<Answer> & { readonly entries: Entry[] };
+type Waiting = PromiseWithResolvers<LdapResponse> & { readonly entries: Entry[] };
 
 export class Link {
   #socket: Socket;
@@ -24,19 +24,19 @@ export class Link {
     this.#socket = this.#watched(socket);
   }
 
-  /** Rejects as `lost` when the request may have arrived, and as `unreached` when it was not sent. */
-  async ask(request: Request, timeoutMs: number): Promise<Answer> {
+  /** Sends one request. Rejects as `lost` when the request may have arrived, and as `unreached` when it was not sent. */
+  async send(request: Request, timeoutMs: number): Promise<LdapResponse> {
     if (this.#ending !== undefined || this.#waiting !== undefined)
       throw new DirectoryFailure('unreached', this.#ending ?? 'another request is in progress');
     request.messageId = ++this.#lastId;
     this.#socket.write(request.write());
-    const waiting = { ...Promise.withResolvers<Answer>(), entries: [] };
+    const waiting = { ...Promise.withResolvers<LdapResponse>(), entries: [] };
     this.#waiting = waiting;
     const timer = setTimeout(() => this.abort('the directory did not answer in time'), timeoutMs);
     return waiting.promise.finally(() => clearTimeout(timer));
   }
 
-  /** For StartTLS. Bytes that arrived in clear behind the last reply must not count as protected. */
+  /** Upgrades the socket for StartTLS. Bytes that arrived unencrypted after the last reply must not count as protected. */
   async wrap(secure: (socket: Socket) => Promise<Socket>): Promise<void> {
     if (this.#ending !== undefined || this.#unread.length > 0)
       throw new Error(this.#ending ?? 'the directory sent data before the TLS handshake');
@@ -82,7 +82,7 @@ export class Link {
 
   #take(reply: Reply): void {
     const waiting = this.#waiting;
-    // The only message that a server sends unasked is its notice of disconnection.
+    // The only message that a server sends unsolicited is its notice of disconnection.
     if (waiting === undefined || reply.id !== this.#lastId) this.abort('the directory ended the session');
     else if (reply.kind === 'entry') waiting.entries.push(reply.entry);
     else if (reply.kind === 'result') {

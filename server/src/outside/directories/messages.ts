@@ -26,9 +26,9 @@ export type Result = {
   readonly operation: number;
   readonly code: number;
   readonly diagnostic: string;
-  /** Of a paged search; empty after the last page. */
+  /** The cookie of a paged search. Empty after the last page. */
   readonly cookie: Buffer;
-  /** Of an extended operation. */
+  /** The response value of an extended operation. */
   readonly value: string;
 };
 
@@ -88,7 +88,10 @@ export function changeRequest(change: Update): Request {
   return new ModifyRequest({ ...about, changes });
 }
 
-/** Of the message that `bytes` begin with; undefined until its header is complete. Throws Error for what is no message. */
+/**
+ * The length of the message at the start of `bytes`, or undefined until its header is complete. Throws Error if it is not an LDAP
+ * message.
+ */
 export function messageLength(bytes: Buffer): number | undefined {
   const reader = new BerReader(bytes);
   if (reader.readSequence(SEQUENCE) === null) return undefined;

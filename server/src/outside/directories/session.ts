@@ -16,16 +16,19 @@ import { BindRequest, ExtendedRequest, ProtocolOperation } from 'ldapts';
 import { checkedAddresses, hostOf } from '../addresses.ts';
 import { textOf } from '../databases/driver.ts';
 import { dial, startTls } from '../dial.ts';
-import { keptTlsOptions } from '../kept.ts';
+import { cachedTlsOptions } from '../keep-alive.ts';
 import type { Trust } from '../trust.ts';
-import { type Answer, Link } from './link.ts';
+import { type LdapResponse, Link } from './link.ts';
 import { changeRequest, searchRequest } from './messages.ts';
 
 const START_TLS = '1.3.6.1.4.1.1466.20037';
 const VERSIONS = { tls10: 'TLSv1', tls11: 'TLSv1.1', tls12: 'TLSv1.2', tls13: 'TLSv1.3' } as const;
 const DIAGNOSTIC_LENGTH_MAX = 500;
 
-/** Servers differ in what they answer for a wrong password, an unknown name, and a locked or disabled account. */
+/**
+ * Result codes of a denied bind. Servers differ in what they return for a wrong password, an unknown name, and a locked or
+ * disabled account.
+ */
 const DENIALS: readonly number[] = [
   RESULT.invalidCredentials,
   RESULT.inappropriateAuthentication,
@@ -69,7 +72,7 @@ async function open(
   const url = new URL(address);
   const host = hostOf(url);
   const isLdaps = url.protocol === 'ldaps:';
-  const tls = isLdaps || target.startTls ? await keptTlsOptions(trustOf(target.tls), keeper) : undefined;
+  const tls = isLdaps || target.startTls ? await cachedTlsOptions(trustOf(target.tls), keeper) : undefined;
   const port = Number(url.port || (isLdaps ? 636 : 389));
   const until = performance.now() + target.connectMs;
   const left = () => ({ signal, msMax: Math.max(1, until - performance.now()) });
@@ -79,7 +82,7 @@ async function open(
   signal.addEventListener('abort', abort, { once: true });
   try {
     if (!isLdaps)
-      succeeded(await link.ask(new ExtendedRequest({ messageId: 0, oid: START_TLS }), left().msMax));
+      succeeded(await link.send(new ExtendedRequest({ messageId: 0, oid: START_TLS }), left().msMax));
     await link.wrap((plain) => startTls(plain, host, tls, left()));
     return link;
   } catch (error) {
@@ -111,7 +114,7 @@ function trustOf({
 
 function sessionOn(link: Link, timeoutMs: number): DirectorySession {
   async function bind(dn: string, password: string): Promise<void> {
-    const answer = await link.ask(new BindRequest({ messageId: 0, dn, password }), timeoutMs);
+    const answer = await link.send(new BindRequest({ messageId: 0, dn, password }), timeoutMs);
     if (answer.operation !== ProtocolOperation.LDAP_RES_BIND)
       throw new DirectoryFailure('lost', 'the directory did not answer the bind');
     succeeded(answer, [password], DENIALS.includes(answer.code) ? 'denied' : 'refused');
@@ -121,7 +124,7 @@ function sessionOn(link: Link, timeoutMs: number): DirectorySession {
     const pages: (readonly Entry[])[] = [];
     // The limit on the bytes of a link ends a search whose cookies never do.
     for (let cookie: Buffer | undefined; cookie?.length !== 0; ) {
-      const answer = succeeded(await link.ask(searchOrRefusal(asked, cookie), timeoutMs));
+      const answer = succeeded(await link.send(searchOrRefusal(asked, cookie), timeoutMs));
       pages.push(answer.entries);
       cookie = answer.cookie;
     }
@@ -135,10 +138,10 @@ function sessionOn(link: Link, timeoutMs: number): DirectorySession {
         : bind(name, password),
     bindAnonymously: () => bind('', ''),
     whoAmI: async () =>
-      succeeded(await link.ask(new ExtendedRequest({ messageId: 0, oid: WHO_AM_I }), timeoutMs)).value,
+      succeeded(await link.send(new ExtendedRequest({ messageId: 0, oid: WHO_AM_I }), timeoutMs)).value,
     search,
     change: async (change) =>
-      void succeeded(await link.ask(changeRequest(change), timeoutMs), passwordsIn(change)),
+      void succeeded(await link.send(changeRequest(change), timeoutMs), passwordsIn(change)),
   };
 }
 
@@ -152,10 +155,10 @@ function searchOrRefusal(search: Search, cookie: Buffer | undefined) {
 
 /** Throws for any result but success. A server may repeat one of the `secrets` in its diagnostic. */
 function succeeded(
-  answer: Answer,
+  answer: LdapResponse,
   secrets: readonly string[] = [],
   kind: 'denied' | 'refused' = 'refused',
-): Answer {
+): LdapResponse {
   const { code } = answer;
   if (code === 0) return answer;
   const diagnostic = secrets
@@ -176,7 +179,7 @@ function passwordsIn(change: Change): readonly string[] {
     .flatMap(({ values }) => values.map((value) => Buffer.from(value).toString()));
 }
 
-/** The results that operators meet. */
+/** Names of the result codes that operators are likely to see. */
 const RESULT_NAMES: Readonly<Record<number, string>> = {
   1: 'Operations Error',
   2: 'Protocol Error',

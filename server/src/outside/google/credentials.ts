@@ -10,17 +10,17 @@ import { textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type AuthClient, Compute, GoogleAuth, gaxios, JWT } from 'google-auth-library';
 import { homeFolder } from '../../process/home-folder.ts';
-import { askConfigured, jsonObjectOf, quoted } from '../configured.ts';
+import { callConfigured, jsonObjectOf, quoted } from '../configured.ts';
 import type { Variables } from '../proxy.ts';
 
-/** The content of a credential file. Undefined stands for the service account of this machine. */
+/** The content of a credential file. Undefined means the service account of this machine. */
 type Credentials = Readonly<Record<string, unknown>> | undefined;
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
-/** The library asks here whatever `token_uri` says. Google's other libraries obey the file. */
+/** The library always uses this URL and ignores `token_uri`. Google's other libraries follow the file. */
 const LIBRARY_TOKEN_URL = 'https://oauth2.googleapis.com/token';
 
-/** It caches its token until shortly before that expires. */
+/** Creates Google's auth client, which caches its token until shortly before it expires. */
 export async function googleAuthClient(
   credentials: Credentials,
   asked?: readonly string[],
@@ -42,7 +42,7 @@ export async function googleAuthClient(
   return client;
 }
 
-/** Those in `file`, or else Application Default Credentials. Throws Fault. */
+/** Loads the credentials in `file`, or else Application Default Credentials. Throws Fault. */
 export async function defaultCredentials(environment: Variables, file = ''): Promise<Credentials> {
   const ofGcloud = join(homeFolder(environment), '.config/gcloud/application_default_credentials.json');
   const path = file || environment['GOOGLE_APPLICATION_CREDENTIALS'] || (existsSync(ofGcloud) && ofGcloud);
@@ -60,7 +60,7 @@ export async function defaultCredentials(environment: Variables, file = ''): Pro
   return json;
 }
 
-/** Throws Fault. */
+/** Gets an access token. Throws Fault. */
 export async function googleToken(
   credentials: Credentials,
   scopes?: readonly string[],
@@ -79,7 +79,7 @@ export async function googleToken(
 function fetchWith(tokenUrl: string): typeof fetch {
   return async (address, options = {}) => {
     const request = new Request(address, { method: 'GET', ...options });
-    const reply = await askConfigured({
+    const reply = await callConfigured({
       method: request.method,
       url: new URL(request.url === LIBRARY_TOKEN_URL ? tokenUrl : request.url),
       headers: Object.fromEntries(request.headers),

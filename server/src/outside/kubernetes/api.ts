@@ -3,7 +3,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { statusFault } from '@holdfast/core/base/outage';
 import { Fault } from '@holdfast/core/base/refusal';
 import { hostPortText } from '../../config/address.ts';
-import { askConfigured, jsonObjectOf, quoted } from '../configured.ts';
+import { callConfigured, jsonObjectOf, quoted } from '../configured.ts';
 import { POD_FOLDER, readPodFiles } from '../pod-files.ts';
 import type { Variables } from '../proxy.ts';
 import type { Trust } from '../trust.ts';
@@ -22,7 +22,7 @@ export type ApiRequest = {
   readonly patch?: object;
 };
 
-/** Of a page of pods. */
+/** The size limit of a response, which fits a page of pods. */
 const REPLY_BYTES_MAX = 16 * 1024 * 1024;
 
 export const NOT_IN_A_POD = 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set';
@@ -42,8 +42,8 @@ export async function inClusterAccess(server: string, folder = POD_FOLDER): Prom
   return { server, authorization: `Bearer ${token.trim()}`, tls: { ca: caPem } };
 }
 
-/** The object that the API server returns. Throws Fault with the server's reason for a refusal. */
-export async function askKubernetes(
+/** Calls the API server and returns its object. Throws Fault with the server's reason for a refusal. */
+export async function callKubernetes(
   { server, authorization, tls }: ApiAccess,
   { path, query, patch }: ApiRequest,
   signal: Signal,
@@ -57,7 +57,7 @@ export async function askKubernetes(
   };
   const body = patch && JSON.stringify(patch);
   const method = patch === undefined ? 'GET' : 'PATCH';
-  const reply = await askConfigured(
+  const reply = await callConfigured(
     {
       method,
       url,

@@ -18,7 +18,7 @@ import type { Encodable } from '../../libraries/protobuf.ts';
 import { ALIAS, readAlias, writeAlias } from './identity.ts';
 import {
   EMPTY,
-  invalidAnswer,
+  invalidReply,
   LABEL,
   msOf,
   nanosOf,
@@ -178,7 +178,7 @@ export function* readReply({ response, error }: Decoded<typeof BACKEND.handle.re
   try {
     return { response: response && (yield* readResponse(response)), error: readError(error) };
   } catch (failure) {
-    throw failure instanceof RangeError || failure instanceof Refusal ? invalidAnswer(failure) : failure;
+    throw failure instanceof RangeError || failure instanceof Refusal ? invalidReply(failure) : failure;
   }
 }
 

@@ -16,7 +16,7 @@ export type Method<Q extends Schema = Schema, A extends Schema = Schema> = {
 };
 
 export const REPLY_BYTES_MAX: number = REQUEST_BODY_BYTES_MAX;
-/** A message is decoded in one turn. A JSON document is one field, and is read in steps. */
+/** A message is decoded in one turn of the event loop. A JSON document is one field, and is read in steps. */
 const FIELDS_MAX = 20_000;
 /** A list has a value for each key, and a response nests what a request has stored. */
 const DOCUMENT_LIMITS: JsonLimits = {
@@ -43,7 +43,7 @@ export function readMessage<S extends Schema>(schema: S, bytes: Bytes): Decoded<
   return decode(schema, bytes, undefined, FIELDS_MAX);
 }
 
-export function invalidAnswer(cause: unknown): PluginFailure {
+export function invalidReply(cause: unknown): PluginFailure {
   return new PluginFailure('unknown', `the plugin's response is invalid: ${messageOf(cause)}`);
 }
 

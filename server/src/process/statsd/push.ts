@@ -10,10 +10,10 @@ import { overTcp, overUdp, overUnixSocket } from './transports.ts';
 
 /** Longest wait of a measurement for its packet to fill; go-metrics has the same. */
 const FLUSH_MS = 100;
-/** Of the gauges that a scrape would measure. */
+/** The interval at which the gauges that a scrape would measure are pushed, ms. */
 const GAUGES_MS = 1000;
 
-/** Returns the function that stops it. `gaugeState` reports the state of the node. */
+/** Starts pushing, and returns the function that stops it. `gaugeState` reports the state of the node. */
 export function pushMetrics(
   telemetry: TelemetryConfig,
   registry: MetricsRegistry,

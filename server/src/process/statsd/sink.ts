@@ -1,4 +1,7 @@
-/** Sends measurements to one collector, in packets. A collector that is away costs its measurements and nothing else. */
+/**
+ * Sends measurements to one collector, in packets. While the collector is unavailable, its measurements are dropped and nothing
+ * else is affected.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import type { Measurement } from '../metrics.ts';
@@ -8,7 +11,7 @@ import type { OpenTransport, Transport } from './transports.ts';
 /** Fits an Ethernet frame; go-metrics has the same. */
 const PACKET_BYTES_MAX = 1400;
 const RETRY_MS = 2000;
-/** Then the name of the collector is resolved again: UDP does not notice that it has moved. */
+/** After this long the collector's name is resolved again, because UDP does not notice that it has moved. */
 const REOPEN_MS = 60_000;
 const WARNING_MS = 10 * 60_000;
 
@@ -21,7 +24,7 @@ export type Collector = {
 
 export class Sink {
   readonly #collector: Collector;
-  readonly #world: Pick<Env, 'clock' | 'log'>;
+  readonly #env: Pick<Env, 'clock' | 'log'>;
   #transport: Transport | undefined;
   /** When to open the next transport; never while one is being opened. */
   #openAt = 0;
@@ -30,9 +33,9 @@ export class Sink {
   #packet = '';
   #packetBytes = 0;
 
-  constructor(collector: Collector, world: Pick<Env, 'clock' | 'log'>) {
+  constructor(collector: Collector, env: Pick<Env, 'clock' | 'log'>) {
     this.#collector = collector;
-    this.#world = world;
+    this.#env = env;
   }
 
   add(measurement: Measurement): void {
@@ -44,10 +47,10 @@ export class Sink {
     this.#packetBytes += bytes;
   }
 
-  /** Sends what has gathered, and opens a transport when one is due. Never throws. */
+  /** Sends the buffered measurements, and opens a transport when one is due. Never throws. */
   async tick(): Promise<void> {
     this.#flush();
-    const { clock } = this.#world;
+    const { clock } = this.#env;
     if (this.#isClosed || clock.monotonic() < this.#openAt) return;
     this.#openAt = Number.POSITIVE_INFINITY;
     try {
@@ -85,7 +88,7 @@ export class Sink {
   }
 
   #retryAfter(error: unknown): void {
-    const { clock, log } = this.#world;
+    const { clock, log } = this.#env;
     const now = clock.monotonic();
     this.#openAt = now + RETRY_MS;
     if (now < this.#warnAt) return;

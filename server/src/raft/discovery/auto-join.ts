@@ -28,7 +28,10 @@ export type AutoJoin = { [P in Provider]: Query<P> }[Provider];
 
 const USE_ADDRESSES = 'list the nodes, or their load balancer, in "leader_api_addr"';
 
-/** Throws AutoJoinError, whose message holds no secret. Unknown keys are ignored as in Vault, unless they look like a typo. */
+/**
+ * Parses the value. Throws AutoJoinError, whose message holds no secret. Unknown keys are ignored as in Vault, unless they look
+ * like a typo.
+ */
 export function parseAutoJoin(text: string): AutoJoin {
   const pairs = parsePairs(text);
   const provider = pairs.get('provider') ?? '';

@@ -13,10 +13,10 @@ import type { Variables } from '../../outside/proxy.ts';
 
 /** The SDK appends it to the path of the endpoint. */
 const DOCUMENT = 'latest/dynamic/instance-identity/document';
-/** After it the SDK asks without a token, by IMDSv1. */
+/** After this timeout the SDK retries without a token, by IMDSv1. */
 const REQUEST_MS_MAX = 2000;
 const RETRY_MS = 200;
-/** Of two attempts. The SDK has no deadline for a body. */
+/** The deadline for two attempts. The SDK has none for a body. */
 const METADATA_MS_MAX = 10_000;
 
 /** The instance metadata comes first, as in Vault: AWS_REGION may name the region of the seal's key. */

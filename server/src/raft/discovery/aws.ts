@@ -13,8 +13,8 @@ import { orAborted } from '@holdfast/core/base/scope';
 import { forgetServerCredentials, serverCredentials } from '../../backup/s3/credentials.ts';
 import { formOf, type Signing, signedHeaders, xmlOf } from '../../outside/aws/query.ts';
 import { awsRetries, kindOf } from '../../outside/aws/retries.ts';
-import { askConfigured, quoted } from '../../outside/configured.ts';
-import { isPassingError } from '../../outside/dial.ts';
+import { callConfigured, quoted } from '../../outside/configured.ts';
+import { isTransientNetworkError } from '../../outside/dial.ts';
 import type { Variables } from '../../outside/proxy.ts';
 import type { Query } from './auto-join.ts';
 import { regionOfMachine } from './aws-region.ts';
@@ -51,7 +51,7 @@ export async function discoverEc2(
   });
 }
 
-/** By the endpoint rules of the SDKs, in which the ordinary hosts of GovCloud are its FIPS hosts. */
+/** The EC2 host of a region, by the endpoint rules of the SDKs, in which the ordinary hosts of GovCloud are its FIPS hosts. */
 export function ec2Host(region: string, environment: Variables): string {
   const { name, domain, dualStack } = partitionOfRegion(region);
   const isDualStack = parseBool(environment['AWS_USE_DUALSTACK_ENDPOINT'] ?? '');
@@ -85,7 +85,7 @@ async function describeInstances(signing: Signing, url: URL, body: string, signa
     try {
       return await describeOnce(signing, url, body, signal);
     } catch (error) {
-      const failure = isPassingError(error) ? new AwsFailure('lost', messageOf(error)) : error;
+      const failure = isTransientNetworkError(error) ? new AwsFailure('lost', messageOf(error)) : error;
       if (!(failure instanceof AwsFailure)) throw error;
       if (!(await retries(failure, signal))) throw new Fault(failure.message);
     }
@@ -94,7 +94,7 @@ async function describeInstances(signing: Signing, url: URL, body: string, signa
 
 async function describeOnce(signing: Signing, url: URL, body: string, signal: Signal): Promise<unknown> {
   const headers = await signedHeaders(signing, url, body);
-  const reply = await askConfigured(
+  const reply = await callConfigured(
     { method: 'POST', url, headers, body, replyBytesMax: PAGE_BYTES_MAX, isRetriedByCaller: true },
     signal,
   );
@@ -109,7 +109,7 @@ async function describeOnce(signing: Signing, url: URL, body: string, signal: Si
   throw new AwsFailure(kindOf(reply.status, code), message, code, reply.headers['retry-after']);
 }
 
-/** Like go-discover, this takes any other `type` for private_v4. */
+/** The addresses of an instance. Like go-discover, it treats an unknown `type` as private_v4. */
 function addressesOf(instance: unknown, type: string): readonly string[] {
   if (type !== 'public_v6')
     return [textAt(instance, type === 'public_v4' ? 'ipAddress' : 'privateIpAddress')];

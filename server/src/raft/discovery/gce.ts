@@ -3,7 +3,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import { askConfigured } from '../../outside/configured.ts';
+import { callConfigured } from '../../outside/configured.ts';
 import { defaultCredentials, googleToken } from '../../outside/google/credentials.ts';
 import type { Variables } from '../../outside/proxy.ts';
 import type { Query } from './auto-join.ts';
@@ -49,7 +49,10 @@ function addressOf(instance: unknown, { tag_value, label_key, label_value }: Que
 async function projectOfMachine(environment: Variables, signal: Signal): Promise<string> {
   const host = environment['GCE_METADATA_HOST'] || METADATA_HOST;
   const url = new URL(`http://${host}/computeMetadata/v1/project/project-id`);
-  const reply = await askConfigured({ method: 'GET', url, headers: { 'metadata-flavor': 'Google' } }, signal);
+  const reply = await callConfigured(
+    { method: 'GET', url, headers: { 'metadata-flavor': 'Google' } },
+    signal,
+  );
   if (reply.status === 200) return new TextDecoder().decode(reply.body).trim();
   throw new Fault(`auto_join has no project_name, and the metadata service returned status ${reply.status}`);
 }

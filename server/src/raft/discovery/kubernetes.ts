@@ -8,7 +8,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { hostPortText } from '../../config/address.ts';
 import {
   type ApiAccess,
-  askKubernetes,
+  callKubernetes,
   inClusterAccess,
   inClusterServer,
   NOT_IN_A_POD,
@@ -35,7 +35,7 @@ export async function discoverPods(
   const onHost = parseBool(query.host_network) === true;
   return allPages(async (position) => {
     const page = { limit: String(PODS_PER_PAGE), continue: position };
-    const list = await askKubernetes(access, { path, query: { ...selectors, ...page } }, signal);
+    const list = await callKubernetes(access, { path, query: { ...selectors, ...page } }, signal);
     const pods = itemsAt(list, 'items').filter(isReady);
     return {
       values: pods.map((pod) => addressOf(pod, onHost)),

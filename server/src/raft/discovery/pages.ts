@@ -2,15 +2,15 @@
 import type { Signal } from '@holdfast/core/base/env';
 import { textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
-import { askConfigured, jsonObjectOf, quoted } from '../../outside/configured.ts';
+import { callConfigured, jsonObjectOf, quoted } from '../../outside/configured.ts';
 
 export type Page = {
   readonly values: readonly string[];
-  /** What asks for the next page; '' on the last. */
+  /** The token of the next page. '' on the last. */
   readonly next: string;
 };
 
-/** Of one page of a cloud's API. */
+/** The size limit of one page from a cloud's API. */
 export const PAGE_BYTES_MAX: number = 16 * 1024 * 1024;
 
 const PAGES_MAX = 100;
@@ -31,7 +31,7 @@ export async function allPages(pageAt: (position: string) => Promise<Page>): Pro
 /** A page of Google's or Azure's API, which report errors alike. Throws Fault with the reason for a refusal. */
 export async function getPage(url: URL, token: string, signal: Signal): Promise<unknown> {
   const headers = { authorization: `Bearer ${token}` };
-  const reply = await askConfigured({ method: 'GET', url, headers, replyBytesMax: PAGE_BYTES_MAX }, signal);
+  const reply = await callConfigured({ method: 'GET', url, headers, replyBytesMax: PAGE_BYTES_MAX }, signal);
   const json = jsonObjectOf(reply.body);
   if (reply.status === 200) return json;
   throw new Fault(`${url.host} returned status ${reply.status}: ${quoted(textAt(json, 'error', 'message'))}`);

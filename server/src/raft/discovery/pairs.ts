@@ -1,8 +1,9 @@
 /**
- * The syntax of go-discover: `key=value` pairs with spaces between them. A key or value with a space or "=" stands in
- * double quotes, with Go's escapes.
+ * The syntax of go-discover: `key=value` pairs with spaces between them. A key or value with a space or "=" is written in double
+ * quotes, with Go's escapes.
  *
- * A value may be a secret, and after a quoting mistake a part of it is read as a key. So errors count the pairs and quote nothing.
+ * A value may be a secret, and after a quoting mistake a part of it is read as a key. So errors count the pairs and quote
+ * nothing.
  */
 
 export class AutoJoinError extends Error {

@@ -1,6 +1,6 @@
 /**
- * Carries the messages of the leader lease, on tunnels of their own: nothing here waits for etcd or for a disk. Nodes are named by
- * their pins, and each connection answers in the order of its questions.
+ * Transports the messages of the leader lease on dedicated tunnels, so that nothing here waits for etcd or for a disk. Nodes are
+ * identified by their key pins, and each connection responds in the order of its requests.
  */
 import type { TLSSocket } from 'node:tls';
 import { text, utf8 } from '@holdfast/core/base/bytes';
@@ -17,7 +17,7 @@ import type { Roster } from '../member/roster.ts';
 import { statusConnection } from '../member/status.ts';
 import type { Tunnels } from '../member/tunnels.ts';
 
-/** A connection with so many unanswered questions, times `performance_multiplier`, is replaced: it may be half-open. */
+/** A connection with this many unanswered requests, times `performance_multiplier`, is replaced: it may be half-open. */
 const UNANSWERED_MAX = 10;
 
 type Link = {
@@ -78,7 +78,7 @@ export class TunnelNetwork implements LeaseNetwork {
   }
 }
 
-/** Answers a caller that the tunnels have admitted. */
+/** Serves the lease requests of a caller that the tunnels have admitted. */
 export function serveLease(socket: TLSSocket, answer: (question: LeaseMessage) => LeaseReply): void {
   const connection = statusConnection(socket);
   const close = () => connection.close();

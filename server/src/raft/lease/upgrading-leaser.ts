@@ -64,7 +64,7 @@ export class UpgradingLeaser implements Leaser {
     return (this.#usesQuorum() ? this.#quorum : this.#keys).members();
   }
 
-  /** Linearizable. Rejects if the row is too damaged to tell. */
+  /** Whether the database still has the row format, by a linearizable read. Rejects if the writer row is too damaged to tell. */
   async #hasRows(): Promise<boolean> {
     const [writer] = (await this.#client.range({ key: layout.writer }, QUORUM_READ)).kvs;
     return !hasNewFormat(writer) && writerRowIn(writer).log === undefined;

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    Every change is a transaction of `storage/etcd/writer.ts`, and the writer row has the log's bounds.
- *   -    The transaction with the last part of a commit moves `last`. Nobody reads the parts behind `last`.
+ *   -    The transaction with the last part of a commit moves `last`. Parts after `last` are never read.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
@@ -22,28 +22,28 @@ import { boundsIn } from './format.ts';
 import { commitKey, deleteCommits, deleteParts, encodeStored, partKey, partsOf, WRITER_KEY } from './keys.ts';
 import { DamagedLog, LogReader } from './read.ts';
 
-/** How long a write waits for a member once writes are refused, so that requests do not pile up, ms. */
-const STILL_AWAY_MS_MAX = 3000;
+/** How long a write waits for a member once writes are being refused, so that requests do not pile up, ms. */
+const READ_ONLY_WAIT_MS_MAX = 3000;
 /** etcd applies one transaction at a time, so an append waits for the deletion of this many commits. */
 const TRIM_COMMITS_MAX = 2048;
-/** In one transaction: 512 KiB. */
+/** Parts per transaction: 512 KiB. */
 const PARTS_MAX = 8;
 
 export type LogOptions = {
   readonly log?: Log;
-  /** Why the disks of the members have no room for a commit, if they have none. */
+  /** Returns the reason if the members' disks have no space for a commit. */
   readonly noRoom?: (need: SpacePriority) => string | undefined;
-  /** As `CommitLog.compact`. */
+  /** Implements `CommitLog.compact`. */
   readonly erase?: () => Promise<boolean>;
   /** Rejects unless the member that this node writes through agrees with the others. */
   readonly confirm?: () => Promise<void>;
-  /** A member gave a damaged log. It need not be the local one. The last read began at the commit `from`. */
+  /** Called when a member returned a damaged log. It need not be the local one. The last read began at the commit `from`. */
   readonly onDamage?: (reason: string, from: number) => void;
 };
 
 export type EtcdCommitLog = CommitLog & { readonly isWriter: boolean };
 
-/** Needs no quorum. The client stays the caller's. */
+/** Creates the log, which needs no quorum. The caller owns the client. */
 export function etcdCommitLog(client: EtcdClient, options: LogOptions = {}): EtcdCommitLog {
   return new EtcdLog(client, options);
 }
@@ -57,8 +57,8 @@ class EtcdLog implements EtcdCommitLog {
   readonly #erasures = new Mutex();
   #retreated = new AbortController();
   /** Defined while this node may write. */
-  #turn: WriterRow | undefined;
-  /** Whether a refused append has left parts behind `last`. */
+  #writerRow: WriterRow | undefined;
+  /** Whether a refused append has left parts after `last`. */
   #hasLeftovers = false;
   #readFrom = 0;
 
@@ -70,21 +70,21 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   get isWriter(): boolean {
-    return this.#turn !== undefined;
+    return this.#writerRow !== undefined;
   }
 
   takeOver(): Promise<FencingToken> {
-    const waiting = this.#waiting(OUTAGE_WAIT_MS_MAX);
+    const waiting = this.#waitOptions(OUTAGE_WAIT_MS_MAX);
     return this.#writes.run(async () => {
-      this.#turn = undefined;
+      this.#writerRow = undefined;
       await this.#options.confirm?.();
-      const { writerRow: turn } = await takeOver(this.#client, WRITER_KEY, waiting, (found) => {
+      const { writerRow } = await takeOver(this.#client, WRITER_KEY, waiting, (found) => {
         const log = boundsIn(found);
         return { log, operations: [deleteParts(log.last + 1, 0)] };
       });
       if (waiting.signal.aborted) throw new Fault('this node gave up writing while it took over the storage');
-      this.#turn = turn;
-      return { token: turn.fence };
+      this.#writerRow = writerRow;
+      return { token: writerRow.fence };
     });
   }
 
@@ -93,14 +93,14 @@ class EtcdLog implements EtcdCommitLog {
       const { last } = boundsIn(this.#turnOf(fence));
       if (sequence !== last + 1)
         throw new FencedError(`commit ${sequence} does not follow the Raft log, which ends at ${last}`);
-      this.#requireRoom(need);
+      this.#requireDiskSpace(need);
       try {
         await this.#append(sequence, commit, fence);
       } catch (error) {
         this.#hasLeftovers = true;
         if (!(error instanceof EtcdProblem)) throw error;
         // etcd exits when its disk is full.
-        this.#requireRoom('ordinary');
+        this.#requireDiskSpace('ordinary');
         throw this.#stop.refuse(error.message, 'etcd is writable again');
       }
       if (need === 'ordinary') this.#stop.end();
@@ -131,7 +131,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   retreat(): void {
-    this.#turn = undefined;
+    this.#writerRow = undefined;
     this.#retreated.abort();
     this.#retreated = new AbortController();
   }
@@ -157,39 +157,43 @@ class EtcdLog implements EtcdCommitLog {
     this.#hasLeftovers = false;
   }
 
-  /** Rejects with EtcdProblem only if nothing was written. Any other rejection spends the fence. */
+  /** Rejects with EtcdProblem only if nothing was written. Any other rejection invalidates the fencing token. */
   async #write(
     fence: FencingToken,
     operations: readonly Operation[],
     moved: Partial<LogBounds>,
   ): Promise<void> {
-    const turn = this.#turnOf(fence);
-    const waiting = this.#waiting(this.#stop.isStopped ? STILL_AWAY_MS_MAX : OUTAGE_WAIT_MS_MAX);
+    const writerRow = this.#turnOf(fence);
+    const waiting = this.#waitOptions(this.#stop.isStopped ? READ_ONLY_WAIT_MS_MAX : OUTAGE_WAIT_MS_MAX);
     try {
-      const written = await guardedWrite(this.#client, WRITER_KEY, turn, operations, waiting, {
-        ...boundsIn(turn),
+      const written = await guardedWrite(this.#client, WRITER_KEY, writerRow, operations, waiting, {
+        ...boundsIn(writerRow),
         ...moved,
       });
-      if (!waiting.signal.aborted) this.#turn = written.writerRow;
+      if (!waiting.signal.aborted) this.#writerRow = written.writerRow;
     } catch (error) {
-      if (!(error instanceof EtcdProblem)) this.#turn = undefined;
+      if (!(error instanceof EtcdProblem)) this.#writerRow = undefined;
       else if (waiting.signal.aborted) throw new FencedError('this node gave up writing');
       throw error;
     }
   }
 
   #turnOf(fence: FencingToken): WriterRow {
-    if (this.#turn?.fence !== fence.token) throw new FencedError('another writer has taken over the storage');
-    return this.#turn;
+    if (this.#writerRow?.fence !== fence.token)
+      throw new FencedError('another writer has taken over the storage');
+    return this.#writerRow;
   }
 
-  #requireRoom(need: SpacePriority): void {
+  #requireDiskSpace(need: SpacePriority): void {
     const diskFull = this.#options.noRoom?.(need);
     if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
   }
 
-  /** To give up on an unknown outcome would end the active role, and reads with it. The lease ends a node that is cut off. */
-  #waiting(timeoutMs: number): WaitOptions {
+  /**
+   * Waits without limit for an unknown outcome: giving up would end the active role, and reads with it. The lease stops a node
+   * that is cut off.
+   */
+  #waitOptions(timeoutMs: number): WaitOptions {
     return { timeoutMs, signal: this.#retreated.signal, unsureMsMax: Number.POSITIVE_INFINITY };
   }
 }

@@ -9,7 +9,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
 import type { FileExport } from '@holdfast/core/storage/ledger/copy/by-files';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
-import { systemTimers } from '../../process/world.ts';
+import { systemTimers } from '../../process/system-env.ts';
 import { EtcdWorld } from '../../storage/etcd/testing/world.ts';
 import { pause } from '../../storage/etcd/time.ts';
 import { requestCopy, sendCopy } from './copy-channel.ts';

@@ -14,7 +14,7 @@ import {
 import { messageOf } from '@holdfast/api/values';
 import { SEQUENCE } from '@holdfast/core/base/der';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
-import { askConfigured, quoted } from '../../outside/configured.ts';
+import { callConfigured, quoted } from '../../outside/configured.ts';
 import { kindOfStatus } from '../http.ts';
 import type { AzureConfig } from './settings.ts';
 
@@ -34,7 +34,7 @@ const httpClient: HttpClient = {
     const url = new URL(request.url);
     const body = typeof request.body === 'string' ? request.body : undefined;
     const question = { method: request.method, url, headers: request.headers.toJSON(), body };
-    const reply = await askConfigured(question, login.signal).catch((error: unknown) => {
+    const reply = await callConfigured(question, login.signal).catch((error: unknown) => {
       login.outage = messageOf(error);
       throw error;
     });

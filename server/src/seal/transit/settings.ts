@@ -3,8 +3,8 @@ import { certificatesPem, pemText } from '@holdfast/api/pem';
 import { pastedText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import type { SealValues } from '../../config/seal-values.ts';
-import { filesBelow } from '../../outside/authorities.ts';
 import { type KeyPair, keyPair } from '../../outside/key-pair.ts';
+import { filesBelow } from '../../outside/system-cas.ts';
 import type { Trust } from '../../outside/trust.ts';
 import type { SealType } from '../seal-types.ts';
 

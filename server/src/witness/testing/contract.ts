@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import type { WitnessStore } from '@holdfast/core/replication/dr/witness/store';
 import { parseConfig } from '../../config/load.ts';
-import { systemEntropy } from '../../process/world.ts';
+import { systemEntropy } from '../../process/system-env.ts';
 import { CuttingProxy } from '../../storage/testing/cutting-proxy.ts';
 import { systemEnv } from '../../testing/system-env.ts';
 import { openWitness } from '../open.ts';

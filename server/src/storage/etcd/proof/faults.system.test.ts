@@ -5,7 +5,7 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../../tools/need.ts';
-import { systemClock } from '../../../process/world.ts';
+import { systemClock } from '../../../process/system-env.ts';
 import { systemEnv } from '../../../testing/system-env.ts';
 import { EtcdClient } from '../client.ts';
 import { memberFlags } from '../flags.ts';

@@ -11,7 +11,7 @@ import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
 import { must, needPrograms, needRoot } from '../../../../../tools/need.ts';
-import { systemClock, systemEntropy } from '../../../process/world.ts';
+import { systemClock, systemEntropy } from '../../../process/system-env.ts';
 import { systemEnv } from '../../../testing/system-env.ts';
 import { witnessOf } from '../../../witness/testing/contract.ts';
 import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';

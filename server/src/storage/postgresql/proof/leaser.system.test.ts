@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { until } from '../../../../../tools/cluster/node.ts';
-import { systemClock } from '../../../process/world.ts';
+import { systemClock } from '../../../process/system-env.ts';
 import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
 import { type PostgresqlLeaser, postgresqlLeaser } from '../leaser.ts';
 import { openPostgresqlEngine } from '../open.ts';

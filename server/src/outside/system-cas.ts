@@ -1,5 +1,5 @@
 /**
- * The CAs of this machine, from the places where Go looks, and those that come with Node.js. Reading them would take a quarter
+ * The CAs of this machine, from the locations that Go uses, and those that come with Node.js. Reading them would take a quarter
  * of each start, so the first connection that names no CA of its own does it.
  */
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pem, pemBlocks, pemText } from '@holdfast/api/pem';
 import type { Variables } from './proxy.ts';
 
-/** Of Debian, Red Hat, SUSE and Alpine. */
+/** The bundles of Debian, Red Hat, SUSE and Alpine. */
 const BUNDLES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
@@ -22,17 +22,17 @@ const STEP_BYTES = 64 * 1024;
 
 let known: Promise<readonly string[]> | undefined;
 
-/** As PEM. After a failure the next call reads again. */
-export function machineAuthorities(): Promise<readonly string[]> {
-  known ??= readAuthorities(process.env).catch((error: unknown) => {
+/** Returns the CAs as PEM, and caches them. After a failure the next call reads them again. */
+export function systemCas(): Promise<readonly string[]> {
+  known ??= readSystemCas(process.env).catch((error: unknown) => {
     known = undefined;
     throw error;
   });
   return known;
 }
 
-/** Gives each CA once: a machine has most of them in four places. */
-export async function readAuthorities(environment: Variables): Promise<readonly string[]> {
+/** Reads the CAs without duplicates: a machine has most of them in four places. */
+export async function readSystemCas(environment: Variables): Promise<readonly string[]> {
   const found = new Set<string>();
   let bytes = 0;
   for (const text of sources(environment)) {
@@ -59,7 +59,7 @@ export function filesBelow(path: string): readonly string[] {
 function* sources({ SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS }: Variables): Generator<string> {
   const { getCACertificates } = process.getBuiltinModule('node:tls');
   yield* getCACertificates('bundled');
-  // The keychain of macOS is no file.
+  // The macOS keychain is not a file.
   if (process.platform !== 'linux') yield* getCACertificates('system');
   const files = new Set([
     ...(SSL_CERT_FILE ? [SSL_CERT_FILE] : BUNDLES),
@@ -69,7 +69,7 @@ function* sources({ SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS }: Variable
   for (const file of files) yield ifReadable(() => pemText(readFileSync(file))) ?? '';
 }
 
-/** Without OpenSSL's hashed names, which are links within the folder. */
+/** Lists a folder without OpenSSL's hashed names, which are links within the folder. */
 function filesIn(folder: string): readonly string[] {
   return (ifReadable(() => readdirSync(folder, { withFileTypes: true })) ?? []).flatMap((entry) => {
     const path = join(folder, entry.name);
@@ -79,7 +79,10 @@ function filesIn(folder: string): readonly string[] {
   });
 }
 
-/** A shortage passes, and must not leave the process without a CA for good. */
+/**
+ * Returns undefined for an unreadable file. Running out of descriptors or memory is transient, so that is thrown: it must not
+ * leave the process without a CA permanently.
+ */
 function ifReadable<T>(read: () => T): T | undefined {
   try {
     return read();

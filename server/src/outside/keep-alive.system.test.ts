@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:https';
 import { type TestContext, test } from 'node:test';
 import { createScope } from '@holdfast/core/base/scope';
-import { keptTlsOptions } from './kept.ts';
+import { cachedTlsOptions } from './keep-alive.ts';
 import { keptService } from './testing/kept-service.ts';
 import { certificateFor, httpProxy, listening, withVariables } from './testing/proxies.ts';
 
@@ -40,7 +40,8 @@ test('a tunnel is reused only for its proxy and login', async (t) => {
 
 test('a TLS context is kept until its keeper ends', async () => {
   const role = createScope();
-  const context = async () => (await keptTlsOptions(tls, { owner: ['a'], until: role.signal })).secureContext;
+  const context = async () =>
+    (await cachedTlsOptions(tls, { owner: ['a'], until: role.signal })).secureContext;
   assert.equal(await context(), await context());
   await role.end();
   assert.notEqual(await context(), await context());

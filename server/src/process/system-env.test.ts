@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toHex } from '@holdfast/core/base/bytes';
-import { systemEntropy } from './world.ts';
+import { systemEntropy } from './system-env.ts';
 
 test('random bytes repeat nowhere, across many fillings of the pool', () => {
   const entropy = systemEntropy();

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { dialInMemory } from '../testing/memory-sockets.ts';
 import type { Exchange } from './exchange.ts';
-import { AGE_MS_MAX, IDLE_MAX, IDLE_MS_MAX, SILENT_MS_MAX } from './kept.ts';
+import { AGE_MS_MAX, IDLE_MAX, IDLE_MS_MAX, SILENT_MS_MAX } from './keep-alive.ts';
 import { keptService } from './testing/kept-service.ts';
 
 function service(t: TestContext) {

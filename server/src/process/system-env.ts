@@ -1,4 +1,4 @@
-/** Time and entropy of the real machine, in the shapes core takes them. */
+/** The real clock, timers and entropy, behind core's interfaces. */
 import { randomFillSync } from 'node:crypto';
 import type { Clock, Entropy, Signal, Timers } from '@holdfast/core/base/env';
 
@@ -35,15 +35,15 @@ export function systemEntropy(): Entropy {
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
 /**
- * A sleep of no length, in the middle of work that has to end. A timer would idle for a millisecond. The first immediate may
- * come before the event loop looks at its sockets; the second comes after.
+ * Yields to the event loop, as a zero-length sleep in work that has to finish. A timer would idle for a millisecond. The first
+ * immediate may run before the event loop polls its sockets, and the second runs after.
  */
-async function turn(signal: Signal | undefined): Promise<void> {
+async function yieldToEventLoop(signal: Signal | undefined): Promise<void> {
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
   if (signal?.aborted) throw signal.reason;
 }
 
-/** Sleeps that do not keep the process alive: what must finish is awaited by whoever shuts the server down. */
+/** Timers that do not keep the process alive. Work that must finish is awaited by the server's shutdown. */
 export function systemTimers(): Timers {
   const nap = (ms: number, signal: Signal | undefined): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -64,7 +64,7 @@ export function systemTimers(): Timers {
     });
   // Not async: most sleeps are deadlines that are aborted, and each `await` would throw the reason again.
   const sleep: Timers['sleep'] = (ms, signal) => {
-    if (ms <= 0) return turn(signal);
+    if (ms <= 0) return yieldToEventLoop(signal);
     if (ms > DELAY_MS_MAX) return nap(DELAY_MS_MAX, signal).then(() => sleep(ms - DELAY_MS_MAX, signal));
     return nap(ms, signal);
   };

@@ -2,9 +2,9 @@
  * The outgoing connections and TLS contexts that outlast a call (docs/decisions/0132-kept-connections.md).
  *
  * Invariants
- *   -    Only the same keeper gets a connection again, and only on the same route.
+ *   -    Only the same owner reuses a connection, and only on the same route.
  *   -    Only a request that may be repeated is sent over a kept connection.
- *   -    Nothing is kept beyond the keeper's signal, and an idle connection does not keep the process alive.
+ *   -    Nothing is kept beyond the owner's signal, and an idle connection does not keep the process alive.
  */
 import { hash } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
@@ -19,13 +19,16 @@ import type { TlsOptions } from './dial.ts';
 import { connectionPool, type Route } from './request.ts';
 import { type Trust, tlsOptions } from './trust.ts';
 
-/** Of the process. They come out of its own descriptors, so a low limit allows fewer. */
+/** The most idle connections in the process. They use its reserved descriptors, so a low descriptor limit allows fewer. */
 export const IDLE_MAX: number = Math.min(64, Math.floor(descriptorLimit() / 128));
 /** Load balancers commonly drop a connection after 60 s of silence. */
 export const IDLE_MS_MAX = 30_000;
-/** A new connection resolves the name and verifies the certificate again. */
+/** The maximum age of a connection. A new one resolves the name and verifies the certificate again. */
 export const AGE_MS_MAX = 60_000;
-/** After this, a kept connection may have been dropped without notice. Less than half of the 5 s of an OCSP request. */
+/**
+ * A kept connection that does not respond for this long may have been dropped silently. It is less than half of the 5 s of an
+ * OCSP request.
+ */
 export const SILENT_MS_MAX = 2000;
 
 const CONTEXTS_BYTES_MAX = 2 * 1024 * 1024;
@@ -35,13 +38,13 @@ const BYTES_PER_CHARACTER = 4;
 
 const REQUEST_TIMEOUT = 408;
 
-type Kept = {
+type OwnerCache = {
   /** By route, the most recently used last. */
   readonly idle: Map<string, readonly Connection[]>;
   readonly contexts: SharedCache<TlsOptions>;
 };
 
-const keptUntil = new WeakMap<Signal, Kept>();
+const keptUntil = new WeakMap<Signal, OwnerCache>();
 const idleShares = new Shares(IDLE_MAX);
 const agents = new WeakMap<Signal, Agent>();
 
@@ -57,13 +60,13 @@ export function agentUntil(until: Signal): Agent | undefined {
   return agents.get(until);
 }
 
-/** As `tlsOptions`. Without a keeper, nothing is kept. */
-export async function keptTlsOptions(
+/** Like `tlsOptions`, cached for the owner. Without an owner, nothing is cached. */
+export async function cachedTlsOptions(
   trust: Trust | undefined,
   keeper: ConnectionOwner | undefined,
 ): Promise<TlsOptions> {
   if (keeper === undefined) return tlsOptions(trust);
-  const { contexts } = keptBy(keeper);
+  const { contexts } = cacheOf(keeper);
   const text = JSON.stringify([keeper.owner, trust]);
   const name = hash('sha256', text);
   const known = contexts.get(name);
@@ -74,8 +77,8 @@ export async function keptTlsOptions(
 }
 
 /**
- * The response to a request that may be repeated, on a route with checked addresses. If a kept connection fails or stays silent,
- * `send` is called once more, for a new connection. The first response counts.
+ * Sends an idempotent request over a kept connection, on a route with checked addresses. If the connection fails or stays silent,
+ * `send` is called once more, for a new connection. The first response wins.
  */
 export function overKeptConnection(
   { url, tls, proxy, socketPath }: Route,
@@ -83,7 +86,7 @@ export function overKeptConnection(
   send: (agent: Agent) => ClientRequest,
 ): Promise<IncomingMessage> {
   const route = hash('sha256', JSON.stringify([keeper.owner, url.origin, tls, proxy, socketPath]));
-  const { idle } = keptBy(keeper);
+  const { idle } = cacheOf(keeper);
   const closeIdle = () => {
     for (const connection of idle.get(route) ?? []) connection.close();
   };
@@ -96,7 +99,7 @@ export function overKeptConnection(
       attempt(new Connection(route, keeper));
     };
     const attempt = (connection: Connection) => {
-      const request = connection.carry(send);
+      const request = connection.sendRequest(send);
       requests.push(request);
       const silence = setTimeout(() => {
         // Otherwise a slow server would get every request twice.
@@ -134,7 +137,10 @@ export function overKeptConnection(
   });
 }
 
-/** Each has an agent of its own, which decides whether the socket can carry another request, and dials if it cannot. */
+/**
+ * One kept connection. Each has its own agent, which decides whether the socket can carry another request, and dials if it
+ * cannot.
+ */
 class Connection {
   readonly #agent = connectionPool();
   readonly #route: string;
@@ -149,14 +155,14 @@ class Connection {
     this.#agent.on('free', (socket: Socket) => this.#keep(socket));
   }
 
-  /** If `send` throws, as it does for an invalid header, the connection stays idle. */
-  carry(send: (agent: Agent) => ClientRequest): ClientRequest {
+  /** Sends a request on this connection. If `send` throws, as it does for an invalid header, the connection stays idle. */
+  sendRequest(send: (agent: Agent) => ClientRequest): ClientRequest {
     const request = send(this.#agent);
     this.#leaveIdle?.();
     return request;
   }
 
-  /** It ends with its request. */
+  /** Closes the connection after its current request. */
   retire(): void {
     this.#endMs = 0;
   }
@@ -175,7 +181,7 @@ class Connection {
       close();
       return;
     }
-    const { idle } = keptBy(this.#keeper);
+    const { idle } = cacheOf(this.#keeper);
     const timer = setTimeout(close, Math.min(IDLE_MS_MAX, leftMs)).unref();
     socket.on('close', close);
     idle.set(this.#route, [...(idle.get(this.#route) ?? []), this]);
@@ -191,10 +197,10 @@ class Connection {
   }
 }
 
-function keptBy({ until }: ConnectionOwner): Kept {
+function cacheOf({ until }: ConnectionOwner): OwnerCache {
   const known = keptUntil.get(until);
   if (known !== undefined) return known;
-  const kept: Kept = { idle: new Map(), contexts: new SharedCache(CONTEXTS_BYTES_MAX) };
+  const kept: OwnerCache = { idle: new Map(), contexts: new SharedCache(CONTEXTS_BYTES_MAX) };
   if (until.aborted) return kept;
   const end = () => {
     keptUntil.delete(until);
