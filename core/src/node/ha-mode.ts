@@ -4,7 +4,7 @@ import type { Bytes } from '../base/bytes.ts';
 import { RAFT_LEASE_MS } from '../base/limits.ts';
 import type { Fitness } from '../model/ha/fitness.ts';
 import type { Member } from '../model/ha/nodes.ts';
-import type { RaftRoom } from '../model/ha/raft.ts';
+import type { RaftFreeSpace } from '../model/ha/raft.ts';
 import { SingleNode, type SingleNodeDeps } from '../model/ha/single-node.ts';
 import type { Follower, HaState } from '../model/ha/state.ts';
 import type { ReplicationDeps } from '../replication/dr/deps.ts';
@@ -27,7 +27,7 @@ export interface HaMode extends HaState {
   /** Present where the node replaces its vault. */
   readonly fitness?: Fitness | undefined;
   /** Undefined outside of a Raft cluster. */
-  raftRoom?(): RaftRoom | undefined;
+  raftRoom?(): RaftFreeSpace | undefined;
   /** On the active node: whether a fitter node is known, or may still reply. */
   mayHandOver?(): boolean;
   /** As `Consensus.readConsensus`. */

@@ -17,7 +17,7 @@ import {
   type Fitness,
   type FitnessQuery,
   LOCAL_CAUSES,
-  type Outcome,
+  type SelfTestOutcome,
 } from '../model/ha/fitness.ts';
 import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import type { PluginBinaries } from '../replication/operations/readiness/plugin-binaries.ts';
@@ -42,7 +42,7 @@ export type SelfTestDeps = {
 /** One run of a test. `isWanted`: it is due even if nothing has failed. */
 type Run = { readonly isStandby: boolean; readonly isWanted: boolean };
 /** A cause that is left out keeps its state. */
-type Outcomes = { readonly [cause in Cause]?: Outcome };
+type Outcomes = { readonly [cause in Cause]?: SelfTestOutcome };
 type Test = {
   readonly run: (run: Run) => Promise<Outcomes>;
   isRunning?: boolean;
@@ -324,7 +324,7 @@ export class SelfTests {
    * On a DR secondary: tests the route to the primary. Without the witness, a primary serves only on the grants of its
    * secondary's active node.
    */
-  async #testPrimaryOfActive(): Promise<Outcome> {
+  async #testPrimaryOfActive(): Promise<SelfTestOutcome> {
     const { core, fitness } = this.#deps;
     if (core.replication.drMode() !== 'secondary' || !fitness.isFailing('witness')) return 'skipped';
     const status = await core.replication.status();
@@ -353,7 +353,7 @@ export class SelfTests {
    * Tests the witness. It uses this cluster's record for test writes, never that of the replication set. A conflict is a response
    * too.
    */
-  async #testWitness(writes: boolean): Promise<Outcome> {
+  async #testWitness(writes: boolean): Promise<SelfTestOutcome> {
     const { core, witness } = this.#deps;
     if (witness === undefined) return { problem: 'the configuration has no witness block' };
     const name = `check-${core.identity()?.clusterId}`;
@@ -369,7 +369,7 @@ export class SelfTests {
    * Tests the route to the peer cluster. Only the active nodes have a replication link, so this calls the peer's API instead. The
    * request carries no secret.
    */
-  async #testPeer(role: 'primary' | 'secondary'): Promise<Outcome> {
+  async #testPeer(role: 'primary' | 'secondary'): Promise<SelfTestOutcome> {
     const { core, outside } = this.#deps;
     const ask = (address: string) =>
       this.#call(async (signal) => {
@@ -383,7 +383,7 @@ export class SelfTests {
   }
 
   /** Runs one call with a timeout, and returns its outcome. Rejects if this process was paused. */
-  async #call(work: (signal: Signal) => Promise<unknown>): Promise<Outcome> {
+  async #call(work: (signal: Signal) => Promise<unknown>): Promise<SelfTestOutcome> {
     const { clock, timers } = this.#deps.core.env;
     const begun = clock.monotonic();
     try {
@@ -401,6 +401,6 @@ export class SelfTests {
   }
 }
 
-function outcomeOf(problem: string | undefined): Outcome {
+function outcomeOf(problem: string | undefined): SelfTestOutcome {
   return problem === undefined ? 'passed' : { problem };
 }

@@ -1,14 +1,14 @@
 /** Subscribers of vaults in memory. */
 import { text } from '../base/bytes.ts';
 import type { TestClock } from '../base/testing/env.ts';
-import type { Ending, Event } from '../model/events/event.ts';
+import type { Event, SubscriptionEnd } from '../model/events/event.ts';
 import type { Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import type { RequestHandler } from '../requests/kernel/answer.ts';
 
 export type Listener = {
   readonly events: readonly Event[];
-  readonly ending: Ending | undefined;
+  readonly ending: SubscriptionEnd | undefined;
   /** What has come since the last call: `TYPE PATH` for an event, `end KIND` for the ending. */
   news(): Promise<string[]>;
   stop(): void;
@@ -27,7 +27,7 @@ export async function subscribe(
   if (answer.subscription === undefined) throw new Error(`${answer.status} ${text(answer.body)}`);
   const events: Event[] = [];
   const lines: string[] = [];
-  let ending: Ending | undefined;
+  let ending: SubscriptionEnd | undefined;
   const stop = answer.subscription.open({
     take(event) {
       events.push(event);

@@ -3,10 +3,10 @@ import { type TestContext, test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
 import type { AutopilotIntervals } from '../../model/ha/autopilot.ts';
 import {
+  type AutopilotSettings,
   changeSettings,
   DEFAULT_SETTINGS,
   putInheritedSettings,
-  type Settings,
 } from '../../model/ha/autopilot-settings.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftCandidate } from '../../model/ha/raft.ts';
@@ -24,7 +24,7 @@ const zoned = (id: string) => candidate(id, { zone: id.slice(0, 1) });
 async function cluster(
   t: TestContext,
   voters: readonly RaftCandidate[],
-  settings: Partial<Settings> = {},
+  settings: Partial<AutopilotSettings> = {},
   intervals: AutopilotIntervals = {},
   multiplier = 1,
 ) {
@@ -69,7 +69,8 @@ async function cluster(
     await autopilot.stop();
     autopilot = lead(id);
   };
-  const configure = (change: Partial<Settings>) => store.transact((tx) => changeSettings(tx, change, true));
+  const configure = (change: Partial<AutopilotSettings>) =>
+    store.transact((tx) => changeSettings(tx, change, true));
   if (Object.keys(settings).length > 0) await configure(settings);
   t.after(() => autopilot.stop());
   return {

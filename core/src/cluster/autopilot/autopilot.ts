@@ -9,7 +9,7 @@ import type { Log, Signal } from '../../base/env.ts';
 import { Jobs } from '../../base/jobs.ts';
 import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import type { AutopilotControl, AutopilotDeps } from '../../model/ha/autopilot.ts';
-import { readSettings, type Settings } from '../../model/ha/autopilot-settings.ts';
+import { type AutopilotSettings, readSettings } from '../../model/ha/autopilot-settings.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { type AutopilotState, describeState } from './describe.ts';
 import { assessHealth } from './health.ts';
@@ -155,7 +155,7 @@ export class Autopilot implements AutopilotControl {
    * Loads the autopilot settings. A promotion or a restore may turn cleanup on. A server that is already down then gets the whole
    * threshold to return.
    */
-  async #settings(): Promise<Settings> {
+  async #settings(): Promise<AutopilotSettings> {
     const { env, store } = this.#deps;
     const since = this.#servingSince;
     const settings = await store.read((tx) => readSettings(tx, since !== undefined));

@@ -8,7 +8,7 @@ import type {
   RaftZone,
 } from '@holdfast/api/raft-state';
 import { goDuration, rfc3339 } from '../../base/time.ts';
-import type { Settings } from '../../model/ha/autopilot-settings.ts';
+import type { AutopilotSettings } from '../../model/ha/autopilot-settings.ts';
 import { upgradeVersionOf } from '../../model/ha/raft.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import {
@@ -22,7 +22,7 @@ import { runsTarget, type Upgrade, upgradeStatus } from './upgrade.ts';
 
 export type AutopilotState = {
   readonly servers: readonly ServerHealth[];
-  readonly settings: Settings;
+  readonly settings: AutopilotSettings;
   readonly upgrade: Upgrade;
 };
 

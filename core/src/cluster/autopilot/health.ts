@@ -7,7 +7,7 @@
 
 import type { RaftProblem } from '@holdfast/api/raft-state';
 import { NODE_ECHO_MS } from '../../base/limits.ts';
-import type { Settings } from '../../model/ha/autopilot-settings.ts';
+import type { AutopilotSettings } from '../../model/ha/autopilot-settings.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftServer } from '../../model/ha/raft.ts';
 import { heartbeatOf } from '../../model/ha/raft.ts';
@@ -58,7 +58,7 @@ const FAILED_MS = 3000;
 export function assessHealth(
   previous: readonly ServerHealth[],
   seen: Observation,
-  settings: Settings,
+  settings: AutopilotSettings,
 ): readonly ServerHealth[] {
   const reference = seen.servers.find(({ id }) => id === seen.leaderId);
   return seen.servers.map((server) => {
@@ -98,7 +98,7 @@ export function isHealthy({ problem }: ServerHealth): boolean {
   return problem === undefined;
 }
 
-export function isDead({ silentMs }: ServerHealth, settings: Settings): boolean {
+export function isDead({ silentMs }: ServerHealth, settings: AutopilotSettings): boolean {
   return settings.cleanupDeadServers && silentMs > settings.deadServerLastContactThresholdMs;
 }
 
@@ -117,7 +117,10 @@ export function optimisticFailureTolerance(servers: readonly ServerHealth[]): nu
   return tolerance === 0 ? 0 : tolerance + spares.length;
 }
 
-function heartbeatProblem(heartbeat: Member | undefined, settings: Settings): RaftProblem | undefined {
+function heartbeatProblem(
+  heartbeat: Member | undefined,
+  settings: AutopilotSettings,
+): RaftProblem | undefined {
   if (heartbeat === undefined) return 'no-contact';
   // A threshold below the heartbeat interval would make every server flap.
   if (heartbeat.lastEchoAgoMs > Math.max(settings.lastContactThresholdMs, 2 * NODE_ECHO_MS))
@@ -138,7 +141,7 @@ function storeProblem(
   server: RaftServer,
   before: ServerHealth | undefined,
   reference: RaftServer | undefined,
-  settings: Settings,
+  settings: AutopilotSettings,
 ): RaftProblem | undefined {
   const { store } = server;
   if (store === undefined) return undefined;
@@ -157,7 +160,7 @@ function storeProblem(
 function raftProblem(
   server: RaftServer & Pick<ServerHealth, 'lastRaft' | 'raftSilentMs'>,
   reference: RaftServer['raft'],
-  settings: Settings,
+  settings: AutopilotSettings,
 ): RaftProblem | undefined {
   if (!server.hasMember) return undefined;
   if (server.lastRaft === undefined || server.raftSilentMs > settings.lastContactThresholdMs) {

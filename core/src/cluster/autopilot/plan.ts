@@ -5,7 +5,7 @@
  * never demoted or removed: it steps down, and its successor decides.
  */
 
-import { type Settings, STABILIZATION_MS_DEFAULT } from '../../model/ha/autopilot-settings.ts';
+import { type AutopilotSettings, STABILIZATION_MS_DEFAULT } from '../../model/ha/autopilot-settings.ts';
 import { isDead, isHealthy, type ServerHealth } from './health.ts';
 import { runsTarget, type Upgrade, upgradeStatus, votesOf } from './upgrade.ts';
 
@@ -16,7 +16,7 @@ const VOTERS_MIN = 3;
 
 export function planChanges(
   servers: readonly ServerHealth[],
-  settings: Settings,
+  settings: AutopilotSettings,
   upgrade: Upgrade,
 ): readonly Change[] {
   const chosen = chooseVoters(servers, settings, upgrade);
@@ -34,7 +34,7 @@ export function planChanges(
 
 function chooseVoters(
   servers: readonly ServerHealth[],
-  settings: Settings,
+  settings: AutopilotSettings,
   upgrade: Upgrade,
 ): readonly ServerHealth[] {
   const isForming = servers.filter(({ wantsVote }) => wantsVote).length < VOTERS_MIN;
@@ -92,7 +92,11 @@ function rankOf(server: ServerHealth): number {
   return server.wantsVote ? 2 : 3;
 }
 
-function mayRemove(server: ServerHealth, servers: readonly ServerHealth[], settings: Settings): boolean {
+function mayRemove(
+  server: ServerHealth,
+  servers: readonly ServerHealth[],
+  settings: AutopilotSettings,
+): boolean {
   if (!isDead(server, settings)) return false;
   if (!server.voter) return true;
   const remaining = servers.filter((other) => other.voter && other !== server);

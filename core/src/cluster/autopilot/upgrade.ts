@@ -4,7 +4,7 @@
  * Only a non-voter starts a migration. Voters that are upgraded in place keep their votes, and so do the others.
  */
 
-import type { Settings } from '../../model/ha/autopilot-settings.ts';
+import type { AutopilotSettings } from '../../model/ha/autopilot-settings.ts';
 import type { RaftCandidate } from '../../model/ha/raft.ts';
 import { upgradeVersionOf } from '../../model/ha/raft.ts';
 import { isHealthy, type ServerHealth } from './health.ts';
@@ -30,7 +30,7 @@ export function runsTarget(
 
 export function upgradeOf(
   servers: readonly ServerHealth[],
-  settings: Settings,
+  settings: AutopilotSettings,
   begun: Migration | undefined,
 ): Upgrade {
   const eligible = servers.filter(({ nonVoter }) => !nonVoter);

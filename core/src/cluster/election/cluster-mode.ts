@@ -3,7 +3,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import { NotActive } from '../../base/refusal.ts';
 import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
-import type { RaftRoom } from '../../model/ha/raft.ts';
+import type { RaftFreeSpace } from '../../model/ha/raft.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
 import { ensureNodeMaterial, type NodeMaterial } from '../../replication/link/enroll/node-material.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
@@ -60,7 +60,7 @@ export class ClusterMode implements HaMode {
 
   announceSeal = (): Promise<boolean> => this.#parts.membership.announceSeal();
 
-  raftRoom = (): RaftRoom | undefined => this.#parts.consensus?.room?.();
+  raftRoom = (): RaftFreeSpace | undefined => this.#parts.consensus?.room?.();
 
   readConsensus = async (): Promise<void> => this.#parts.consensus?.readConsensus?.();
 

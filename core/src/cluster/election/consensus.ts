@@ -1,4 +1,4 @@
-import type { RaftRoom } from '../../model/ha/raft.ts';
+import type { RaftFreeSpace } from '../../model/ha/raft.ts';
 
 /** What the leader election knows of a storage that the nodes replicate among themselves. Such a storage loses no commit. */
 export interface Consensus {
@@ -10,7 +10,7 @@ export interface Consensus {
   readConsensus?(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
-  room?(): RaftRoom;
+  room?(): RaftFreeSpace;
   /** Whether that voter has intact data, free disk space and contact with the leader of the consensus. */
   canTakeOver?(nodeId: string): boolean;
   /** Tells the consensus where its leader should be. */

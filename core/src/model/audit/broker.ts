@@ -1,4 +1,4 @@
-/** Where the pipeline hands its audit entries. `audit/devices.ts` implements it. */
+/** The interface to which the request pipeline passes its audit entries. `audit/devices.ts` implements it. */
 import type { Caller } from '../logical/context.ts';
 import type { AuthBlock, Request, Response } from '../logical/request.ts';
 import type { MountEntry } from '../mounts/mount.ts';
@@ -11,29 +11,29 @@ export type AuditRecord = {
   readonly mount: MountEntry | undefined;
   /** The ID of the drill whose copy serves the request. */
   readonly drillId?: string;
-  /** Of the mount's external plugin, while it runs on this node. */
+  /** The version of the mount's external plugin, while it runs on this node. */
   readonly running?: { readonly version: string; readonly sha256: string } | undefined;
-  /** What the policies were asked for: `create` where the entry was not there yet. Absent: the request's own. */
+  /** The operation that the policies were checked for: `create` if the entry did not exist yet. If absent, the request's own. */
   readonly operation?: Request['operation'] | 'create' | 'recover' | 'scan' | undefined;
-  /** Whether policies let the request through; absent when it did not come so far. */
+  /** Whether the policies allowed the request; absent if it did not get that far. */
   readonly allowed?: boolean | undefined;
   /** The path as the policies saw it. */
   readonly asked?: AccessPath | undefined;
-  /** Whom Vault counts as the client. Asked only when a line is written. */
+  /** Returns the client ID, as Vault counts clients. Called only when a line is written. */
   readonly clientId?: (() => string) | undefined;
-  /** One list for both lines of a request: the second line takes from it what the first one has built. */
+  /** A cache shared by both lines of a request, so that the response line reuses what the request line has built. */
   readonly heads?: LineHead[];
-  /** Only for the response line. What the client gets, envelope members by name. */
+  /** Only for the response line: what the client gets, with the envelope's fields by name. */
   readonly response?: Response | undefined;
   readonly envelope?: Readonly<Record<string, unknown>> | undefined;
-  /** The token of a login or of a renewal, also when the answer was wrapped. */
+  /** The token of a login or a renewal, even if the response was wrapped. */
   readonly granted?: AuthBlock | undefined;
-  /** Why the request was refused, and the status of that answer. */
+  /** Why the request was refused, and the status of that response. */
   readonly errors?: readonly string[];
   readonly status?: number;
 };
 
-/** The members `auth` and `request` of a line, and what they were made of. */
+/** The fields `auth` and `request` of a line, and the inputs that they were built from. */
 export type LineHead = {
   readonly style: object;
   readonly record: AuditRecord;
@@ -41,19 +41,22 @@ export type LineHead = {
   readonly text: string;
 };
 
-/** A device fails from an error until it takes a line again. */
+/** A device counts as failing from an error until it accepts a line again. */
 export type DeviceState = { readonly path: string; readonly isFailing: boolean };
 
-/** False when the device is no longer in the table. A device that takes lines one by one says for each whether it did. */
+/**
+ * The result of relayed lines. False if the device is no longer in the table. A device that writes lines one by one gives a
+ * result for each.
+ */
 export type Relayed = boolean | readonly boolean[];
 
-/** `write` sends a test line. `retry` does so unless the device is in use and has taken its last line. */
+/** How to test a device. `write` sends a test line. `retry` does so unless the device is in use and has accepted its last line. */
 export type AuditTest = 'open' | 'retry' | 'write';
 
 export type AuditSink = Pick<AuditBroker, 'request' | 'response' | 'localRecord'>;
 
 export interface AuditBroker {
-  /** Before `start` and after `stop`. Then `request` and `response` reject with Refusal 503. */
+  /** True before `start` and after `stop`. Then `request` and `response` reject with Refusal 503. */
   readonly isStopped: boolean;
   /** The devices in use. */
   devices(): readonly DeviceState[];
@@ -61,29 +64,29 @@ export interface AuditBroker {
   isFailing(): boolean;
   /** Why no general device works, or undefined. It also works while the broker is stopped. */
   test(how: AuditTest): Promise<string | undefined>;
-  /** Whether every device works, and gets this line within the call of `request`: no later line can overtake it then. */
+  /** Whether every device works, and gets this line synchronously within `request`, so that no later line can overtake it. */
   takesAtOnce(record: AuditRecord): boolean;
-  /** Writes the request line to every device that wants it; throws when none of them took it (fail closed). */
+  /** Writes the request line to every device that selects it. Throws if none of them accepted it (fail closed). */
   request(record: AuditRecord): Promise<void>;
-  /** Likewise the response line. */
+  /** Like `request`, for the response line. */
   response(record: AuditRecord): Promise<void>;
   /** Writes lines that a request worker has built. Rejects when they fail together. */
   writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
   /**
-   * Keeps one line about a DR operation, or `what` it is else, on this node, outside of replicated devices; in the server's log when the
-   * record takes none. Throws when that does not either: the operation must not run (R25).
+   * Writes one line about a DR operation (or the operation that `what` names) to this node's local audit log, which is not
+   * replicated. If that fails, it falls back to the server's log. Throws if both fail: the operation must not run (R25).
    */
   localRecord(record: AuditRecord, what?: string): Promise<void>;
   /** Opens the devices that the audit table names. */
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** These entries have changed. If devices or audited headers are among them, later lines wait until those are loaded. */
+  /** Reports changed storage keys. If they include the devices or audited headers, later lines wait until those are reloaded. */
   changed(keys: readonly string[]): void;
   /** Reopens files (SIGHUP). */
   reload(): Promise<void>;
   /**
-   * Opens a device that is not in the table yet and lets it take a test line. It is used once its row is committed.
-   * Refusal 400 when the device does not work.
+   * Opens a device that is not in the table yet, and writes a test line to it. It is used once its row is committed. Refusal 400
+   * if the device does not work.
    */
   prepare(entry: AuditEntry): Promise<void>;
 }

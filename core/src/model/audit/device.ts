@@ -1,12 +1,12 @@
-/** A place where audit lines go. `server/src/audit` has the real ones. */
+/** The interface of an audit device. `server/src/audit` has the implementations. */
 import { Fault } from '../../base/refusal.ts';
 
 export interface AuditDevice {
-  /** Where the lines end up, however the device was told of it; undefined when that is nowhere. */
+  /** The resolved destination of the lines, however it was configured. Undefined if they are discarded. */
   readonly place?: string | undefined;
-  /** `write` also takes several lines with line breaks between them. */
+  /** Whether `write` also accepts several lines, separated by line breaks. */
   readonly takesBlocks?: boolean;
-  /** Takes one line (without its line break). Resolves when the operating system has it; rejects otherwise. */
+  /** Writes one line (given without its line break). Resolves when the operating system has it; rejects otherwise. */
   write(line: string): Promise<void>;
   /** Rejects if its disk is full. It writes nothing. */
   checkRoom?(): Promise<void>;
@@ -15,12 +15,12 @@ export interface AuditDevice {
   close(): Promise<void>;
 }
 
-/** Opens a device of `type` with the options of the audit table. Rejects with a text that may be shown. */
+/** Opens a device of `type` with the options of the audit table. Rejects with a message that is safe to show. */
 export type OpenDevice = (type: string, options: Readonly<Record<string, string>>) => Promise<AuditDevice>;
 
 /**
- * The options are right, and the collector that they name does not accept a connection now. A device that throws it has ended:
- * the broker closes it, and opens another one later.
+ * The options are valid, but the collector that they name does not accept a connection now. A device that throws this is
+ * finished: the broker closes it, and opens a new one later.
  */
 export class Unreachable extends Fault {}
 

@@ -1,16 +1,16 @@
 /**
- * The audit broker: every line goes to every device that wants it, and a request without a line does not happen.
+ * The audit broker. Every line goes to every device that selects it, and a request that cannot be logged is not executed.
  *
  * Invariants
- *   -    A line that no device took fails its request (fail closed), unless the filters of all devices turn it down and
+ *   -    A line that no device accepted fails its request (fail closed), unless the filters of all devices reject it and
  *        there is no fallback device.
- *   -    An order about the devices themselves is kept by the local record when none of them takes its line: nobody
- *        could mend them otherwise.
- *   R25  A DR operation whose line was taken neither by the local record nor by the server's log does not happen.
+ *   -    An operation on the devices themselves goes to the local audit log if none of them accepts its line. Otherwise
+ *        they could not be repaired.
+ *   R25  A DR operation is not executed if neither the local audit log nor the server's log accepted its line.
  *   -    A device that cannot be opened stays in use as a failing one and is tried again: an audit log must not
  *        end silently because a disk was late.
- *   -    A device that hangs holds up only requests that no other device could log, and never a role change or a seal that has begun.
- *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker takes none.
+ *   -    A device that hangs blocks only requests that no other device could log, and never a role change or a seal that has begun.
+ *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker accepts none.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -56,14 +56,14 @@ export type MustLog = (
   fields: Readonly<Record<string, string>>,
 ) => Promise<void>;
 
-/** Takes a line to `writeRelayed` of the writer's broker. */
+/** Passes a line to `writeRelayed` of the writer's broker. */
 type Relay = (deviceUuid: string, line: string) => Promise<boolean>;
 
 export type AuditBrokerDeps = {
   readonly env: Env;
   readonly store: Store;
   readonly openDevice: OpenDevice;
-  /** Opens this node's own record of operations on a DR secondary; undefined keeps it in the server log. */
+  /** Opens this node's local audit log for operations on a DR secondary. If undefined, the server log is used. */
   readonly openLocalRecord: (() => Promise<AuditDevice>) | undefined;
   /** Absent: a filter with `matches` is refused. */
   readonly loadRegex?: (() => Promise<CompileRegex>) | undefined;
@@ -71,13 +71,13 @@ export type AuditBrokerDeps = {
   readonly mustLog?: MustLog | undefined;
   /** In a request worker, in place of `openDevice`. */
   readonly relay?: Relay;
-  /** In the copy of a drill: takes its entries, whatever devices the copy has. */
+  /** In the copy of a drill: receives all its entries, whatever devices the copy has. */
   readonly divertTo?: AuditSink | undefined;
   /** A role change or a seal is waiting for the requests in flight. */
   readonly isStopping?: () => boolean;
 };
 
-/** A stopped broker. */
+/** Creates a broker in the stopped state. */
 export function createAuditBroker(deps: AuditBrokerDeps): AuditBroker {
   return new Broker(deps);
 }
@@ -85,19 +85,19 @@ export function createAuditBroker(deps: AuditBrokerDeps): AuditBroker {
 /** The writer has disabled the device since this worker read the table. */
 class DeviceGone extends Fault {}
 
-/** How often a line is built again, because all its devices were disabled on its way. */
+/** How often a line is rebuilt because all its devices were disabled while it was being written. */
 const REBUILDS_MAX = 3;
 const NONE_WORKS = '; requests are refused until one works';
 
 /** A device in use. `device` is undefined while it cannot be opened. */
-type Opened = {
+type OpenedDevice = {
   readonly entry: AuditEntry;
   readonly selection: Selection;
   style: LineStyle;
   device: AuditDevice | undefined;
-  /** Under way; lines that come meanwhile wait for it. */
+  /** The open in progress. Lines that arrive meanwhile wait for it. */
   opening: Promise<AuditDevice> | undefined;
-  /** No longer in use: a device that is only now open is closed again. */
+  /** Set when it is no longer in use. A device that finishes opening after that is closed again. */
   closed: boolean;
   /** Monotonic ms before which opening is not tried again, and why the last try failed. */
   nextTry: number;
@@ -108,8 +108,8 @@ type Opened = {
   readonly watch: HangWatch;
 };
 
-/** How often a device has failed; the monotonic ms at which the log said so last, and whether it named the effect. */
-type Failing = { times: number; toldAt: number; effectTold: boolean };
+/** How often a device has failed, when that was last logged (monotonic ms), and whether the message named the effect. */
+type Failing = { times: number; loggedAt: number; effectLogged: boolean };
 
 const ABOUT_DEVICES = /^sys\/audit(\/|$)/;
 
@@ -125,8 +125,8 @@ const FALLBACK_METRICS = {
   miss: 'vault.audit.fallback.miss',
 } as const;
 
-/** Data of so many letters holds at most 512 values: a millisecond or two of hashing. */
-const SMALL_LETTERS_MAX = 4096;
+/** Data of this many characters holds at most 512 values: a millisecond or two of hashing. */
+const SMALL_LENGTH_MAX = 4096;
 
 /** The parts of a line that may be large. */
 function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: boolean): readonly unknown[] {
@@ -135,21 +135,21 @@ function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: 
 }
 
 function isSmall({ response }: AuditRecord, data: readonly unknown[]): boolean {
-  return response?.raw === undefined && isSmallJson(data, SMALL_LETTERS_MAX);
+  return response?.raw === undefined && isSmallJson(data, SMALL_LENGTH_MAX);
 }
 
 class Broker implements AuditBroker {
   readonly #deps: AuditBrokerDeps;
   readonly #log: Log;
-  readonly #opened = new Map<string, Opened>();
+  readonly #opened = new Map<string, OpenedDevice>();
   /** Devices that passed their test and wait for the commit of their row. */
-  readonly #prepared = new Map<string, Opened>();
+  readonly #prepared = new Map<string, OpenedDevice>();
   readonly #probes = new SingleFlight<void>();
-  /** Of the table and the audited headers. Undefined while stopped. */
+  /** Reloads the table and the audited headers. Undefined while stopped. */
   #settings: Reloader | undefined;
   #headers: AuditedHeaders = DEFAULT_AUDITED_HEADERS;
   #localRecord: Promise<AuditDevice> | undefined;
-  /** Lines of the local record are hashed with a salt of this process: nobody needs to compare them. */
+  /** Lines of the local audit log are hashed with a per-process salt, since they need not be compared. */
   readonly #localHashing: Hashing;
 
   constructor(deps: AuditBrokerDeps) {
@@ -189,7 +189,7 @@ class Broker implements AuditBroker {
     );
   }
 
-  async #storedDevices(): Promise<readonly Opened[]> {
+  async #storedDevices(): Promise<readonly OpenedDevice[]> {
     const { store, loadRegex } = this.#deps;
     const devices = (await store.read(listAuditEntries)).map(async (entry) =>
       this.#closedDevice(entry, await parseSelection(entry.options, loadRegex).catch(() => EVERYTHING)),
@@ -198,12 +198,12 @@ class Broker implements AuditBroker {
   }
 
   /** A device in use is tested itself: a new connection would not show that the collector has stopped reading. */
-  async #testDevice(opened: Opened, how: AuditTest): Promise<void> {
+  async #testDevice(opened: OpenedDevice, how: AuditTest): Promise<void> {
     if (opened.watch.isHung) throw new Hung();
     if (how === 'open') return this.#probe(opened.entry);
     const line = this.#testLine(opened.selection);
     if (this.#opened.get(opened.entry.path) !== opened) return this.#probe(opened.entry, line);
-    // Requests have got their lines through meanwhile.
+    // Requests have written their lines successfully since.
     if (how === 'retry' && opened.device && opened.failing === undefined && opened.hasWritten) return;
     opened.hasWritten = false;
     await opened.watch.wait(this.#writeTestLine(opened, line));
@@ -221,8 +221,13 @@ class Broker implements AuditBroker {
     );
   }
 
-  /** For a call with `length` characters. The writer watches the devices for its workers. */
-  #waitFor<T>(opened: Opened, call: () => Promise<T>, isSpare: () => boolean, length?: number): Promise<T> {
+  /** Waits for a call that writes `length` characters. The writer watches the devices for hangs on behalf of its workers. */
+  #waitFor<T>(
+    opened: OpenedDevice,
+    call: () => Promise<T>,
+    isSpare: () => boolean,
+    length?: number,
+  ): Promise<T> {
     if (this.#deps.relay !== undefined) return call();
     const { watch } = opened;
     const mayGiveUp = () => opened.closed || this.#deps.isStopping?.() === true || isSpare();
@@ -231,7 +236,7 @@ class Broker implements AuditBroker {
     return watch.wait(call(), mayGiveUp);
   }
 
-  async #writeTestLine(opened: Opened, line: string): Promise<void> {
+  async #writeTestLine(opened: OpenedDevice, line: string): Promise<void> {
     const device = await this.#open(opened);
     await device.write(line).catch((error: unknown) => {
       this.#dropUnreachable(opened, device, error);
@@ -274,7 +279,7 @@ class Broker implements AuditBroker {
     return false;
   }
 
-  async #writeOfWorker(opened: Opened, text: string): Promise<void> {
+  async #writeOfWorker(opened: OpenedDevice, text: string): Promise<void> {
     let { device } = opened;
     // Which devices the worker has chosen is unknown here.
     const isSpare = () =>
@@ -315,7 +320,7 @@ class Broker implements AuditBroker {
       this.#localRecord ??= openLocalRecord();
       await (await this.#localRecord).write(line);
     } catch (error) {
-      // In a disaster a full disk must not keep an operator from promoting: the server log has to do.
+      // In a disaster, a full disk must not keep an operator from promoting, so the server log is used instead.
       this.#localRecord = undefined;
       const detail = { ...fields, error: String(error) };
       await this.#mustLog('error', `could not write to the local record: ${what}`, detail);
@@ -359,7 +364,7 @@ class Broker implements AuditBroker {
       entries: await listAuditEntries(tx),
       headers: await getAuditedHeaders(tx),
     }));
-    const devices: Opened[] = [];
+    const devices: OpenedDevice[] = [];
     for (const entry of entries) {
       const known = [this.#opened.get(entry.path), this.#prepared.get(entry.path)].find(
         (opened) => opened?.entry.uuid === entry.uuid,
@@ -380,7 +385,7 @@ class Broker implements AuditBroker {
     }
   }
 
-  /** Version 0.1.0 stored these options unchecked, and wrote every line. A device whose options are invalid goes on so. */
+  /** Version 0.1.0 stored these options unchecked, and wrote every line. A device whose options are invalid keeps doing so. */
   async #storedSelection({ path, options, format }: AuditEntry): Promise<Selection> {
     try {
       return await parseSelection(options, this.#deps.loadRegex);
@@ -450,7 +455,7 @@ class Broker implements AuditBroker {
   }
 
   /** Two devices on one file would write every line twice, and break each other's lines. */
-  #refuseSecond(added: Opened): void {
+  #refuseSecond(added: OpenedDevice): void {
     const place = added.device?.place;
     for (const other of [...this.#opened.values(), ...this.#prepared.values()]) {
       if (place !== undefined && other.entry.path !== added.entry.path && other.device?.place === place) {
@@ -459,7 +464,7 @@ class Broker implements AuditBroker {
     }
   }
 
-  #refuseSecondFallback(added: Opened): void {
+  #refuseSecondFallback(added: OpenedDevice): void {
     if (!added.selection.isFallback) return;
     for (const other of [...this.#opened.values(), ...this.#prepared.values()]) {
       if (other !== added && other.selection.isFallback)
@@ -467,7 +472,7 @@ class Broker implements AuditBroker {
     }
   }
 
-  #devicesFor(record: AuditRecord): readonly Opened[] {
+  #devicesFor(record: AuditRecord): readonly OpenedDevice[] {
     const all = [...this.#opened.values()];
     if (all.every(({ selection }) => selection === EVERYTHING)) return all;
     return selected(all, filterInput(record));
@@ -483,7 +488,7 @@ class Broker implements AuditBroker {
     const now = clock.now();
     const devices = this.#devicesFor(record);
     if (devices.length === 0) return metrics.increment(FALLBACK_METRICS.miss);
-    const failures: [Opened, unknown][] = [];
+    const failures: [OpenedDevice, unknown][] = [];
     const isSpare = () => ABOUT_DEVICES.test(record.request.path) || devices.some(works);
     const writes = devices.map(async (opened) => {
       let { device } = opened;
@@ -524,12 +529,12 @@ class Broker implements AuditBroker {
     if (type === 'request') await this.#keepLocally(record, 'audit device operation');
   }
 
-  #styleOf(opened: Opened): LineStyle {
+  #styleOf(opened: OpenedDevice): LineStyle {
     if (opened.style.headers !== this.#headers) opened.style = { ...opened.style, headers: this.#headers };
     return opened.style;
   }
 
-  #closedDevice(entry: AuditEntry, selection: Selection): Opened {
+  #closedDevice(entry: AuditEntry, selection: Selection): OpenedDevice {
     return {
       entry,
       selection,
@@ -551,8 +556,8 @@ class Broker implements AuditBroker {
     };
   }
 
-  /** The device, opened when it is not yet; rejects at once while the last failure is fresh. */
-  #open(opened: Opened): Promise<AuditDevice> {
+  /** Returns the device, opening it if needed. Rejects at once while the last failure is recent. */
+  #open(opened: OpenedDevice): Promise<AuditDevice> {
     if (opened.device !== undefined) return Promise.resolve(opened.device);
     // Each attempt may take seconds, and would hold up the requests that another device logs.
     if (opened.problem instanceof Unreachable) return Promise.reject(opened.problem);
@@ -563,7 +568,7 @@ class Broker implements AuditBroker {
   }
 
   /** A device that has lost its collector is treated like one that never reached it. */
-  #dropUnreachable(opened: Opened, device: AuditDevice | undefined, error: unknown): void {
+  #dropUnreachable(opened: OpenedDevice, device: AuditDevice | undefined, error: unknown): void {
     if (!(error instanceof Unreachable) || device === undefined || device !== opened.device) return;
     opened.device = undefined;
     opened.problem = error;
@@ -571,14 +576,14 @@ class Broker implements AuditBroker {
     this.#reopenLater(opened).catch(() => undefined);
   }
 
-  /** An unreachable device is tried again here, and by no line. */
-  async #reopenLater(opened: Opened): Promise<void> {
+  /** Retries an unreachable device in the background. Writing a line never does. */
+  async #reopenLater(opened: OpenedDevice): Promise<void> {
     await this.#deps.env.timers.sleep(AUDIT_REOPEN_MS);
     opened.nextTry = 0;
     if (!opened.closed) await this.#tryOpen(opened);
   }
 
-  async #tryOpen(opened: Opened): Promise<AuditDevice> {
+  async #tryOpen(opened: OpenedDevice): Promise<AuditDevice> {
     const { env, openDevice, relay } = this.#deps;
     if (relay !== undefined) {
       opened.device = relayedDevice(opened.entry.uuid, relay);
@@ -600,7 +605,7 @@ class Broker implements AuditBroker {
     return device;
   }
 
-  async #close(opened: Opened): Promise<void> {
+  async #close(opened: OpenedDevice): Promise<void> {
     opened.closed = true;
     const { device, watch } = opened;
     if (device !== undefined)
@@ -609,15 +614,15 @@ class Broker implements AuditBroker {
     opened.device = undefined;
   }
 
-  /** A device that fails does so for every request: a reminder with their number is enough, on a disk that may be full. */
-  #logFailure(opened: Opened, doing: string, error: unknown, effect = ''): void {
+  /** A failing device fails for every request, so it logs only a periodic reminder with the count. The disk may be full. */
+  #logFailure(opened: OpenedDevice, doing: string, error: unknown, effect = ''): void {
     const now = this.#deps.env.clock.monotonic();
-    opened.failing ??= { times: 0, toldAt: Number.NEGATIVE_INFINITY, effectTold: false };
+    opened.failing ??= { times: 0, loggedAt: Number.NEGATIVE_INFINITY, effectLogged: false };
     const { failing } = opened;
     failing.times += 1;
-    const due = now - failing.toldAt >= AUDIT_REMINDER_MS || (effect !== '' && !failing.effectTold);
-    if (due) failing.toldAt = now;
-    failing.effectTold ||= effect !== '';
+    const due = now - failing.loggedAt >= AUDIT_REMINDER_MS || (effect !== '' && !failing.effectLogged);
+    if (due) failing.loggedAt = now;
+    failing.effectLogged ||= effect !== '';
     this.#log.write(due ? 'error' : 'debug', `audit device failed${effect}`, {
       path: opened.entry.path,
       doing,
@@ -626,7 +631,7 @@ class Broker implements AuditBroker {
     });
   }
 
-  #noteSuccess(opened: Opened): void {
+  #noteSuccess(opened: OpenedDevice): void {
     opened.hasWritten = true;
     if (opened.failing === undefined) return;
     const { times } = opened.failing;
@@ -635,12 +640,12 @@ class Broker implements AuditBroker {
   }
 }
 
-function works({ failing, watch }: Opened): boolean {
+function works({ failing, watch }: OpenedDevice): boolean {
   return failing === undefined && !watch.isHung;
 }
 
-/** The devices that want the lines of a request, or else the fallback device. */
-function selected(all: readonly Opened[], input: FilterInput): readonly Opened[] {
+/** The devices that select the lines of a request, or else the fallback device. */
+function selected(all: readonly OpenedDevice[], input: FilterInput): readonly OpenedDevice[] {
   const wanting = all.filter(({ selection }) => !selection.isFallback && (selection.filter?.(input) ?? true));
   return wanting.length > 0 ? wanting : all.filter(({ selection }) => selection.isFallback);
 }
@@ -655,7 +660,7 @@ function relayedDevice(deviceUuid: string, relay: Relay): AuditDevice {
   };
 }
 
-function lineFor({ selection }: Opened, whole: Steps<string>): Steps<string> {
+function lineFor({ selection }: OpenedDevice, whole: Steps<string>): Steps<string> {
   return selection.exclusions.length === 0 ? whole : excluding(whole, selection);
 }
 

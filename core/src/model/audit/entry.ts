@@ -1,6 +1,6 @@
 /**
- * The lines of an audit log, in the JSON form Vault's documentation shows. A request line is written before the
- * request has an effect, a response line before the client gets its answer.
+ * The lines of an audit log, in the JSON form Vault's documentation shows. A request line is written before the request has an
+ * effect, a response line before the client gets its response.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -21,34 +21,34 @@ import { innerToken, isLongToken } from '../tokens/imported/long-token.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { SERVICE_PREFIX } from '../tokens/token-text.ts';
 import type { AuditRecord, LineHead } from './broker.ts';
+import { field, jsonField, objectField } from './fields.ts';
 import type { AuditedHeaders } from './headers.ts';
 import { type Hashing, type HashRules, hashedJson } from './hmac.ts';
-import { jsonMember, member, objectMember } from './members.ts';
 import type { LineOptions } from './options.ts';
 
 /** How one device shows values. */
 export type LineStyle = LineOptions &
   Hashing & {
     readonly headers: AuditedHeaders;
-    /** By token id, weighed in bytes. It ends with the device, so at a seal too. */
-    readonly tokens?: RecentlyUsed<TokenMembers>;
-    readonly mounts?: WeakMap<MountEntry, MountMembers>;
+    /** A cache by token ID, limited in bytes. It is dropped with the device, and so at a seal too. */
+    readonly tokens?: RecentlyUsed<TokenFields>;
+    readonly mounts?: WeakMap<MountEntry, MountFields>;
   };
 
-type MountMembers = Readonly<Record<'request' | 'response', string>>;
+type MountFields = Readonly<Record<'request' | 'response', string>>;
 
-/** The members of a line that follow from the caller's token and from the names of `all` its policies. */
-type TokenMembers = { readonly token: TokenEntry; readonly all: readonly string[] } & Readonly<
+/** The fields of a line that depend only on the caller's token and on the names of `all` its policies. */
+type TokenFields = { readonly token: TokenEntry; readonly all: readonly string[] } & Readonly<
   Record<
     'clientId' | 'clientToken' | 'clientTokenAccessor' | 'names' | 'policies' | 'facts' | 'issueTime',
     string
   >
 >;
 
-/** Memory of `TokenMembers` beside the texts of their token. */
+/** Memory of `TokenFields`, besides the strings of their token. */
 const TOKEN_OVERHEAD_BYTES = 900;
 
-type Members = Readonly<Record<string, unknown>>;
+type Fields = Readonly<Record<string, unknown>>;
 
 /** One line without its line break. `now` is ms since 1970. */
 export function* auditLine(
@@ -58,13 +58,13 @@ export function* auditLine(
   now: number,
 ): Steps<string> {
   const known = knownHead(record, style, now);
-  const head = known?.text ?? (yield* headMembers(record, style, now));
+  const head = known?.text ?? (yield* headFields(record, style, now));
   if (known === undefined) record.heads?.push({ style, record, now, text: head });
-  const response = type === 'response' ? yield* responseMember(record, style) : '';
-  return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${member('error', errorOf(record))}}`;
+  const response = type === 'response' ? yield* responseField(record, style) : '';
+  return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${field('error', errorOf(record))}}`;
 }
 
-/** The head of an earlier line of the request, when it holds for this line too. */
+/** Returns the head of an earlier line of the request, if it is valid for this line too. */
 export function knownHead(record: AuditRecord, style: LineStyle, now: number): LineHead | undefined {
   return record.heads?.find((head) => head.style === style && isSameHead(head, record, now));
 }
@@ -79,7 +79,7 @@ function isSameHead({ record: before, now: then }: LineHead, record: AuditRecord
     : ttlOf(caller, then) === ttlOf(caller, now);
 }
 
-/** The line that a new device must take before it is put to use. */
+/** The line that a new device must accept before it is used. */
 export function testLine(id: string, now: number): string {
   return JSON.stringify({
     time: rfc3339(now),
@@ -90,8 +90,8 @@ export function testLine(id: string, now: number): string {
 }
 
 /**
- * Why a request was refused, in words that hold nothing of the caller's: the text that the client gets may repeat
- * what it sent, and is hashed in the data of the response.
+ * Returns why a request was refused, in words that contain nothing from the caller. The message that the client gets may repeat
+ * its input, and is hashed in the response's data.
  */
 function errorOf({ errors = [], status = 500 }: AuditRecord): string {
   const known = CLASSES.get(status);
@@ -101,7 +101,7 @@ function errorOf({ errors = [], status = 500 }: AuditRecord): string {
 
 const BAD_LOGIN = 'invalid username or password';
 
-/** The texts of other statuses are fixed ones. */
+/** Error classes by status. The messages of other statuses are constant. */
 const CLASSES: ReadonlyMap<number, string> = new Map([
   [400, 'invalid request'],
   [404, 'unsupported path'],
@@ -109,13 +109,13 @@ const CLASSES: ReadonlyMap<number, string> = new Map([
   [413, 'invalid request'],
 ]);
 
-/** They say what was recovered, as the path of any other write does. */
+/** These fields say what was recovered, as the path of any other write does. */
 const OF_RECOVERY: readonly string[] = ['snapshot_id', 'path', 'to', 'dry_run'];
 
-/** `auth` and `request`. */
-function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps<string> {
+/** Builds the fields `auth` and `request`. */
+function* headFields(record: AuditRecord, style: LineStyle, now: number): Steps<string> {
   const { request, caller, mount } = record;
-  const known = caller && tokenMembers(caller, record, style);
+  const known = caller && tokenFields(caller, record, style);
   const auth = known && caller ? callerAuth(caller, known, record, now) : loginAuth(record, style);
   // As in Vault, `auth` has a long token as it was sent, and `request` the token inside.
   const sent = caller && request.token ? innerToken(request.token) : request.token;
@@ -133,33 +133,31 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
   const use = snapshotUseOf(request);
   const asked =
     (known?.clientId ?? '') +
-    member('operation', use?.kind === 'recover' ? use.kind : (record.operation ?? request.operation)) +
-    mountMembers(record, style).request +
-    (isCallers ? known.clientToken : member('client_token', secret(sent, style))) +
+    field('operation', use?.kind === 'recover' ? use.kind : (record.operation ?? request.operation)) +
+    mountFields(record, style).request +
+    (isCallers ? known.clientToken : field('client_token', secret(sent, style))) +
     (known?.clientTokenAccessor ?? '') +
-    jsonMember('namespace', request.namespace ? JSON.stringify(request.namespace) : '{"id":"root"}') +
-    member('path', request.path) +
-    member('request_uri', requestUri(namespacePath(request.namespace) + request.path)) +
-    jsonMember('data', data) +
-    member('snapshot_id', use && use.kind !== 'malformed' && isUuid(use.id) && use.id) +
-    member('recover_source_path', use?.kind === 'recover' && use.sourcePath) +
-    member('drill_id', record.drillId) +
-    member('replication_cluster', request.forwarded?.secondaryId) +
-    member('remote_address', request.remoteAddress) +
-    member('remote_port', request.remotePort) +
-    member('client_certificate_serial_number', request.clientCertificateSerial) +
-    member('wrap_ttl', Math.trunc((request.wrapTtlMs ?? 0) / 1000)) +
-    objectMember('headers', shownHeaders(request, style));
-  return objectMember('auth', auth) + objectMember('request', member('id', request.id), asked);
+    jsonField('namespace', request.namespace ? JSON.stringify(request.namespace) : '{"id":"root"}') +
+    field('path', request.path) +
+    field('request_uri', requestUri(namespacePath(request.namespace) + request.path)) +
+    jsonField('data', data) +
+    field('snapshot_id', use && use.kind !== 'malformed' && isUuid(use.id) && use.id) +
+    field('recover_source_path', use?.kind === 'recover' && use.sourcePath) +
+    field('drill_id', record.drillId) +
+    field('replication_cluster', request.forwarded?.secondaryId) +
+    field('remote_address', request.remoteAddress) +
+    field('remote_port', request.remotePort) +
+    field('client_certificate_serial_number', request.clientCertificateSerial) +
+    field('wrap_ttl', Math.trunc((request.wrapTtlMs ?? 0) / 1000)) +
+    objectField('headers', shownHeaders(request, style));
+  return objectField('auth', auth) + objectField('request', field('id', request.id), asked);
 }
 
-/** Without a caller: as soon as there is one, the token that the login made. */
+/** The `auth` field of a request without a caller: the token that the login created, once there is one. */
 function loginAuth(record: AuditRecord, style: LineStyle): string {
   const { granted } = record;
-  if (granted === undefined) return policyResults(record) + member('token_type', 'default');
-  return (
-    grantedAuth(granted, style) + member('entity_created', isFirstLogin(granted)) + policyResults(record)
-  );
+  if (granted === undefined) return policyResults(record) + field('token_type', 'default');
+  return grantedAuth(granted, style) + field('entity_created', isFirstLogin(granted)) + policyResults(record);
 }
 
 function policyResults({ caller, allowed, asked, operation, request }: AuditRecord): string {
@@ -169,22 +167,23 @@ function policyResults({ caller, allowed, asked, operation, request }: AuditReco
   const granting = policies
     .map(({ name, namespace }) => grantingPolicy(name, namespace ?? caller?.token.namespace))
     .join();
-  const more = jsonMember('granting_policies', granting && `[${granting}]`);
-  return jsonMember('policy_results', `{"allowed":${allowed}${more}}`);
+  const more = jsonField('granting_policies', granting && `[${granting}]`);
+  return jsonField('policy_results', `{"allowed":${allowed}${more}}`);
 }
 
 function grantingPolicy(name: string, namespace: Namespace | undefined): string {
-  const where = `"namespace_id":"${namespaceId(namespace)}"${member('namespace_path', namespace?.path)}`;
+  const where = `"namespace_id":"${namespaceId(namespace)}"${field('namespace_path', namespace?.path)}`;
   return `{"name":${quoted(name)},${where},"type":"acl"}`;
 }
 
-/** Three hashes and a dozen members, which are the same in every line of a token until its entry or its rights change. */
-function tokenMembers(
+/** Builds three hashes and a dozen fields, which are the same in every line of a token until its entry or its rights change. */
+function tokenFields(
   { token, tokenText, policies: all }: Caller,
   record: AuditRecord,
   style: LineStyle,
-): TokenMembers {
-  // The id of a service token stands for one short text. A raw line holds the text itself, which no cache is to keep.
+): TokenFields {
+  // The ID of a service token identifies one short token string. A raw line contains that string itself, which must not be
+  // cached.
   const kept =
     tokenText.startsWith(SERVICE_PREFIX) && !isLongToken(tokenText) && !style.raw ? style.tokens : undefined;
   const known = kept?.get(token.id);
@@ -193,35 +192,35 @@ function tokenMembers(
   const made = {
     token,
     all,
-    clientId: member('client_id', record.clientId?.()),
-    clientToken: member('client_token', secret(tokenText, style)),
-    clientTokenAccessor: member('client_token_accessor', shownAccessor),
-    names: [member('accessor', shownAccessor), member('display_name', token.displayName)].join(''),
-    policies: policyMembers(all, token),
+    clientId: field('client_id', record.clientId?.()),
+    clientToken: field('client_token', secret(tokenText, style)),
+    clientTokenAccessor: field('client_token_accessor', shownAccessor),
+    names: [field('accessor', shownAccessor), field('display_name', token.displayName)].join(''),
+    policies: policyFields(all, token),
     facts: [
-      member('metadata', token.metadata),
-      member('remaining_uses', token.numUses),
-      member('entity_id', token.entityId),
-      member('token_type', token.type),
+      field('metadata', token.metadata),
+      field('remaining_uses', token.numUses),
+      field('entity_id', token.entityId),
+      field('token_type', token.type),
     ].join(''),
-    issueTime: member('token_issue_time', rfc3339(token.creationTime)),
+    issueTime: field('token_issue_time', rfc3339(token.creationTime)),
   };
-  // The token itself, and its texts once more in the members.
+  // The size counts the token itself, and its strings once more in the fields.
   kept?.set(token.id, made, TOKEN_OVERHEAD_BYTES + 2 * (JSON.stringify(token).length + made.policies.length));
   return made;
 }
 
-function policyMembers(all: readonly string[], token: TokenEntry): string {
+function policyFields(all: readonly string[], token: TokenEntry): string {
   const own = new Set(token.policies);
   const inherited = all.filter((policy) => !own.has(policy));
   return [
-    member('policies', all),
-    member('token_policies', token.policies),
-    member('identity_policies', inherited),
+    field('policies', all),
+    field('token_policies', token.policies),
+    field('identity_policies', inherited),
   ].join('');
 }
 
-function callerAuth(caller: Caller, known: TokenMembers, record: AuditRecord, now: number): string {
+function callerAuth(caller: Caller, known: TokenFields, record: AuditRecord, now: number): string {
   return (
     known.clientToken +
     known.names +
@@ -229,7 +228,7 @@ function callerAuth(caller: Caller, known: TokenMembers, record: AuditRecord, no
     externalPolicies(caller) +
     policyResults(record) +
     known.facts +
-    member('token_ttl', ttlOf(caller, now)) +
+    field('token_ttl', ttlOf(caller, now)) +
     known.issueTime
   );
 }
@@ -241,10 +240,10 @@ function externalPolicies({ memberships }: Caller): string {
     .map(({ namespace, policies }) => [namespaceId(namespace), policies]);
   return byNamespace.length === 0
     ? ''
-    : jsonMember('external_namespace_policies', JSON.stringify(Object.fromEntries(byNamespace)));
+    : jsonField('external_namespace_policies', JSON.stringify(Object.fromEntries(byNamespace)));
 }
 
-/** Seconds. */
+/** The token's remaining TTL in seconds. */
 function ttlOf({ token }: Caller, now: number): number {
   return token.expireTime === undefined ? 0 : Math.max(0, Math.trunc((token.expireTime - now) / 1000));
 }
@@ -256,19 +255,19 @@ function requestUri(path: string): string {
 }
 
 /** Vault has the version under one name in requests and under another in responses. */
-function mountMembers({ mount, running }: AuditRecord, { mounts }: LineStyle): MountMembers {
+function mountFields({ mount, running }: AuditRecord, { mounts }: LineStyle): MountFields {
   if (mount === undefined) return { request: '', response: '' };
   const known = mounts?.get(mount);
   if (known !== undefined) return known;
   const members = (version: string): string =>
     [
-      member('mount_point', mountRequestPath(mount)),
-      member('mount_type', publicType(mount)),
-      member('mount_accessor', mount.accessor),
-      member(version, mount.plugin ? running?.version : mount.runningVersion),
-      member('mount_running_sha256', running?.sha256),
-      member('mount_class', mount.table === 'auth' ? 'auth' : 'secret'),
-      member('mount_is_external_plugin', mount.plugin && true),
+      field('mount_point', mountRequestPath(mount)),
+      field('mount_type', publicType(mount)),
+      field('mount_accessor', mount.accessor),
+      field(version, mount.plugin ? running?.version : mount.runningVersion),
+      field('mount_running_sha256', running?.sha256),
+      field('mount_class', mount.table === 'auth' ? 'auth' : 'secret'),
+      field('mount_is_external_plugin', mount.plugin && true),
     ].join('');
   const made = {
     request: members('mount_running_version'),
@@ -280,7 +279,7 @@ function mountMembers({ mount, running }: AuditRecord, { mounts }: LineStyle): M
 }
 
 /** Body and query together, the way Vault treats both as data of the request. */
-function requestData(request: Request): Members {
+function requestData(request: Request): Fields {
   const asked = Object.entries(request.query);
   if (asked.length === 0) return request.body;
   const data: Record<string, unknown> = Object.create(null);
@@ -298,7 +297,7 @@ function shownHeaders(request: Request, style: LineStyle): string {
   return members;
 }
 
-function* responseMember(record: AuditRecord, style: LineStyle): Steps<string> {
+function* responseField(record: AuditRecord, style: LineStyle): Steps<string> {
   const { response, mount, request } = record;
   const envelope = record.envelope ?? {};
   const { auth, warnings = response?.warnings } = envelope;
@@ -310,27 +309,27 @@ function* responseMember(record: AuditRecord, style: LineStyle): Steps<string> {
     longHmac: style.longHmac,
     clear: mount?.config.auditNonHmacResponseKeys ?? [],
     shown: mount?.type === 'token' || mount?.type === 'system' ? SHOWN_TIMES : [],
-    numbers: clientsMembers(record),
+    numbers: clientDataFields(record),
   };
   const answered =
-    // What stands there is a block of this server, or one that was read back from a wrapping.
-    objectMember('auth', isObject(auth) ? grantedAuth(auth as AuthBlock, style) : '') +
-    objectMember('secret', member('lease_id', envelope['lease_id'])) +
-    jsonMember('data', yield* hashed(elided, style, rules)) +
-    jsonMember('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
-    objectMember('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
-    member('headers', responseHeaders(record, style));
-  return objectMember('response', mountMembers(record, style).response, answered);
+    // The value is an auth block of this server, or one that was read back from a wrapping token.
+    objectField('auth', isObject(auth) ? grantedAuth(auth as AuthBlock, style) : '') +
+    objectField('secret', field('lease_id', envelope['lease_id'])) +
+    jsonField('data', yield* hashed(elided, style, rules)) +
+    jsonField('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
+    objectField('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
+    field('headers', responseHeaders(record, style));
+  return objectField('response', mountFields(record, style).response, answered);
 }
 
-/** Those of a plugin may hold a credential, as a cookie or a redirect does. */
+/** The response headers to log. Those of a plugin may hold a credential, as a cookie or a redirect does. */
 function responseHeaders({ response, mount }: AuditRecord, style: LineStyle): Response['headers'] {
   const headers = response?.headers;
   if (headers === undefined || mount?.plugin === undefined || style.raw) return headers;
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, style.hmac(value)]));
 }
 
-function responseData(response: Response | undefined, envelope: Members): Members {
+function responseData(response: Response | undefined, envelope: Fields): Fields {
   if (isObject(envelope['data'])) return envelope['data'];
   if (response?.raw !== undefined) {
     const { contentType, bytes } = response.raw;
@@ -351,8 +350,8 @@ function asText(bytes: Uint8Array): string {
   return (bytes.length > RAW_BODY_BYTES_MAX ? undefined : tryText(bytes)) ?? `${bytes.length} bytes`;
 }
 
-/** Counts in place of the names of a LIST answer: they may be many, and names may tell much. */
-function elide(data: Members): Members {
+/** Replaces the names in a LIST response with their count: they may be many, and may be sensitive. */
+function elide(data: Fields): Fields {
   const { keys, key_info: info } = data;
   return {
     ...data,
@@ -364,41 +363,41 @@ function elide(data: Members): Members {
 function grantedAuth(auth: AuthBlock, style: LineStyle): string {
   const token = tokenOfBlock(auth);
   return (
-    member('client_token', secret(auth.client_token, style)) +
-    member('accessor', accessor(auth.accessor, style)) +
-    member('display_name', token?.displayName) +
-    member('policies', auth.policies) +
-    member('token_policies', auth.token_policies) +
-    member('identity_policies', auth.identity_policies) +
-    member('metadata', auth.metadata) +
-    member('num_uses', auth.num_uses) +
-    member('entity_id', auth.entity_id) +
-    member('token_type', auth.token_type) +
-    member('token_ttl', auth.lease_duration) +
-    // Vault has it of renewed tokens alone.
-    member('token_issue_time', token?.lastRenewalTime !== undefined && rfc3339(token.creationTime))
+    field('client_token', secret(auth.client_token, style)) +
+    field('accessor', accessor(auth.accessor, style)) +
+    field('display_name', token?.displayName) +
+    field('policies', auth.policies) +
+    field('token_policies', auth.token_policies) +
+    field('identity_policies', auth.identity_policies) +
+    field('metadata', auth.metadata) +
+    field('num_uses', auth.num_uses) +
+    field('entity_id', auth.entity_id) +
+    field('token_type', auth.token_type) +
+    field('token_ttl', auth.lease_duration) +
+    // Vault has this field only for renewed tokens.
+    field('token_issue_time', token?.lastRenewalTime !== undefined && rfc3339(token.creationTime))
   );
 }
 
 function wrapInfo(info: unknown, style: LineStyle): string {
   if (!isObject(info)) return '';
   return (
-    member('ttl', info['ttl']) +
-    member('token', secret(info['token'], style)) +
-    member('accessor', accessor(info['accessor'], style)) +
-    member('creation_time', info['creation_time']) +
-    member('creation_path', info['creation_path']) +
-    member('wrapped_accessor', accessor(info['wrapped_accessor'], style))
+    field('ttl', info['ttl']) +
+    field('token', secret(info['token'], style)) +
+    field('accessor', accessor(info['accessor'], style)) +
+    field('creation_time', info['creation_time']) +
+    field('creation_path', info['creation_path']) +
+    field('wrapped_accessor', accessor(info['wrapped_accessor'], style))
   );
 }
 
-function hashed(data: Members, style: LineStyle, rules: HashRules): Steps<string> {
+function hashed(data: Fields, style: LineStyle, rules: HashRules): Steps<string> {
   return style.raw ? jsonText(data) : hashedJson(data, rules);
 }
 
-/** Which members of an answer are what a client once stored: in them a number may be a secret. */
-function clientsMembers({ mount, request, response }: AuditRecord): (member: string) => boolean {
-  // Unwrapped: it may be the answer of any endpoint.
+/** Returns a test for the response fields that hold data which a client stored. In those, a number may be a secret. */
+function clientDataFields({ mount, request, response }: AuditRecord): (member: string) => boolean {
+  // An unwrapped response may be that of any endpoint.
   if (response?.envelope !== undefined) return () => true;
   if (request.operation === 'list') return () => false;
   if (mount?.plugin !== undefined) return () => true;
@@ -416,7 +415,7 @@ function clientsMembers({ mount, request, response }: AuditRecord): (member: str
 /** Times that Vault shows in clear: those of tokens, leases and the machine, which this server set itself. */
 const SHOWN_TIMES = ['issue_time', 'expire_time', 'last_renewal', 'timestamp'] as const;
 
-/** Empty for anything but a text. */
+/** Hashes a string, unless the line is raw. Returns '' for any other value. */
 function secret(value: unknown, style: LineStyle): string {
   if (typeof value !== 'string') return '';
   return style.raw || value === '' ? value : style.hmac(value);

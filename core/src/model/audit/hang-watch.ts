@@ -4,10 +4,10 @@ import { wakesOnTime } from '../../base/pause-detection.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 
-const LOOK_MS = 1000;
-/** A node is unfit only when the hang has lasted as long again. */
-const QUIET_LOOKS_MAX = 3;
-/** Characters that wait for a hanging device after their requests have ended. */
+const CHECK_MS = 1000;
+/** Checks without progress after which a device counts as hung. A node is unfit only when the hang has lasted as long again. */
+const STALLED_CHECKS_MAX = 3;
+/** Maximum characters queued for a hanging device after their requests have ended. */
 const UNAWAITED_MAX = 16 * 1024 * 1024;
 
 export class Hung extends Fault {
@@ -21,10 +21,10 @@ type Call = { reject: ((error: unknown) => void) | undefined; mayGiveUp: (() => 
 
 export class HangWatch {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
-  /** Those whose callers still wait. */
+  /** The calls whose callers are still waiting. */
   readonly #calls = new Set<Call>();
   #pending = 0;
-  #quietLooks = 0;
+  #stalledChecks = 0;
   #unawaited = 0;
   #looking: Scope | undefined;
 
@@ -33,10 +33,10 @@ export class HangWatch {
   }
 
   get isHung(): boolean {
-    return this.#quietLooks >= QUIET_LOOKS_MAX;
+    return this.#stalledChecks >= STALLED_CHECKS_MAX;
   }
 
-  /** Rejects with `Hung` once the device hangs and `mayGiveUp`. The work goes on. */
+  /** Waits for `work`. Rejects with `Hung` once the device hangs and `mayGiveUp` returns true; the work itself continues. */
   wait<T>(work: Promise<T>, mayGiveUp: () => boolean = () => true): Promise<T> {
     return new Promise((resolve, reject) => {
       const call = { reject, mayGiveUp };
@@ -53,17 +53,17 @@ export class HangWatch {
       );
       if (this.isHung && mayGiveUp()) return reject(new Hung());
       this.#calls.add(call);
-      if (this.#looking === undefined) this.#look().catch(() => undefined);
+      if (this.#looking === undefined) this.#check().catch(() => undefined);
     });
   }
 
-  /** Whether a line that nobody will wait for may still be queued. */
+  /** Whether a line that no caller will wait for may still be queued. */
   reserve(length: number): boolean {
     this.#unawaited += length;
     return this.#unawaited <= UNAWAITED_MAX;
   }
 
-  /** Drops the timer, unless somebody waits. */
+  /** Drops the timer, unless a call is waiting. */
   release(): void {
     if (this.#calls.size > 0) return;
     void this.#looking?.end();
@@ -76,17 +76,18 @@ export class HangWatch {
     this.#pending -= 1;
     // The interval that is running does not count. A full queue refuses lines at once, which is no progress.
     if (hasSucceeded || this.#pending === 0) {
-      this.#quietLooks = -1;
+      this.#stalledChecks = -1;
       this.#unawaited = 0;
     }
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const scope = createScope();
     this.#looking = scope;
-    this.#quietLooks = Math.max(this.#quietLooks, 0);
+    this.#stalledChecks = Math.max(this.#stalledChecks, 0);
     while (!scope.signal.aborted) {
-      if ((await wakesOnTime(this.#env, LOOK_MS, scope.signal)) && this.#pending > 0) this.#quietLooks += 1;
+      if ((await wakesOnTime(this.#env, CHECK_MS, scope.signal)) && this.#pending > 0)
+        this.#stalledChecks += 1;
       if (this.isHung) this.#giveUp();
       this.release();
     }

@@ -10,7 +10,7 @@ export type AuditedHeaders = Readonly<Record<string, { readonly hmac: boolean }>
 
 export const KEY = 'shared/core/audited-headers';
 
-/** What Vault shows unless told otherwise: they say who asks, and hold no secret. */
+/** The headers that Vault shows by default. They identify the client, and hold no secret. */
 export const DEFAULT_AUDITED_HEADERS: AuditedHeaders = {
   'correlation-id': { hmac: false },
   'user-agent': { hmac: false },
@@ -21,7 +21,7 @@ export async function getAuditedHeaders(tx: ReadTx): Promise<AuditedHeaders> {
   return (await getJson<AuditedHeaders>(tx, KEY)) ?? DEFAULT_AUDITED_HEADERS;
 }
 
-/** Changes one header (undefined takes it out). Returns what holds then. Refusal 400 for a name that cannot be. */
+/** Changes one header (undefined removes it), and returns the new set. Refusal 400 for an invalid name. */
 export async function setAuditedHeader(
   tx: Tx,
   header: string,

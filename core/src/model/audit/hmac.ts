@@ -5,7 +5,7 @@ import { exactNumberText } from '../../base/json.ts';
 import { jsonText, quoted } from '../../base/json-text.ts';
 import type { Steps } from '../../base/pace.ts';
 
-/** The text that stands for `value` in the lines of the device with `salt`. */
+/** Returns the function that hashes a value for the lines of the device with `salt`. */
 export function auditHmac(crypto: Crypto, salt: string): (value: string) => string {
   const mac = crypto.textMac(utf8(salt));
   const ofNothing = mac('');
@@ -13,9 +13,9 @@ export function auditHmac(crypto: Crypto, salt: string): (value: string) => stri
 }
 
 export type Hashing = {
-  /** Its texts need no escape in JSON. */
+  /** Its results need no escaping in JSON. */
   readonly hmac: (text: string) => string;
-  /** The same in steps, for texts of megabytes. */
+  /** Like `hmac`, but yields in between, for strings of megabytes. */
   readonly longHmac: (text: string) => Steps<string>;
 };
 
@@ -29,25 +29,25 @@ export function hashingOf(crypto: Crypto, salt: string): Hashing {
 }
 
 const LONG_TEXT_MIN: number = 64 * 1024;
-/** Values that are hashed in one step: a millisecond or two. A text counts for one more with each 512 letters. */
+/** Values that are hashed in one step: a millisecond or two. A string counts as one more for each 512 characters. */
 const STEP_VALUES = 200;
-const LETTERS_PER_VALUE = 512;
+const CHARACTERS_PER_VALUE = 512;
 
-type Members = Readonly<Record<string, unknown>>;
+type Fields = Readonly<Record<string, unknown>>;
 
 export type HashRules = Hashing & {
-  /** Keys at which texts, and lists of texts, stay in clear: what operators chose for the mount. */
+  /** Keys whose strings, and lists of strings, stay in clear, as operators have configured for the mount. */
   readonly clear: readonly string[];
-  /** Members of the document itself that stay as they are. */
+  /** Top-level fields of the document that are not hashed. */
   readonly shown: readonly string[];
   /**
-   * Whether numbers in this member of the document are hashed too, by their letters: those of a client may be a PIN, those
-   * of this server are counts.
+   * Whether numbers in this top-level field are hashed too, as their decimal text. A client's number may be a PIN, whereas this
+   * server's are counts.
    */
-  readonly numbers: (member: string) => boolean;
+  readonly numbers: (field: string) => boolean;
 };
 
-/** An object or a list that is being written. A list has no names: its items stand at the list's own `key`. */
+/** An object or a list that is being written. A list has no names: its items count as being at the list's own `key`. */
 type Open = {
   readonly value: object;
   readonly names: readonly string[] | undefined;
@@ -65,7 +65,7 @@ function opened(value: object, key: string, outer: Open | undefined): Open {
 }
 
 /** The JSON of `document` with its values hashed. Keys, booleans and null stay. */
-export function* hashedJson(document: Members, rules: HashRules): Steps<string> {
+export function* hashedJson(document: Fields, rules: HashRules): Steps<string> {
   const clear = rules.clear.length === 0 ? undefined : new Set(rules.clear);
   let done = '';
   let parts = ['{'];
@@ -79,14 +79,14 @@ export function* hashedJson(document: Members, rules: HashRules): Steps<string> 
     }
     const name: string | undefined = open.names?.[open.at];
     const key: string = name ?? open.key;
-    const value: unknown = (open.value as Members)[name ?? open.at];
+    const value: unknown = (open.value as Fields)[name ?? open.at];
     open.at += 1;
     if (value === undefined && name !== undefined) continue;
     parts.push(name === undefined ? open.separator : `${open.separator}${quoted(name)}:`);
     open.separator = ',';
     if (open.outer === undefined) isClients = rules.numbers(key);
     const isShown = open.outer === undefined && rules.shown.includes(key);
-    const letters = lettersOf(value);
+    const letters = textOf(value);
     if (isShown || (letters !== undefined && clear?.has(key))) {
       parts.push(yield* jsonText(value));
     } else if (letters !== undefined && (isClients || typeof value === 'string')) {
@@ -99,7 +99,7 @@ export function* hashedJson(document: Members, rules: HashRules): Steps<string> 
     } else {
       parts.push(JSON.stringify(value) ?? 'null');
     }
-    seen += 1 + Math.floor(((letters?.length ?? 0) + (name?.length ?? 0)) / LETTERS_PER_VALUE);
+    seen += 1 + Math.floor(((letters?.length ?? 0) + (name?.length ?? 0)) / CHARACTERS_PER_VALUE);
     if (seen < STEP_VALUES) continue;
     done += parts.join('');
     parts = [];
@@ -109,7 +109,7 @@ export function* hashedJson(document: Members, rules: HashRules): Steps<string> 
   return done + parts.join('');
 }
 
-/** Of a text or a number; undefined for other values. */
-function lettersOf(value: unknown): string | undefined {
+/** The text of a string or a number; undefined for other values. */
+function textOf(value: unknown): string | undefined {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : exactNumberText(value);
 }

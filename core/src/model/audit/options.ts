@@ -8,7 +8,7 @@ export type LineOptions = {
   /** Secrets in clear. */
   readonly raw: boolean;
   readonly hmacAccessor: boolean;
-  /** LIST answers show how many names there were, not which. */
+  /** LIST responses show only the number of names. */
   readonly elideListResponses: boolean;
 };
 
@@ -54,7 +54,7 @@ export function ignoredOptions(type: string, options: Readonly<Record<string, st
   ];
 }
 
-/** Refusal 400 for values that cannot be, and for a prefix, which could make a log file into a program. */
+/** Parses the line options. Refusal 400 for invalid values, and for a prefix, which could turn a log file into a program. */
 export function lineOptions(options: Readonly<Record<string, string>>): LineOptions {
   const { format = 'json' } = options;
   if (format !== 'json') throw badRequest(`unknown format type "${format}"`);

@@ -7,7 +7,7 @@ import type { AuditEntry } from './table.ts';
 /** The device opens, but its disk is full. */
 export class DeviceFull extends Fault {}
 
-/** Rejects if the device would take no entry. It writes nothing but `line`. */
+/** Rejects if the device would not accept an entry. It writes nothing but `line`. */
 export async function probeDevice(open: OpenDevice, entry: AuditEntry, line?: string): Promise<void> {
   const device = await open(entry.type, entry.options);
   try {

@@ -18,7 +18,7 @@ type Exclusion = {
 
 export type Selection = {
   readonly filter: Predicate | undefined;
-  /** Gets the lines that no other device wants. */
+  /** Gets the lines that no other device selects. */
   readonly isFallback: boolean;
   readonly exclusions: readonly Exclusion[];
 };
@@ -27,10 +27,10 @@ export const EVERYTHING: Selection = { filter: undefined, isFallback: false, exc
 
 const SELECTORS = ['mount_point', 'mount_type', 'namespace', 'operation', 'path'] as const;
 
-/** What a filter is asked about. */
+/** The values that a filter can test. */
 export type FilterInput = Readonly<Record<(typeof SELECTORS)[number], string | ReadonlySet<string>>>;
 
-/** Of the line that tests a new device. */
+/** The input for the line that tests a new device. */
 export const TEST_INPUT: FilterInput = {
   mount_point: '',
   mount_type: '',
@@ -39,10 +39,10 @@ export const TEST_INPUT: FilterInput = {
   path: 'sys/audit/test',
 };
 
-/** Every line pays for each of them. */
+/** A limit on exclusions, because each is evaluated for every line. */
 const EXCLUDE_CHARACTERS_MAX = 16_384;
 
-/** Refusal 400 for options that cannot be obeyed. `loadRegex` is called only when an expression may need it. */
+/** Refusal 400 for options that are invalid. `loadRegex` is called only when an expression may need it. */
 export async function parseSelection(
   options: Options,
   loadRegex: (() => Promise<CompileRegex>) | undefined,

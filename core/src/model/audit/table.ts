@@ -80,7 +80,7 @@ export function newAuditEntry(
   };
 }
 
-/** Stores a new row. Refusal 400 when its path lies below another one, or above. */
+/** Stores a new row. Refusal 400 when its path is below or above that of another device. */
 export async function addAuditEntry(tx: Tx, entry: AuditEntry): Promise<void> {
   if (entry.path === '/') throw badRequest('backend path must be specified');
   const all = await listAuditEntries(tx);

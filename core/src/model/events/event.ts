@@ -1,4 +1,4 @@
-/** An event notification, and a subscription as the pipeline hands it to the edge. */
+/** An event notification, and a subscription as the pipeline hands it to the HTTP server. */
 
 export type PluginInfo = {
   readonly mountClass: 'secret' | 'auth';
@@ -10,7 +10,7 @@ export type PluginInfo = {
   readonly version: string;
 };
 
-/** It holds no secret. Subscribers share one object, so its encodings can be cached by identity. */
+/** An event notification. It holds no secret. Subscribers share one object, so its encodings can be cached by identity. */
 export type Event = {
   readonly id: string;
   /** `vault://` and the name of the node. */
@@ -19,7 +19,7 @@ export type Event = {
   readonly time: number;
   /** `kv-v2/data-write`. */
   readonly type: string;
-  /** With a trailing slash, from the listener's root; '' for that itself. */
+  /** With a trailing slash, relative to the listener's root namespace; '' for that namespace itself. */
   readonly namespace: string;
   /** Always has `path`, `operation` and `modified`. Paths begin with the mount. */
   readonly metadata: Readonly<Record<string, string>>;
@@ -28,24 +28,31 @@ export type Event = {
 };
 
 /**
+ * Why a subscription ends:
  *   denied       the token is no longer valid, or may no longer subscribe
  *   resync       data has changed without events, so the client must read again what it caches
- *   unavailable  the node has stopped serving, or has no room
+ *   unavailable  the node has stopped serving, or has no capacity
  */
-export type Ending = { readonly kind: 'denied' | 'resync' | 'unavailable'; readonly reason: string };
+export type SubscriptionEnd = { readonly kind: 'denied' | 'resync' | 'unavailable'; readonly reason: string };
 
-/** No call may wait. The edge bounds what it buffers, and stops a subscription whose client is too slow. */
+/**
+ * Receives the events of a subscription. No call may block. The HTTP server bounds what it buffers, and stops a subscription
+ * whose client is too slow.
+ */
 export type EventSink = {
   take(event: Event): void;
-  /** The last call. What was taken before is still to be sent. */
-  end(ending: Ending): void;
+  /** The last call. Events that were passed before must still be sent. */
+  end(ending: SubscriptionEnd): void;
   /** Whether the client has yet to read earlier events. Catch-up events wait meanwhile. */
   isBehind?(): boolean;
 };
 
-/** It holds nothing until it is opened, so an answer that is never sent needs no cleanup. */
+/** A subscription holds no resources until it is opened, so a response that is never sent needs no cleanup. */
 export type Subscription = {
   readonly encoding: 'json' | 'protobuf';
-  /** Every commit from this call on reaches `sink`, which is never called before it returns. The result stops it. */
+  /**
+   * Starts the subscription. Every commit from now on reaches `sink`, which is never called before this returns. Returns a
+   * function that stops it.
+   */
   open(sink: EventSink): () => void;
 };

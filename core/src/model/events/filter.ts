@@ -16,21 +16,24 @@ export type EventFilter = {
 export const NO_FILTER: EventFilter = { matches: () => true, dataPaths: undefined };
 
 const SIZE = { charactersMax: 32 * 1024, comparisonsMax: 512, depthMax: 32 } as const;
-/** For one event, because a match cannot yield. A step is a character that is searched, or a state of a regular expression there. */
+/**
+ * The budget for one event, because a match cannot yield. A step is a character that is searched, or a state of a regular
+ * expression there.
+ */
 const STEPS_MAX = 100_000;
-/** Of all `dataPaths`. Each takes memory in the index of subscribers. */
+/** Path segments of all `dataPaths` together. Each takes memory in the index of subscribers. */
 const SEGMENTS_MAX = 2048;
 
-/** Of all regular expressions of one filter, with counted repetitions written out. It bounds the time to compile them. */
+/** The length of all regular expressions of one filter, with counted repetitions expanded. It bounds the time to compile them. */
 const REGEX_CHARACTERS_MAX = 2048;
-/** What each counts as besides its text. */
+/** What each regular expression counts as, besides its text. */
 const REGEX_OVERHEAD_CHARACTERS = 8;
 /** What a class such as `\pL` counts as: each is compiled from a large table. */
 const UNICODE_CLASS_CHARACTERS = 256;
 /** The compiler reads a class again for each repetition. This much of it counts as one character. */
 const REPEATED_CLASS_CHARACTERS = 64;
 
-/** Together they make the compiler visit every character of the range. */
+/** Together, these two make the compiler visit every character of the range. */
 const IGNORES_CASE = /\(\?[msU]*i/;
 const UNICODE_RANGE = /^[^[]*\[.*-(?:\\x\{|\\?[\u0100-\uffff])/s;
 

@@ -10,7 +10,7 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 const OWN_KEY = 'own/core/raft/autopilot';
 const INHERITED_KEY = 'local/core/raft/autopilot';
 
-export type Settings = {
+export type AutopilotSettings = {
   readonly cleanupDeadServers: boolean;
   readonly lastContactThresholdMs: number;
   readonly deadServerLastContactThresholdMs: number;
@@ -23,7 +23,7 @@ export type Settings = {
 
 /** Vault's defaults. */
 export const STABILIZATION_MS_DEFAULT = 10_000;
-export const DEFAULT_SETTINGS: Settings = {
+export const DEFAULT_SETTINGS: AutopilotSettings = {
   cleanupDeadServers: false,
   lastContactThresholdMs: 10_000,
   deadServerLastContactThresholdMs: 24 * 3_600_000,
@@ -36,14 +36,18 @@ export const DEFAULT_SETTINGS: Settings = {
 const CLEANUP_QUORUM_MIN = 3;
 const CLEANUP_SILENCE_MS_MIN = 60_000;
 
-export async function readSettings(tx: ReadTx, isServing: boolean): Promise<Settings> {
-  const own = await getJson<Partial<Settings>>(tx, OWN_KEY);
-  const stored = own ?? (isServing ? await getJson<Settings>(tx, INHERITED_KEY) : undefined);
+export async function readSettings(tx: ReadTx, isServing: boolean): Promise<AutopilotSettings> {
+  const own = await getJson<Partial<AutopilotSettings>>(tx, OWN_KEY);
+  const stored = own ?? (isServing ? await getJson<AutopilotSettings>(tx, INHERITED_KEY) : undefined);
   return { ...DEFAULT_SETTINGS, ...stored };
 }
 
 /** Refusal 400 for settings that would remove servers too soon. */
-export async function changeSettings(tx: Tx, change: Partial<Settings>, isServing: boolean): Promise<void> {
+export async function changeSettings(
+  tx: Tx,
+  change: Partial<AutopilotSettings>,
+  isServing: boolean,
+): Promise<void> {
   const next = { ...(await readSettings(tx, isServing)), ...change };
   const problem = cleanupProblem(next);
   if (problem !== undefined) throw badRequest(problem);
@@ -52,16 +56,16 @@ export async function changeSettings(tx: Tx, change: Partial<Settings>, isServin
 
 /** Stores this cluster's own settings with the data, for its DR secondaries and snapshots. */
 export async function publishSettings(tx: Tx): Promise<void> {
-  const own = await getJson<Settings>(tx, OWN_KEY);
+  const own = await getJson<AutopilotSettings>(tx, OWN_KEY);
   if (own === undefined) return;
   if (JSON.stringify(own) !== JSON.stringify(await getJson(tx, INHERITED_KEY))) putInheritedSettings(tx, own);
 }
 
-export function putInheritedSettings(tx: Tx, settings: Settings): void {
+export function putInheritedSettings(tx: Tx, settings: AutopilotSettings): void {
   putJson(tx, INHERITED_KEY, settings);
 }
 
-export function cleanupProblem(settings: Settings): string | undefined {
+export function cleanupProblem(settings: AutopilotSettings): string | undefined {
   const { cleanupDeadServers, minQuorum, deadServerLastContactThresholdMs: silenceMs } = settings;
   if (!cleanupDeadServers) return undefined;
   if (minQuorum < CLEANUP_QUORUM_MIN)

@@ -1,12 +1,12 @@
 /**
- * Whether this node can serve clients (docs/decisions/0123-node-fitness.md). It outlives the node's vaults. `node/self-tests.ts`
- * supplies the outcomes, and `cluster/election/candidacy.ts` compares the nodes.
+ * Whether this node can serve clients (docs/decisions/0123-node-fitness.md). It outlives the node's `Vault` instances.
+ * `node/self-tests.ts` supplies the outcomes, and `cluster/election/candidacy.ts` compares the nodes.
  *
  * Invariant: only this node's own tests make it unfit. A failed request merely starts one, so no client can.
  */
 import type { Env } from '../../base/env.ts';
 
-/** The worst first. Unauthenticated endpoints show these texts, so they name no path or address. */
+/** The causes of unfitness, worst first. Unauthenticated endpoints show these texts, so they name no path or address. */
 export const CAUSES = {
   audit: {
     reason: 'no audit device works',
@@ -36,15 +36,15 @@ export type Cause = keyof typeof CAUSES;
 
 // `Object.keys` loses the type of the keys.
 export const ALL_CAUSES = Object.keys(CAUSES) as readonly Cause[];
-/** Clients' requests fail for these, whatever the state of the other site. */
+/** The causes for which clients' requests fail, whatever the state of the other site. */
 export const LOCAL_CAUSES: readonly Cause[] = ['audit', 'commits', 'storage'];
 
 /** `skipped`: the cause does not apply to this node now. */
-export type Outcome = 'passed' | 'skipped' | { readonly problem: string };
+export type SelfTestOutcome = 'passed' | 'skipped' | { readonly problem: string };
 
 /**
- * The active node asks its standby nodes to test themselves. With `routes`, its role depends on a route out of the site. With `audit`,
- * its audit devices take no line. With `commits`, its commits fail or hang.
+ * The active node asks its standby nodes to test themselves. With `routes`, its role depends on a route out of the site. With
+ * `audit`, its audit devices accept no line. With `commits`, its commits fail or hang.
  */
 export type FitnessQuery = {
   readonly id: string;
@@ -53,10 +53,10 @@ export type FitnessQuery = {
   readonly commits?: boolean;
 };
 
-/** `answers` is the query since which every test has run. Only a node that may lead answers. */
+/** A node's fitness. `answers` is the ID of the query since which every test has run. Only a node that may lead sets it. */
 export type FitnessReport = { readonly causes: readonly string[]; readonly answers?: string | undefined };
 
-/** A shorter failure changes nothing, ms. */
+/** A failure must last this long, ms, before it makes the node unfit. */
 const CONFIRM_MS = 3000;
 /** When a shared cause ends, the active node notices within this time. Until then no standby node counts as fitter, ms. */
 const RECOVERING_MS = 6000;
@@ -70,7 +70,7 @@ type Distrust = { readonly until: number; readonly ms: number; isReproduced: boo
 export class Fitness {
   /** A commit has failed, and none was tested since. */
   suspectsCommits = false;
-  /** The audit devices have failed to write, so opening them shows nothing. */
+  /** The audit devices have failed to write, so merely opening them proves nothing. */
   suspectsAudit = false;
   /** Where commits are waiting without progress. */
   stall: 'disk' | 'elsewhere' | undefined;
@@ -88,12 +88,12 @@ export class Fitness {
     return ALL_CAUSES.filter((cause) => this.#failures.get(cause)?.isConfirmed);
   }
 
-  /** Also before the failure is confirmed. */
+  /** Whether the test for `cause` is failing, even before the failure is confirmed. */
   isFailing(cause: Cause): boolean {
     return this.#failures.has(cause);
   }
 
-  /** Unfit, because commits hang. Whatever waits for one will not end. */
+  /** Whether the node is unfit because commits hang. Whatever waits for one will not end. */
   isHung(): boolean {
     return this.stall !== undefined && this.causes().includes('commits');
   }
@@ -111,8 +111,8 @@ export class Fitness {
     );
   }
 
-  /** With `hasLasted`, the real work has been failing for long enough already. */
-  note(cause: Cause, outcome: Outcome, { isStandby = false, hasLasted = false } = {}): void {
+  /** Records the outcome of a self-test. With `hasLasted`, real work has already been failing for long enough. */
+  note(cause: Cause, outcome: SelfTestOutcome, { isStandby = false, hasLasted = false } = {}): void {
     const distrust = this.#distrust.get(cause);
     if (outcome === 'passed' && distrust?.isReproduced) this.#distrust.delete(cause);
     if (typeof outcome === 'string') {
@@ -129,7 +129,10 @@ export class Fitness {
     this.#env.log.named('core').write('warn', `this node is unfit: ${CAUSES[cause].reason}`, fields);
   }
 
-  /** Keeps the role from circling among nodes whose tests pass only while they stand by. */
+  /**
+   * Records that this node gave up the active role, and distrusts it for a while. This keeps the role from circling among nodes
+   * whose tests pass only while they are standby nodes.
+   */
   handedOver(): void {
     const { first, factor, max } = DISTRUST_MS;
     for (const cause of this.causes()) {
@@ -169,10 +172,13 @@ export function isSameReport(one: FitnessReport | undefined, other: FitnessRepor
   return one?.answers === other?.answers && one?.causes.join() === other?.causes.join();
 }
 
-/** The worst cause that only one of two nodes has decides. A cause of a later version is worse than all. */
+/**
+ * Whether a node with the causes `one` is fitter than a node with `other`. The worst cause that only one of them has decides. An
+ * unknown cause, from a later version, is worse than all.
+ */
 export function isFitter(one: readonly string[], other: readonly string[], isSecondary: boolean): boolean {
   if (one.some((cause) => !Object.hasOwn(CAUSES, cause))) return false;
-  // A DR secondary has to store above all.
+  // On a DR secondary, storing data matters most.
   const order = isSecondary ? ['commits', 'storage', ...ALL_CAUSES] : ALL_CAUSES;
   const decisive = order.find((cause) => one.includes(cause) !== other.includes(cause));
   return decisive !== undefined && other.includes(decisive);

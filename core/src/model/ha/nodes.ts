@@ -1,4 +1,4 @@
-/** What the nodes of an HA cluster tell each other. */
+/** The information that the nodes of an HA cluster exchange. */
 import type { NodeAccess } from '@holdfast/api/backup';
 import type { BinaryProblem } from '../../base/plugins.ts';
 import type { FitnessQuery, FitnessReport } from './fitness.ts';
@@ -12,7 +12,7 @@ export type NodeInfo = {
   readonly version: string;
 };
 
-/** How far a node is with its copy of the rows of 0.2.0 (`raft/upgrade`). `detail` is for operators. */
+/** The progress of a node's copy of the rows of 0.2.0 (`raft/upgrade`). `detail` is for operators. */
 export type ConversionReport = {
   readonly state: 'copying' | 'ready' | 'blocked' | 'damaged';
   readonly detail: string;
@@ -36,7 +36,7 @@ export type Echo = NodeInfo & {
   readonly sealed?: boolean;
   readonly features?: readonly string[];
   readonly conversion?: ConversionReport;
-  /** Of an unsealed node: asks for the next root key (`cluster/election/key-handover.ts`). */
+  /** From an unsealed node: a request for the next root key (`cluster/election/key-handover.ts`). */
   readonly keyTicket?: string;
   readonly backups?: BackupAccess;
   readonly plugins?: BinaryReport;
@@ -44,13 +44,13 @@ export type Echo = NodeInfo & {
   readonly fitness?: FitnessReport;
   readonly fitnessQuery?: FitnessQuery;
   readonly servesReads?: true;
-  /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
+  /** From a performance standby node: its process ID, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
   readonly readsAsked?: { readonly id: string; readonly time: number };
-  /** Of the active node: until when each of them may serve, on its own clock. */
+  /** From the active node: until when each performance standby node may serve, by that node's clock. */
   readonly readsGranted?: Readonly<Record<string, number>>;
-  /** Of a standby that is about to be sealed: a random ID (`cluster/election/seal-notices.ts`). */
+  /** From a standby node that is about to be sealed: a random ID (`cluster/election/seal-notices.ts`). */
   readonly sealAnnounced?: string;
-  /** Of the active node: those for which it has disarmed automatic failover. */
+  /** From the active node: the announced seals for which it has disarmed automatic failover. */
   readonly sealsConfirmed?: readonly string[];
 };
 

@@ -1,4 +1,4 @@
-/** What sys/storage/raft/join and bootstrap/* ask of a node with Raft storage. `raft/raft-node.ts` implements it. */
+/** What sys/storage/raft/join and bootstrap/* need from a node with Raft storage. `raft/raft-node.ts` implements it. */
 import type { Bytes } from '../../base/bytes.ts';
 import type { JoinTarget } from './join-target.ts';
 import type { RaftCandidate } from './raft.ts';
@@ -24,7 +24,7 @@ export type JoinAnswer = {
   /** Encrypted. Empty when a key service gave the proof. */
   readonly unsealKey: string;
   readonly mac: string;
-  /** Those that the node supports. The MAC does not cover them: a false claim only lets the storage refuse the node. */
+  /** The features that the node supports. The MAC does not cover them: a false claim only lets the storage refuse the node. */
   readonly features?: readonly string[];
 };
 

@@ -27,7 +27,7 @@ export type RaftCandidate = {
 export type RaftServer = RaftCandidate & {
   /** Whether it votes now. */
   readonly voter: boolean;
-  /** Whether it is meant to: it is promoted when it has caught up. */
+  /** Whether it should become a voter. It is promoted when it has caught up. */
   readonly wantsVote: boolean;
   /** It is not known to have stored who votes now, so after a crash it may be unable to help elect a leader. */
   readonly hasOldVoters?: boolean | undefined;
@@ -46,7 +46,7 @@ export interface RaftCluster {
   readonly nodeId: string;
   /** Rises with each recovery by fewer nodes than a quorum, which may lose commits; 0 before the first. */
   lastForcedRecovery(): number;
-  /** The same for every recovery with `peers.json`, which is also how disk images start at other addresses. */
+  /** Like `lastForcedRecovery`, for every recovery with `peers.json`, which is also how disk images start at other addresses. */
   lastRecovery(): number;
   /** The IDs of `servers`, without a call to any node. */
   nodeIds(): readonly string[];
@@ -54,8 +54,8 @@ export interface RaftCluster {
   nodesLackingSpace(bytes: number): readonly string[];
   servers(): Promise<readonly RaftServer[]>;
   /**
-   * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent
-   * for a node that lost the answer.
+   * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent for a
+   * node that lost the response.
    */
   admit(candidate: RaftCandidate): Promise<Bytes>;
   /** Refused where it would cost the quorum, or the majority of complete stores. */
@@ -66,7 +66,7 @@ export interface RaftCluster {
   remove(id: string): Promise<void>;
 }
 
-/** A restarted process may have left an older heartbeat under the same address. */
+/** Finds the heartbeat of `server`. A restarted process may have left an older one under the same address. */
 export function heartbeatOf(server: RaftServer, heartbeats: readonly Member[]): Member | undefined {
   return heartbeats
     .filter(({ clusterAddress }) => raftAddressOf(clusterAddress) === server.address)
@@ -82,5 +82,8 @@ export function upgradeVersionOf({ upgradeVersion, version }: RaftCandidate): st
   return upgradeVersion || version;
 }
 
-/** `isShort` is about this node's disk. With `whyQuorumFull`, the cluster refuses ordinary writes. */
-export type RaftRoom = { readonly isShort: boolean; readonly whyQuorumFull: string | undefined };
+/**
+ * The free disk space of a Raft cluster. `isShort` is about this node's disk. With `whyQuorumFull`, the cluster refuses ordinary
+ * writes.
+ */
+export type RaftFreeSpace = { readonly isShort: boolean; readonly whyQuorumFull: string | undefined };

@@ -4,7 +4,7 @@ import { NotServing } from '../../base/refusal.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Member, NodeInfo } from './nodes.ts';
 
-/** The request was a read, or did not start. */
+/** The storage is unreachable. The request was a read, or did not start. */
 export class DatabaseUnreachable extends NotServing {
   constructor(problem: string) {
     super(503, problem);
@@ -40,8 +40,8 @@ export interface HaState {
   confirmLease(): Promise<void> | undefined;
   /** How long no other node can be active, ms. Absent where there is no leader lease. */
   leaseLeftMs?(): number;
-  /** After a read has met damage. True if this node gives up the active role, because another has the data intact. */
+  /** Call it after a read has found damage. True if this node gives up the active role, because another has the data intact. */
   yieldToIntactNode?(): boolean;
-  /** What a failed or fenced commit means to a request: NotActive where it ends this node's leadership, else `failure`. */
+  /** Maps a failed or fenced commit to the request's error: NotActive where it ends this node's leadership, else `failure`. */
   commitFailure(failure: unknown): unknown;
 }

@@ -13,9 +13,9 @@ export type Alias = Migrated & {
   readonly metadata: StringMap | null;
   /** From operators. */
   readonly customMetadata: StringMap | null;
-  /** Of a local auth mount. Older versions stored false for those too. */
+  /** Whether it belongs to a local auth mount. Older versions stored false for those too. */
   readonly local: boolean;
-  /** Ids of the entities that it belonged to before it came here by merging. */
+  /** IDs of the entities that it belonged to before they were merged into its current one. */
   readonly mergedFromCanonicalIds?: readonly string[];
   /** ms since 1970. */
   readonly creationTime: number;

@@ -1,10 +1,10 @@
-/** The identity writes of logins and token operations, which a performance secondary has its primary make. */
+/** The identity writes of logins and token operations, which a performance secondary forwards to its primary. */
 
 import { Refusal } from '../../base/refusal.ts';
 import type { StringMap } from './alias.ts';
 import type { MfaSecrets } from './mfa/secrets.ts';
 
-/** Who logged in, as the auth method tells it. */
+/** Who logged in, as the auth method reports it. */
 export type Login = {
   readonly mountAccessor: string;
   readonly name: string;
@@ -33,7 +33,10 @@ export type IdentityChange =
 /** The primary has made the change, and it has reached this cluster. */
 export type IdentityChanged = { readonly createdEntityId?: string | undefined };
 
-/** Ends a transaction on a performance secondary. The kernel has the primary make the change, then runs it again. */
+/**
+ * Aborts a transaction on a performance secondary. The kernel forwards the change to the primary, and then runs the transaction
+ * again.
+ */
 export class IdentityWrite extends Refusal {
   readonly change: IdentityChange;
   constructor(change: IdentityChange) {
@@ -45,7 +48,7 @@ export class IdentityWrite extends Refusal {
   }
 }
 
-/** The same for the entity of a new local alias. */
+/** An IdentityWrite for the entity of a new local alias. */
 export class EntityNeeded extends IdentityWrite {
   readonly alias: AliasName;
   constructor(alias: AliasName) {

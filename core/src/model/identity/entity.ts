@@ -1,4 +1,4 @@
-/** Entities: who is behind tokens, whichever way they logged in. */
+/** Entities: the users or applications behind tokens, whichever auth method they logged in with. */
 
 import type { Migrated } from '../../base/as-migrated.ts';
 import type { Env } from '../../base/env.ts';
@@ -25,9 +25,9 @@ export type Entity = Migrated & {
   readonly disabled: boolean;
   /** At most one per mount, unless the performance primary has merged two entities with local aliases here. */
   readonly aliases: readonly Alias[];
-  /** Ids of the entities that ended in this one: their tokens are its tokens. */
+  /** IDs of the entities that were merged into this one. Their tokens now belong to it. */
   readonly mergedEntityIds?: readonly string[];
-  /** The local aliases of other clusters that merges were told to keep, the latest last. */
+  /** The local aliases of other clusters that merges were asked to keep, oldest first. */
   readonly keptAliasIds?: readonly string[];
   /** ms since 1970. */
   readonly creationTime: number;
@@ -42,7 +42,7 @@ export async function getEntity(tx: ReadTx, id: string): Promise<Entity | undefi
   return entity === undefined || tx.isOutsideSet ? entity : withLocalAliases(tx, entity);
 }
 
-/** The same as every cluster has it. Saving it leaves the local aliases as they are. */
+/** The entity without local aliases, as every cluster has it. Saving it leaves the local aliases unchanged. */
 export function sharedEntity(tx: ReadTx, id: string): Promise<Entity | undefined> {
   return getFrozenJson<Entity>(tx, entityKey(id));
 }
@@ -94,7 +94,7 @@ function aliasAt({ aliases }: Entity, key: string): Alias | undefined {
   return aliases.find((alias) => aliasKeys(alias).includes(key));
 }
 
-/** A new entity, not stored yet; it gets a name of its own when none is given. */
+/** A new entity, not stored yet. A name is generated if none is given. */
 export function newEntity(env: Env, name = '', id: string = uuid(env.entropy)): Entity {
   const now = env.clock.now();
   return {
@@ -109,7 +109,7 @@ export function newEntity(env: Env, name = '', id: string = uuid(env.entropy)): 
   };
 }
 
-/** The same with a generated name that is free. The short ones collide about once among 100,000 entities. */
+/** A new entity with a generated name that is not taken. The short names collide about once among 100,000 entities. */
 export async function unnamedEntity(tx: ReadTx, env: Env, id?: string): Promise<Entity> {
   const entity = newEntity(env, '', id);
   const isTaken = (await tx.get(entityNameKey(entity.name))) !== undefined;
@@ -144,7 +144,7 @@ export async function saveEntity(tx: Tx, entity: Entity, before: Entity | undefi
   if (!isSame) await saveShared(tx, shared, stored);
 }
 
-/** Stores the local ones of the aliases. Refusal 400 when one belongs to another entity. */
+/** Stores those of the entity's aliases that are local. Refusal 400 if one belongs to another entity. */
 export async function saveLocalAliases(
   tx: Tx,
   entity: Pick<Entity, 'id' | 'aliases' | 'mergedEntityIds'>,
@@ -201,20 +201,20 @@ export async function deleteEntity(tx: Tx, entity: Entity, pace: Pace = UNPACED)
 export type IdentityOfToken = {
   /** Of the entity and of all its groups, sorted. */
   readonly policies: readonly string[];
-  /** What policy templates may say. */
+  /** The values that policy templates can use. */
   readonly template: TemplateIdentity;
   /** Its own, and those of the entities merged into it. */
   readonly entityIds: readonly string[];
 };
 
-/** The identity behind a token. Refusal 403 when the entity is disabled or gone: its tokens are worth nothing then. */
+/** The identity behind a token. Refusal 403 if the entity is disabled or deleted, which invalidates its tokens. */
 export async function identityOfToken(tx: ReadTx, entityId: string): Promise<IdentityOfToken> {
   const entity = await entityOfToken(tx, entityId);
   if (entity === undefined || entity.disabled) throw permissionDenied();
   return identityOf(tx, entity);
 }
 
-/** Whether the entity is disabled or not. */
+/** The identity of `entity`, even if it is disabled. */
 export async function identityOf(tx: ReadTx, entity: Entity): Promise<IdentityOfToken> {
   const { direct, inherited } = await groupsOfEntity(tx, entity.id);
   const groups = [...direct, ...inherited];
@@ -254,7 +254,7 @@ export function templateGroup({ id, name, metadata }: GroupHead): TemplateIdenti
   return { id, name, metadata: metadata ?? {} };
 }
 
-/** Makes `key` point to `id` unless it points elsewhere. */
+/** Makes `key` point to `id`. Refuses with the message `taken` if it points elsewhere. */
 async function claim(tx: Tx, key: string, id: string, taken: string): Promise<void> {
   const owner = await getJson<string>(tx, key);
   if (owner === id) return;
@@ -266,7 +266,7 @@ function dropAlias(tx: Tx, alias: Alias, kept: ReadonlySet<string>): void {
   for (const key of aliasKeys(alias)) if (!kept.has(key)) tx.delete(key);
 }
 
-/** Whether both hold the same texts. */
+/** Whether both maps have the same entries. */
 export function sameMap(a: StringMap, b: StringMap): boolean {
   const names = Object.keys(a);
   return (

@@ -1,3 +1,4 @@
+/** Finds the groups that an entity is in outside its own namespace. */
 import { GROUPS_OF_ENTITY_MAX } from '../../base/limits.ts';
 import { isWithin, type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -5,19 +6,19 @@ import { badRequest } from '../../base/refusal.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { policyNames } from '../policy/names.ts';
 import { type IdentityOfToken, templateGroup } from './entity.ts';
-import { GROUPS_FOLDER, type Member, memberFolder, membersFolder } from './foreign-members.ts';
+import { GROUPS_FOLDER, type GroupMember, memberFolder, membersFolder } from './foreign-members.ts';
 import { foldersAmong, type GroupHead, groupHead, groupsAbove } from './group.ts';
 
 /** An identity, and the namespace of its entity. */
-export type Person = IdentityOfToken & { readonly namespace: Namespace | undefined };
+export type NamespacedIdentity = IdentityOfToken & { readonly namespace: Namespace | undefined };
 
-/** What the groups of one namespace give. */
+/** The groups that an entity is in within one namespace, and the policies that they grant. */
 export type Membership = {
   readonly namespace: Namespace | undefined;
   /** Sorted. */
   readonly policies: readonly string[];
   readonly groups: IdentityOfToken['template']['groups'];
-  /** Of those that have the entity itself as a member. */
+  /** IDs of the groups that have the entity as a direct member. */
   readonly directIds: readonly string[];
 };
 
@@ -25,7 +26,7 @@ export type Membership = {
 export const CROSSINGS_MAX = 16;
 
 /** Those of `memberships` whose policies apply in `namespace`, outermost first. */
-export function onTheWayTo(
+export function applyingIn(
   namespace: Namespace | undefined,
   memberships: readonly Membership[],
 ): readonly Membership[] {
@@ -41,7 +42,7 @@ export function groupCount(memberships: readonly Membership[]): number {
 /** Undefined when no group in the namespace of `tx` has one of `members`. */
 export async function membershipIn(
   tx: ReadTx,
-  members: readonly Member[],
+  members: readonly GroupMember[],
   pace: Pace,
 ): Promise<Membership | undefined> {
   const { namespace } = tx;
@@ -76,9 +77,12 @@ export async function membershipIn(
   return { namespace, policies, groups: all.map(templateGroup), directIds };
 }
 
-/** `members` without most of those that no foreign group has. */
-export async function indexed(tx: ReadTx, members: readonly Member[]): Promise<readonly Member[]> {
-  const kept: Member[] = [];
+/** Filters out most of the `members` that no group of another namespace has. */
+export async function possiblyIndexed(
+  tx: ReadTx,
+  members: readonly GroupMember[],
+): Promise<readonly GroupMember[]> {
+  const kept: GroupMember[] = [];
   for (const [folder, alike] of Map.groupBy(members, membersFolder)) {
     const ids = await foldersAmong(tx, folder, alike.length);
     kept.push(...alike.filter(({ id }) => ids?.has(id) ?? true));
@@ -86,14 +90,17 @@ export async function indexed(tx: ReadTx, members: readonly Member[]): Promise<r
   return kept;
 }
 
-/** The person's entities, its own groups, and those of `memberships`. */
-export function membersOf(person: Person, memberships: readonly Membership[]): readonly Member[] {
-  const from = namespaceId(person.namespace);
-  const entities = person.entityIds.map((id): Member => ({ namespaceId: from, kind: 'entity', id }));
-  const own = { namespace: person.namespace, groups: person.template.groups };
+/** The identity's entities, its own groups, and those of `memberships`. */
+export function membersOf(
+  identity: NamespacedIdentity,
+  memberships: readonly Membership[],
+): readonly GroupMember[] {
+  const from = namespaceId(identity.namespace);
+  const entities = identity.entityIds.map((id): GroupMember => ({ namespaceId: from, kind: 'entity', id }));
+  const own = { namespace: identity.namespace, groups: identity.template.groups };
   return [...entities, ...[own, ...memberships].flatMap(groupsAsMembers)];
 }
 
-export function groupsAsMembers(held: Pick<Membership, 'namespace' | 'groups'>): readonly Member[] {
+export function groupsAsMembers(held: Pick<Membership, 'namespace' | 'groups'>): readonly GroupMember[] {
   return held.groups.map(({ id }) => ({ namespaceId: namespaceId(held.namespace), kind: 'group', id }));
 }

@@ -1,8 +1,8 @@
 /**
  * Entities and groups that are members of a group in another namespace (docs/formats/namespaces.md).
  *
- * Only that group says so. The member's own entries never change, and its namespace deletes and merges it without
- * looking elsewhere. So a merged member counts for its successor, and a deleted one for nobody.
+ * Only that group records the membership. The member's own entries never change, and its namespace deletes and merges it without
+ * looking elsewhere. So a merged member counts for its successor, and a deleted one is ignored.
  */
 
 import { EMPTY } from '../../base/bytes.ts';
@@ -21,60 +21,60 @@ import { idsWithout } from './id-lists.ts';
 import { entityKey, GROUP_SOURCES, groupKey, mergedKey, OPEN_GROUPS } from './keys.ts';
 import { isAnyMode } from './policy-mode.ts';
 
-/** Namespaces choose IDs freely, so an ID alone identifies nothing. */
-export type Member = {
+/** A member of a group. Namespaces choose IDs freely, so an ID is unique only together with its namespace. */
+export type GroupMember = {
   readonly namespaceId: string;
   readonly kind: 'entity' | 'group';
   readonly id: string;
 };
 
 /** The members of a group. */
-export type Members = {
+export type GroupMembers = {
   readonly memberEntityIds: readonly string[];
   readonly memberGroupIds: readonly string[];
   /** From any other namespace; the name is that of the stored format. Absent when there are none. */
-  readonly ancestorMembers?: readonly Member[] | undefined;
+  readonly ancestorMembers?: readonly GroupMember[] | undefined;
 };
 
 /** Ends the path of a namespace in an index key. No namespace has this name. */
 export const GROUPS_FOLDER = '+/';
 
-/** Of one group. One WAL entry has room for their index entries. */
+/** The limit for one group, so that their index entries fit in one WAL entry. */
 const FOREIGN_MEMBERS_MAX = 1000;
 
-/** Of one write. No index leads from an ID to its namespace. */
+/** The limit for one write. No index leads from an ID to its namespace. */
 const SEARCH_READS_MAX = 100_000;
 
 const KEY_OF = { entity: entityKey, group: groupKey } as const;
 
 /** The folder of all members of one kind from one namespace. */
-export function membersFolder({ namespaceId: from, kind }: Omit<Member, 'id'>): string {
+export function membersFolder({ namespaceId: from, kind }: Omit<GroupMember, 'id'>): string {
   return `${NAMESPACES}member/${from}/${kind}/`;
 }
 
 /** Below it are the paths of namespaces, and in the `GROUPS_FOLDER` of each the IDs of the groups that have the member. */
-export function memberFolder(member: Member): string {
+export function memberFolder(member: GroupMember): string {
   return `${membersFolder(member)}${member.id}/`;
 }
 
 /**
- * Sorts the IDs that a client gives by namespace. An ID keeps the meaning that it has in `before`. A new one is looked for in
- * the namespace of `tx`, then upward, then in all that the `writer`'s token reaches, or in the mode `any` everywhere. Refusal 400
- * for one that is found nowhere; without namespaces that is left to `saveGroup`.
+ * Resolves the member IDs that a client gives to their namespaces. An ID keeps the meaning that it has in `before`. A new one is
+ * looked for in the namespace of `tx`, then upward, then in all that the `writer`'s token reaches, or in the mode `any`
+ * everywhere. Refusal 400 for one that is found nowhere; without namespaces that is left to `saveGroup`.
  */
 export async function resolveMembers(
   tx: ReadTx,
-  given: { readonly [kind in Member['kind']]: readonly string[] | undefined },
-  before: Members | undefined,
+  given: { readonly [kind in GroupMember['kind']]: readonly string[] | undefined },
+  before: GroupMembers | undefined,
   writer: { readonly namespace?: Namespace | undefined } | undefined,
   pace: Pace,
-): Promise<Members> {
+): Promise<GroupMembers> {
   const hasNamespaces = (await tx.get(featureKey('namespaces'))) !== undefined;
   const nearest = (await inAncestors(tx)).toReversed();
   const searched = inNamespace(tx, (await isAnyMode(tx)) ? undefined : (writer ?? tx).namespace);
   const budget = { left: SEARCH_READS_MAX };
-  const foreign: Member[] = [];
-  const ownOf = async (kind: Member['kind'], ownBefore: readonly string[] = []) => {
+  const foreign: GroupMember[] = [];
+  const ownOf = async (kind: GroupMember['kind'], ownBefore: readonly string[] = []) => {
     const foreignBefore = before?.ancestorMembers?.filter((member) => member.kind === kind) ?? [];
     const ids = given[kind];
     if (ids === undefined) foreign.push(...foreignBefore);
@@ -110,7 +110,7 @@ export async function resolveMembers(
 /** Those of `ids` that the namespace of `tx` has. */
 export async function storedAmong(
   tx: ReadTx,
-  kind: Member['kind'],
+  kind: GroupMember['kind'],
   ids: readonly string[],
   pace: Pace,
 ): Promise<ReadonlySet<string>> {
@@ -123,8 +123,8 @@ export async function storedAmong(
   return stored;
 }
 
-/** Whether some get nothing from the group, because they would need the mode `any`. */
-export async function hasIdleMembers(tx: ReadTx, { ancestorMembers }: Members): Promise<boolean> {
+/** Whether some members get nothing from the group, because they would need the mode `any`. */
+export async function hasIdleMembers(tx: ReadTx, { ancestorMembers }: GroupMembers): Promise<boolean> {
   if (ancestorMembers === undefined || (await isAnyMode(tx))) return false;
   const above = new Set((await inAncestors(tx)).map(({ namespace }) => namespaceId(namespace)));
   return ancestorMembers.some((member) => !above.has(member.namespaceId));
@@ -133,8 +133,8 @@ export async function hasIdleMembers(tx: ReadTx, { ancestorMembers }: Members): 
 /** The IDs that the group's members from other namespaces have now. */
 export async function foreignMemberIds(
   tx: ReadTx,
-  { ancestorMembers = [] }: Members,
-  kind: Member['kind'],
+  { ancestorMembers = [] }: GroupMembers,
+  kind: GroupMember['kind'],
 ): Promise<readonly string[]> {
   const ids = new Set<string>();
   for (const { id, ...from } of ancestorMembers) {
@@ -149,14 +149,14 @@ export async function foreignMemberIds(
   return [...ids];
 }
 
-/** Brings the index from the members `before` of a group to those `after`. Returns the number of writes. */
+/** Updates the index from a group's members `before` to those `after`. Returns the number of writes. */
 export function indexForeignMembers(
   tx: Tx,
   groupId: string,
-  before: readonly Member[] = [],
-  after: readonly Member[] = [],
+  before: readonly GroupMember[] = [],
+  after: readonly GroupMember[] = [],
 ): number {
-  const keysOf = (members: readonly Member[]) =>
+  const keysOf = (members: readonly GroupMember[]) =>
     new Set([
       ...members.map(
         (member) => memberFolder(member) + namespacePath(tx.namespace) + GROUPS_FOLDER + groupId,
@@ -174,11 +174,11 @@ export function indexForeignMembers(
   return removed.length + added.length;
 }
 
-/** For a namespace that is being deleted: takes one of its groups out of the index. False when none is left. */
+/** For a namespace that is being deleted: removes one of its groups from the index. False when none is left. */
 export async function unindexNextGroup(tx: Tx): Promise<boolean> {
   const [id] = await tx.list(OPEN_GROUPS, { limit: 1 });
   if (id === undefined) return false;
-  indexForeignMembers(tx, id, (await getJson<Members>(tx, groupKey(id)))?.ancestorMembers);
+  indexForeignMembers(tx, id, (await getJson<GroupMembers>(tx, groupKey(id)))?.ancestorMembers);
   tx.delete(OPEN_GROUPS + id);
   return true;
 }
@@ -189,10 +189,10 @@ async function firstWith(homes: readonly ReadTx[], key: string): Promise<string 
   return undefined;
 }
 
-/** The ID of the descendant that has the member. Refusal 400 for two: a tenant must not get in by importing somebody's ID. */
+/** The ID of the descendant that has the member. Refusal 400 for two: a tenant must not get in by importing another entity's ID. */
 async function onlyWith(
   tx: ReadTx,
-  { kind, id }: Omit<Member, 'namespaceId'>,
+  { kind, id }: Omit<GroupMember, 'namespaceId'>,
   budget: { left: number },
   pace: Pace,
 ): Promise<string | undefined> {

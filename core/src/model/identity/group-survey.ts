@@ -1,6 +1,6 @@
 /**
- * All groups that an entity or a group is in through other namespaces. A survey only informs. It spends a fixed budget on each
- * child namespace, so no tenant delays it without bound or crowds out a sibling.
+ * All groups that an entity or a group is in through other namespaces. A survey is informational, and no access is granted by it.
+ * It spends a fixed budget on each child namespace, so no tenant delays it without bound or crowds out a sibling.
  */
 
 import { namespaceId, namespacePath } from '../../base/namespace.ts';
@@ -15,13 +15,13 @@ import {
   CROSSINGS_MAX,
   groupCount,
   groupsAsMembers,
-  indexed,
   type Membership,
   membershipIn,
   membersOf,
-  type Person,
+  type NamespacedIdentity,
+  possiblyIndexed,
 } from './foreign-groups.ts';
-import { GROUPS_FOLDER, type Member, memberFolder } from './foreign-members.ts';
+import { GROUPS_FOLDER, type GroupMember, memberFolder } from './foreign-members.ts';
 import { isAnyMode } from './policy-mode.ts';
 
 export type Survey = { readonly memberships: readonly Membership[]; readonly isComplete: boolean };
@@ -31,22 +31,22 @@ type Findings = { readonly memberships: Membership[]; isComplete: boolean };
 /** Index folders, groups and policy names that a survey reads in one child and all its descendants. */
 const SURVEYED_PER_CHILD_MAX = 2000;
 
-/** Those whose policies apply, parents first. `childrenMax` bounds the subtrees that it enters. */
+/** Finds the memberships whose policies apply, parents first. `childrenMax` bounds the subtrees that it enters. */
 export async function surveyMemberships(
   tx: ReadTx,
-  person: Person,
+  identity: NamespacedIdentity,
   pace: Pace,
   childrenMax?: number,
 ): Promise<Survey> {
   let survey: Survey = { memberships: [], isComplete: true };
   if ((await tx.get(featureKey('namespaces'))) === undefined) return survey;
   if (!(await isAnyMode(tx)))
-    return surveyBelow(inNamespace(tx, person.namespace), membersOf(person, []), pace, childrenMax);
+    return surveyBelow(inNamespace(tx, identity.namespace), membersOf(identity, []), pace, childrenMax);
   const root = inNamespace(tx, undefined);
   for (let crossings = 0; crossings <= CROSSINGS_MAX; crossings++) {
-    const members = membersOf(person, survey.memberships);
+    const members = membersOf(identity, survey.memberships);
     const next = await surveyBelow(root, members, pace, childrenMax);
-    const inRoot = await membershipIn(root, await indexed(tx, members), pace);
+    const inRoot = await membershipIn(root, await possiblyIndexed(tx, members), pace);
     if (inRoot !== undefined) next.memberships.unshift(inRoot);
     if (groupCount(next.memberships) <= groupCount(survey.memberships))
       return { ...survey, isComplete: next.isComplete };
@@ -76,7 +76,7 @@ export async function foreignParents(
 
 async function surveyBelow(
   tx: ReadTx,
-  members: readonly Member[],
+  members: readonly GroupMember[],
   pace: Pace,
   childrenMax?: number,
 ): Promise<Findings> {
@@ -98,7 +98,7 @@ async function surveyBelow(
 async function surveyChild(
   parent: ReadTx,
   name: string,
-  members: readonly Member[],
+  members: readonly GroupMember[],
   findings: Findings,
   budget: { left: number },
   pace: Pace,
@@ -127,13 +127,13 @@ async function surveyChild(
 /** The first children of `tx.namespace` in whose subtrees a group has one of `members`, each with those members. */
 async function byChild(
   tx: ReadTx,
-  members: readonly Member[],
+  members: readonly GroupMember[],
   pace: Pace,
   limit?: number,
-): Promise<readonly (readonly [name: string, members: readonly Member[]])[]> {
-  const children = new Map<string, Member[]>();
+): Promise<readonly (readonly [name: string, members: readonly GroupMember[]])[]> {
+  const children = new Map<string, GroupMember[]>();
   const page = limit === undefined ? undefined : { limit: limit + 1 };
-  for (const member of await indexed(tx, members)) {
+  for (const member of await possiblyIndexed(tx, members)) {
     for (const folder of await tx.list(memberFolder(member) + namespacePath(tx.namespace), page)) {
       if (folder === GROUPS_FOLDER) continue;
       const there = children.get(folder) ?? [];

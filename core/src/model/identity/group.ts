@@ -13,8 +13,7 @@ import { getFrozenJson, getJson, parseFrozen, putJson } from '../../storage/barr
 import type { DerivedKind, ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import { policyNames } from '../policy/names.ts';
-import { indexForeignMembers, type Members, storedAmong } from './foreign-members.ts';
-import { forgetMembers, hasLeftMembers, refuseEarlyReturn } from './gone-members.ts';
+import { type GroupMembers, indexForeignMembers, storedAmong } from './foreign-members.ts';
 import { idsWithout } from './id-lists.ts';
 import {
   entityGroupKey,
@@ -34,13 +33,14 @@ import {
   withShardedGroups,
   writeShards,
 } from './member-shards.ts';
+import { hasPendingMemberships, refuseEarlyReturn, removeMemberships } from './membership-cleanup.ts';
 
-/** What an auth method calls an external group. */
+/** The name by which an auth method knows an external group. */
 export type GroupAlias = Migrated & {
   readonly id: string;
   readonly mountAccessor: string;
   readonly name: string;
-  /** Of a local mount, which may be that of another cluster. Storing it needs the feature `group-aliases-local`. */
+  /** Set for a local mount, which may be that of another cluster. Storing it needs the feature `group-aliases-local`. */
   readonly local?: boolean | undefined;
   /** ms since 1970. */
   readonly creationTime: number;
@@ -54,11 +54,11 @@ export type Group = Migrated & {
   readonly type: 'internal' | 'external';
   readonly metadata: Readonly<Record<string, string>> | null;
   readonly policies: readonly string[];
-  /** Of internal groups. Those of external groups have rows of their own (`memberEntityIds` reads both). */
+  /** Only for internal groups. The members of external groups have rows of their own (the function `memberEntityIds` reads both). */
   readonly memberEntityIds: readonly string[];
   readonly memberGroupIds: readonly string[];
-  /** Those from other namespaces, which the two lists leave out. */
-  readonly ancestorMembers?: Members['ancestorMembers'];
+  /** The members from other namespaces, which the two lists leave out. */
+  readonly ancestorMembers?: GroupMembers['ancestorMembers'];
   /** ms since 1970. */
   readonly creationTime: number;
   readonly lastUpdateTime: number;
@@ -68,24 +68,24 @@ export type Group = Migrated & {
   readonly alias?: GroupAlias;
 };
 
-/** All that the request of a member needs. */
+/** A group without its member lists, which is all that a member's request needs. */
 export type GroupHead = Omit<Group, 'memberEntityIds' | 'memberGroupIds'>;
 
 /** The entry of a group whose member entities are in shards. It has no list that an older version could take for all of them. */
 export type ShardedGroup = Omit<Group, 'memberEntityIds'> & { readonly shardedCount: number };
 
-/** With it, `saveGroup` may move the member entities into shards, or back. */
+/** Options that allow `saveGroup` to move the member entities into shards, or back. */
 export type Sharding = {
   readonly useFeature: (feature: Feature) => Promise<void>;
-  /** The transaction takes any number of writes. */
+  /** The transaction has no limit on its writes. */
   readonly isUnbounded?: boolean;
 };
 
 /** The entries of a group and of its name. */
 const GROUP_WRITES = 2;
-/** Room in a WAL entry for what a request writes beside the group, such as a token's use or a wrapped response. */
+/** Writes reserved in a WAL entry for what a request writes besides the group, such as a token's use or a wrapped response. */
 const OTHER_WRITES_MAX = 32;
-/** Room for the move into shards: those, the first rows to be removed, and the other writes. */
+/** Writes reserved for the move into shards: the shards, the first rows to be removed, and the other writes. */
 const SHARDING_WRITES_MAX = 800;
 /** Each sharded group costs every entity a read, so one that shrinks to this size gets rows again. */
 const UNSHARDED_MEMBERS_MAX = 1000;
@@ -101,7 +101,7 @@ const PARENTS: DerivedKind<readonly string[]> = {
   bytesOf: textsBytes,
   replacesEntries: true,
 };
-/** An array that has grown has room for up to twice its items, and for 17 at least. */
+/** An array that has grown has capacity for up to twice its items, and for 17 at least. */
 const GROUPS_OF_ENTITY: DerivedKind<GroupsOfEntity> = {
   name: 'groups',
   bytesOf: ({ direct, inherited }) => 2 * REFERENCE_BYTES * (17 + direct.length + inherited.length),
@@ -198,8 +198,8 @@ export function newGroup(env: Env, name = ''): Group {
 }
 
 /**
- * Stores `group` with its memberships, moving what changed since `before` (undefined for a new one). Refusal 400
- * when the name or the alias is taken, a member does not exist, or groups would contain each other in a circle.
+ * Stores `group` with its memberships, moving what changed since `before` (undefined for a new one). Refusal 400 when the name or
+ * the alias is taken, a member does not exist, or groups would form a cycle.
  */
 export async function saveGroup(
   tx: Tx,
@@ -234,15 +234,15 @@ export async function saveGroup(
     memberGroupIds: groups.after,
     modifyIndex,
   };
-  const room = RECORD_OPS_MAX - GROUP_WRITES - Number(isRenamed) - rowsOf(groups) - foreignRows;
+  const capacity = RECORD_OPS_MAX - GROUP_WRITES - Number(isRenamed) - rowsOf(groups) - foreignRows;
   const store = (await isSharded(tx, group.id)) ? storeSharded : storeUnsharded;
-  await store(tx, saved, { entities, room, pace, sharding });
+  await store(tx, saved, { entities, capacity, pace, sharding });
 }
 
 /** Removes the group from its members, from the groups it is in, and itself. */
 export async function deleteGroup(tx: Tx, group: Group, pace: Pace = UNPACED): Promise<void> {
   if (await isSharded(tx, group.id)) await deleteShards(tx, group.id);
-  else await forgetMembers(tx, group.id, group.memberEntityIds);
+  else await removeMemberships(tx, group.id, group.memberEntityIds);
   indexForeignMembers(tx, group.id, group.ancestorMembers);
   for (const id of group.memberGroupIds) tx.delete(groupParentKey(id, group.id));
   for (const parentId of await parentIds(tx, group.id)) {
@@ -278,17 +278,17 @@ export function groupsOfEntity(outer: ReadTx, entityId: string): Promise<GroupsO
   });
 }
 
-/** Takes a deleted entity out of its groups. */
+/** Removes a deleted entity from its groups. */
 export async function leaveGroups(tx: Tx, entityId: string, pace: Pace): Promise<void> {
   for (const id of await directGroupIds(tx, entityId)) await replaceMember(tx, id, { from: entityId }, pace);
 }
 
-/** Puts the entity `to` into every group that `from` is in itself, in its place. */
+/** Replaces the entity `from` with `to` in every group of which `from` is a direct member. */
 export async function inheritMemberships(tx: Tx, from: string, to: string, pace: Pace): Promise<void> {
   for (const id of await directGroupIds(tx, from)) await replaceMember(tx, id, { from, to }, pace);
 }
 
-/** Takes the entity `from` out of a group, and puts `to` into it, which must exist. */
+/** Removes the entity `from` from a group, and adds `to`, which must exist. */
 export async function replaceMember(
   tx: Tx,
   groupId: string,
@@ -318,7 +318,10 @@ export async function replaceMember(
   }
 }
 
-/** What `keepGroups` has to change, as group IDs, for an entity with rows in the groups `present`. `known` are the names that a group has. */
+/**
+ * Returns the group IDs that `syncExternalGroups` must change, for an entity with rows in the groups `present`. `known` are the
+ * names that match a group.
+ */
 export async function externalGroupChanges(
   tx: ReadTx,
   present: readonly string[],
@@ -390,7 +393,7 @@ async function checkMembers(
   }
 }
 
-/** Up to so many groups, the cached parents of each are read. The result then outlasts changes to the nesting of other groups. */
+/** Up to this many groups, the cached parents of each are read. The result then survives changes to the nesting of other groups. */
 const PARENTS_LISTED_MAX = 64;
 
 /** Ids of all groups above those of `ids`. */
@@ -411,7 +414,7 @@ export async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<r
   return [...seen];
 }
 
-/** From so many on it is quicker to ask once which IDs have a folder than to list the folder of each. */
+/** From this many IDs on, one listing of which IDs have a folder is faster than listing the folder of each. */
 const FOLDERS_WANTED_MIN = 8;
 const FOLDERS_LISTED_MAX = 256;
 
@@ -439,8 +442,8 @@ type Change = Readonly<Record<'before' | 'after' | 'joined' | 'left', readonly s
 
 type Storing = {
   readonly entities: Change;
-  /** The rows of member entities that the WAL entry still takes. */
-  readonly room: number;
+  /** How many more rows of member entities fit in the WAL entry. */
+  readonly capacity: number;
   readonly pace: Pace;
   readonly sharding: Sharding | undefined;
 };
@@ -457,11 +460,13 @@ function rowsOf({ joined, left }: Change): number {
 }
 
 /** The feature starts only with a write that cannot fit otherwise, so none that 0.3.0 accepts needs the version gate. */
-async function needsShards(tx: ReadTx, { entities, room, sharding }: Storing): Promise<boolean> {
-  const spare = sharding?.isUnbounded ? Number.POSITIVE_INFINITY : Math.max(0, room) - rowsOf(entities);
+async function needsShards(tx: ReadTx, { entities, capacity, sharding }: Storing): Promise<boolean> {
+  const spare = sharding?.isUnbounded ? Number.POSITIVE_INFINITY : Math.max(0, capacity) - rowsOf(entities);
   if (spare < 0) return true;
   const isLarge = spare < OTHER_WRITES_MAX || entities.after.length > RECORD_OPS_MAX;
-  return isLarge && room >= SHARDING_WRITES_MAX && (await tx.get(featureKey('large-groups'))) !== undefined;
+  return (
+    isLarge && capacity >= SHARDING_WRITES_MAX && (await tx.get(featureKey('large-groups'))) !== undefined
+  );
 }
 
 async function storeUnsharded(tx: Tx, group: Group, storing: Storing): Promise<void> {
@@ -470,7 +475,7 @@ async function storeUnsharded(tx: Tx, group: Group, storing: Storing): Promise<v
   else if ((await needsShards(tx, storing)) || !putIfItFits(tx, group)) {
     putWithoutEntities(tx, group);
     await sharding.useFeature('large-groups');
-    await forgetMembers(tx, group.id, entities.before);
+    await removeMemberships(tx, group.id, entities.before);
     return writeShards(tx, group.id, entities.after, pace);
   }
   await moveRows(tx, pace, entities, (id) => entityGroupKey(id, group.id));
@@ -479,10 +484,10 @@ async function storeUnsharded(tx: Tx, group: Group, storing: Storing): Promise<v
 async function storeSharded(
   tx: Tx,
   group: Group,
-  { entities, room, pace, sharding }: Storing,
+  { entities, capacity, pace, sharding }: Storing,
 ): Promise<void> {
-  const isSmall = entities.after.length <= UNSHARDED_MEMBERS_MAX && room >= 2 * UNSHARDED_MEMBERS_MAX;
-  if (sharding && isSmall && !(await hasLeftMembers(tx, group.id)) && putIfItFits(tx, group)) {
+  const isSmall = entities.after.length <= UNSHARDED_MEMBERS_MAX && capacity >= 2 * UNSHARDED_MEMBERS_MAX;
+  if (sharding && isSmall && !(await hasPendingMemberships(tx, group.id)) && putIfItFits(tx, group)) {
     await deleteShards(tx, group.id);
     return moveRows(tx, pace, { joined: entities.after, left: [] }, (id) => entityGroupKey(id, group.id));
   }

@@ -1,4 +1,4 @@
-/** Operations on the IDs of a group's members, which may be too many for one turn. */
+/** Operations on the IDs of a group's members, which may be too many to process without yielding. */
 
 import { mapPaced, type Pace } from '../../base/pace.ts';
 

@@ -21,7 +21,6 @@ import {
   newEntity,
   saveEntity,
 } from './entity.ts';
-import { forgetLeftMembers, forgetMembers } from './gone-members.ts';
 import {
   deleteGroup,
   getGroup,
@@ -32,8 +31,9 @@ import {
   parentIds,
   saveGroup,
 } from './group.ts';
-import { entityOfLogin, keepGroups } from './login.ts';
+import { entityOfLogin, syncExternalGroups } from './login.ts';
 import { isSharded } from './member-shards.ts';
+import { removeMemberships, removePendingMemberships } from './membership-cleanup.ts';
 import { entityForAlias } from './testing/login.ts';
 
 const refused = (status: number, message: RegExp) => (error: unknown) =>
@@ -291,7 +291,7 @@ test('a login joins the external groups that it names, and leaves the others of 
     entityId,
   ]);
   assert.deepEqual((await loginWith(['readers', 'Admins'])).policies, ['admins', 'readers', 'top']);
-  await store.transact((tx) => keepGroups({ tx, env }, entityId, 'auth_ldap_1', ['elsewhere']));
+  await store.transact((tx) => syncExternalGroups({ tx, env }, entityId, 'auth_ldap_1', ['elsewhere']));
   assert.deepEqual((await loginWith(['readers'])).policies, ['elsewhere', 'readers']);
   assert.deepEqual((await loginWith([])).policies, ['elsewhere']);
   assert.deepEqual(await store.read((tx) => memberEntityIds(tx, found ?? assert.fail('no group'))), []);
@@ -355,14 +355,15 @@ test('a deleted group of thousands takes its policies from them at once, and its
   const id = await external('all');
   const ann = await store.transact((tx) => entityForAlias(tx, env, 'auth_jwt_1', 'ann', {}, ['all']));
   await store.transact(async (tx) => {
-    for (let i = 0; i < 1200; i++) await keepGroups({ tx, env }, `entity-${i}`, 'auth_jwt_1', ['all']);
+    for (let i = 0; i < 1200; i++)
+      await syncExternalGroups({ tx, env }, `entity-${i}`, 'auth_jwt_1', ['all']);
   });
   assert.deepEqual((await store.read((tx) => identityOfToken(tx, ann.entityId))).policies, ['all']);
   await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail()));
   assert.deepEqual((await store.read((tx) => identityOfToken(tx, ann.entityId))).policies, []);
   const crowd = Array.from({ length: 1200 }, (_, i) => `entity-${i}`);
-  await store.transact((tx) => forgetMembers(tx, 'a group with a list of its members', crowd));
-  await forgetLeftMembers(store, new AbortController().signal);
+  await store.transact((tx) => removeMemberships(tx, 'a group with a list of its members', crowd));
+  await removePendingMemberships(store, new AbortController().signal);
   await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, ann.entityId)) ?? assert.fail()));
   assert.deepEqual(store.dump(), before);
   assert.notEqual(await group('all'), id);

@@ -1,11 +1,11 @@
 /**
- * Where identity lives. Below `shared/identity/`, the same on every cluster of a set:
+ * The storage keys of identity. Below `shared/identity/`, the same on every cluster of a set:
  *
  *   entity/<id>                    the entity with its aliases
  *   entity-name/<name>             its id; names are folded to lower case, as Vault compares them
  *   alias/<id>                     the id of the entity an alias belongs to
  *   factor/<accessor>/<name>       likewise, by mount and login name
- *   merged/<id>                    the id of the entity that an ended one was merged into
+ *   merged/<id>                    the id of the entity that this one was merged into
  *   group/<id>, group-name/<name>  the same for groups
  *   entity-group/<entity>/<group>  membership, written with the group
  *   group-member/<group>/<entity>  the same for external groups, which logins join by thousands without a common entry
@@ -32,7 +32,7 @@ export const ROOT = 'shared/identity/';
 export const ENTITIES = `${ROOT}entity/`;
 export const GROUPS = `${ROOT}group/`;
 
-/** Names may hold any letter, a slash too, so they are encoded. */
+/** Names may hold any character, including a slash, so they are encoded. */
 function encoded(name: string): string {
   return toBase64Url(utf8(name.toLowerCase()));
 }

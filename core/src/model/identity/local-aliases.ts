@@ -1,9 +1,9 @@
 /**
- * What one cluster of a performance replication set adds to an entity, in a row of its own: the aliases of its local auth
- * mounts and, on a secondary, the metadata of its latest logins at shared aliases.
+ * What one cluster of a performance replication set adds to an entity, in a row of its own: the aliases of its local auth mounts
+ * and, on a secondary, the metadata of its latest logins at shared aliases.
  *
- * The primary deletes and merges entities without knowing these rows. So the row of a merged entity counts for its successor,
- * and that of a deleted one for nobody.
+ * The primary deletes and merges entities without knowing these rows. So the row of a merged entity counts for its successor, and
+ * that of a deleted one is ignored.
  */
 import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -12,7 +12,7 @@ import { localEntityKey, localKey } from './keys.ts';
 
 export type LocalRow = {
   readonly aliases: readonly Alias[];
-  /** By alias ID. It counts while the shared alias has the `lastUpdateTime` `over`, that is until the primary changes it. */
+  /** By alias ID. An item is valid while the shared alias's `lastUpdateTime` equals `over`, that is until the primary changes it. */
   readonly logins: Readonly<Record<string, { readonly over: number; readonly metadata: StringMap }>>;
 };
 
@@ -80,7 +80,7 @@ export async function storeLoginMetadata(
   });
 }
 
-/** The entity's own ID is last, so that its row has the last word. */
+/** The entity's own ID is last, so that its row takes precedence. */
 function idsOf({ id, mergedEntityIds = [] }: Owner): readonly string[] {
   return [...mergedEntityIds, id];
 }
@@ -89,7 +89,7 @@ function mergedFrom(alias: Alias, entityId: string): Alias {
   return { ...alias, mergedFromCanonicalIds: [...(alias.mergedFromCanonicalIds ?? []), entityId] };
 }
 
-/** Without those that a merge has given up for another alias on their mount. */
+/** Filters out the aliases that a merge has dropped in favor of another alias on their mount. */
 function keptOf(aliases: readonly Alias[], { keptAliasIds }: Owner): readonly Alias[] {
   if (keptAliasIds === undefined) return aliases;
   const rank = ({ id }: Alias) => keptAliasIds.lastIndexOf(id);
@@ -99,7 +99,7 @@ function keptOf(aliases: readonly Alias[], { keptAliasIds }: Owner): readonly Al
   );
 }
 
-/** An entity that comes back must not claim a name whose user has got another entity meanwhile. */
+/** An entity that is brought back must not claim a name whose user has got another entity meanwhile. */
 async function takeFromAbsent(tx: Tx, key: string, takerId: string): Promise<void> {
   const id = await getJson<string>(tx, localKey(key));
   if (id === undefined || id === takerId) return;

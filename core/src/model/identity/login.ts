@@ -39,7 +39,7 @@ export type LoginCall = {
   readonly tx: Tx;
   readonly env: Env;
   readonly identityChanged?: IdentityChanged | undefined;
-  /** Outlasts the attempts of one request: the alias as the first of them found it. */
+  /** State shared by the attempts of one request: the alias as the first attempt found it. */
   readonly attempts?: { firstAlias: Alias | undefined };
 };
 
@@ -47,15 +47,15 @@ export type LoginIdentity = {
   readonly entityId: string;
   /** This login has created the entity. */
   readonly isNew: boolean;
-  /** Of the entity and its groups. */
+  /** The policies of the entity and its groups. */
   readonly policies: readonly string[];
-  /** Those of the login that an external group has. */
+  /** The login's group aliases that match an external group. */
   readonly groupAliases: readonly string[];
 };
 
 /**
- * Creates the entity at the first login, and keeps the alias's metadata and the external groups as the auth method gives them
- * now. Refusal 403 when the entity is disabled.
+ * Returns the entity of a login, and creates it at the first one. Updates the alias's metadata and the external groups to what
+ * the auth method reports now. Refusal 403 if the entity is disabled.
  */
 export async function entityOfLogin(call: LoginCall, login: Login, isLocal = false): Promise<LoginIdentity> {
   const { tx } = call;
@@ -65,7 +65,8 @@ export async function entityOfLogin(call: LoginCall, login: Login, isLocal = fal
   const entity = found ?? (await createFor(call, login, isLocal));
   // On a performance secondary, a new entity comes from the primary, where it may have joined groups.
   if (found === undefined && !(await isSetReadOnly(tx))) return firstLogin(tx, entity.id, login);
-  const groups = groupAliases && (await keepGroups(call, entity.id, mountAccessor, groupAliases, isLocal));
+  const groups =
+    groupAliases && (await syncExternalGroups(call, entity.id, mountAccessor, groupAliases, isLocal));
   if (found !== undefined) await refreshMetadata(call, found, login, groups?.hasChanged === true);
   const isNew = found === undefined || (!isLocal && call.identityChanged?.createdEntityId === entity.id);
   return {
@@ -78,9 +79,9 @@ export async function entityOfLogin(call: LoginCall, login: Login, isLocal = fal
 
 /**
  * Makes the entity a member of the external groups that `groupAliases` name on a mount, and of no other external group of that
- * mount, nor of one without an alias. `known` are the names that a group has.
+ * mount, nor of one without an alias. `known` are the names that match a group.
  */
-export async function keepGroups(
+export async function syncExternalGroups(
   { tx, identityChanged }: LoginCall,
   entityId: string,
   mountAccessor: string,
@@ -93,7 +94,7 @@ export async function keepGroups(
   const isWritten = identityChanged !== undefined && !(isLocal && identityChanged.createdEntityId);
   // After the primary's write, a difference comes from a later login, which wins.
   if (joined.length + left.length === 0 || isWritten) return { known, hasChanged: isWritten };
-  // Of a local mount, only the names that a group has leave this cluster.
+  // For a local mount, only the names that match a group leave this cluster.
   if (await isSetReadOnly(tx))
     throw new IdentityWrite({
       kind: 'groups',
@@ -107,8 +108,9 @@ export async function keepGroups(
 }
 
 /**
- * The aliases on a mount of the external groups that the entity of `token` is in. They are those of its latest login, which a renewal
- * keeps unless it asks the provider again. An alias that may have replaced one of the token's own is left out: it names other people.
+ * The aliases on a mount of the external groups that the entity of `token` is in. They are those of its latest login, which a
+ * renewal keeps unless it asks the provider again. An alias that may have replaced one of the token's own is left out: it names
+ * other users.
  */
 export async function presentGroups(
   tx: ReadTx,
@@ -130,7 +132,7 @@ export async function presentGroups(
   return names;
 }
 
-/** On the performance primary. */
+/** Applies a secondary's identity change on the performance primary. */
 export async function applyIdentityChange(
   tx: Tx,
   env: Env,
@@ -154,7 +156,7 @@ export async function applyIdentityChange(
     case 'groups': {
       const entity = await entityOfToken(tx, change.entityId);
       if (entity === undefined || entity.disabled) throw permissionDenied();
-      await keepGroups({ tx, env }, entity.id, change.mountAccessor, change.groupAliases);
+      await syncExternalGroups({ tx, env }, entity.id, change.mountAccessor, change.groupAliases);
       return {};
     }
   }

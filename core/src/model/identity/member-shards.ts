@@ -1,9 +1,9 @@
 /**
- * The member entities of large internal groups (docs/decisions/0128-large-groups.md). A hash of the ID puts each member into
- * one of a fixed number of entries, so any change of a group is one WAL entry.
+ * The member entities of large internal groups (docs/decisions/0128-large-groups.md). A hash of the ID puts each member into one
+ * of a fixed number of entries, so any change of a group is one WAL entry.
  *
  * Invariant: while a group is listed in `SHARDED_GROUPS`, its shards alone say who is in it. Rows below `entity-group/` that are
- * left from before count for nothing.
+ * left from before are ignored.
  */
 
 import { mapPaced, type Pace } from '../../base/pace.ts';
@@ -24,7 +24,7 @@ export async function isSharded(tx: ReadTx, groupId: string): Promise<boolean> {
   return (await shardedGroups(tx)).includes(groupId);
 }
 
-/** The sorted IDs of the groups that have the entity itself, given the groups that its `rows` name. */
+/** The sorted IDs of the groups that have the entity as a direct member, given the groups that its `rows` name. */
 export async function withShardedGroups(
   tx: ReadTx,
   entityId: string,
@@ -52,7 +52,7 @@ export async function readShards(tx: ReadTx, groupId: string, pace: Pace): Promi
   return ids;
 }
 
-/** Also rewrites the shards that stay the same, so that a stranded write has the whole list. */
+/** Writes all shards of a group, even the unchanged ones, so that a stranded write has the whole list. */
 export async function writeShards(
   tx: Tx,
   groupId: string,
@@ -75,7 +75,7 @@ export async function deleteShards(tx: Tx, groupId: string): Promise<void> {
   storeList(tx, SHARDED_GROUPS, others);
 }
 
-/** Returns by how much the number of members has changed. */
+/** Adds or removes one member. Returns the change in the number of members. */
 export async function setInShard(
   tx: Tx,
   groupId: string,

@@ -1,7 +1,7 @@
 /**
- * The groups of other namespaces that count for a request: those on the way to its namespace, and all of them, for a policy may
- * deny. It reads these namespaces and those whose groups they have as members, so a stranger cannot delay it by adding the entity
- * to groups.
+ * Finds the groups of other namespaces that apply to a request: those in its namespace and its ancestors. The result must be
+ * complete, because a policy may deny. It reads only these namespaces and those whose groups they have as members, so another
+ * tenant cannot delay it by adding the entity to groups.
  */
 
 import { isWithin, namespaceId, namespacePath, relativeTo, sameNamespace } from '../../base/namespace.ts';
@@ -13,14 +13,14 @@ import { holdsNamespace, isServed } from '../mounts/builtin.ts';
 import { inAncestors, inNamespaceById } from '../namespaces/lineage.ts';
 import { descend, liveChain } from '../namespaces/registry.ts';
 import {
+  applyingIn,
   CROSSINGS_MAX,
   groupCount,
-  indexed,
   type Membership,
   membershipIn,
   membersOf,
-  onTheWayTo,
-  type Person,
+  type NamespacedIdentity,
+  possiblyIndexed,
 } from './foreign-groups.ts';
 import { surveyMemberships } from './group-survey.ts';
 import { GROUP_SOURCES, OPEN_GROUPS } from './keys.ts';
@@ -29,41 +29,46 @@ import { isAnyMode } from './policy-mode.ts';
 const WITHHELD =
   'permission denied: a paths filter withholds a namespace from this cluster whose groups may apply to this request';
 
-/** In the namespace of `tx` and its ancestors, outermost first. Refusal 400 for too many groups. */
-export async function membershipsOnTheWay(
+/** The memberships in the namespace of `tx` and its ancestors, outermost first. Refusal 400 for too many groups. */
+export async function applicableMemberships(
   tx: ReadTx,
-  person: Person,
+  identity: NamespacedIdentity,
   pace: Pace,
 ): Promise<readonly Membership[]> {
-  if (await isAnyMode(tx)) return onTheWayTo(tx.namespace, await fromAnywhere(tx, person, pace));
-  if (sameNamespace(tx.namespace, person.namespace) || !isWithin(tx.namespace, person.namespace)) return [];
-  const way = relativeTo(person.namespace, namespacePath(tx.namespace));
+  if (await isAnyMode(tx)) return applyingIn(tx.namespace, await fromAnywhere(tx, identity, pace));
+  if (sameNamespace(tx.namespace, identity.namespace) || !isWithin(tx.namespace, identity.namespace))
+    return [];
+  const way = relativeTo(identity.namespace, namespacePath(tx.namespace));
   const found: Membership[] = [];
-  for (const namespace of (await descend(tx, person.namespace, way)).chain) {
+  for (const namespace of (await descend(tx, identity.namespace, way)).chain) {
     if (!(await isServed(tx, namespace))) break;
     const there = inNamespace(tx, namespace);
     if (!(await hasOpenGroups(there))) continue;
-    const membership = await membershipIn(there, await indexed(tx, membersOf(person, found)), pace);
+    const membership = await membershipIn(there, await possiblyIndexed(tx, membersOf(identity, found)), pace);
     if (membership !== undefined) found.push(membership);
   }
   return found;
 }
 
-/** Groups may nest in any direction, also in a circle, so the search repeats until it finds no new one. */
-async function fromAnywhere(tx: ReadTx, person: Person, pace: Pace): Promise<readonly Membership[]> {
+/** Groups may nest in any direction, even in a cycle, so the search repeats until it finds no new one. */
+async function fromAnywhere(
+  tx: ReadTx,
+  identity: NamespacedIdentity,
+  pace: Pace,
+): Promise<readonly Membership[]> {
   // A lock also keeps the tokens of a namespace out of the others.
   if (
-    (await liveChain(tx, person.namespace))?.some(({ lock }) => lock) &&
-    !isWithin(tx.namespace, person.namespace)
+    (await liveChain(tx, identity.namespace))?.some(({ lock }) => lock) &&
+    !isWithin(tx.namespace, identity.namespace)
   )
     return [];
   const { sources, lacksOne } = await sourcesOf(tx, pace);
   // The index of members is replicated whole, so a survey tells whether the entity has groups that are not here.
-  if (lacksOne && !(await surveyMemberships(tx, person, pace)).isComplete) throw new Refusal(403, WITHHELD);
+  if (lacksOne && !(await surveyMemberships(tx, identity, pace)).isComplete) throw new Refusal(403, WITHHELD);
   let found: readonly Membership[] = [];
   if (sources.length === 0) return found;
   for (let crossings = 0; crossings <= CROSSINGS_MAX; crossings++) {
-    const members = await indexed(tx, membersOf(person, found));
+    const members = await possiblyIndexed(tx, membersOf(identity, found));
     const next: Membership[] = [];
     for (const source of sources) {
       const membership = await membershipIn(source, members, pace);
@@ -76,7 +81,7 @@ async function fromAnywhere(tx: ReadTx, person: Person, pace: Pace): Promise<rea
   throw badRequest(`the groups of the entity are nested across namespaces more than ${CROSSINGS_MAX} times`);
 }
 
-/** The namespaces with foreign members that can lead to a group on the way to that of `tx`. */
+/** The namespaces with foreign members that can lead to a group in the namespace of `tx` or an ancestor. */
 async function sourcesOf(
   tx: ReadTx,
   pace: Pace,

@@ -14,7 +14,10 @@ import { type AliasName, EntityNeeded, type IdentityChange, type IdentityChanged
 import { type Entity, entityByFactors, entityOfToken, saveEntity, unnamedEntity } from './entity.ts';
 import { reservedKey } from './keys.ts';
 
-/** What to ask of the primary. Undefined when another request has created the alias meanwhile. */
+/**
+ * Reserves an entity ID, and returns the change to request from the primary. Undefined if another request has created the alias
+ * meanwhile.
+ */
 export async function reserveEntity(
   tx: Tx,
   env: Env,
@@ -28,7 +31,7 @@ export async function reserveEntity(
   return { kind: 'entity', id };
 }
 
-/** On the primary. A late call does not bring a deleted entity back, whose tokens would work again. */
+/** Creates the reserved entity on the primary. A late call does not bring a deleted entity back, whose tokens would work again. */
 export async function createReserved(
   tx: Tx,
   env: Env,

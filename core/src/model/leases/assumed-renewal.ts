@@ -15,7 +15,7 @@ import type { TokenEntry } from '../tokens/token.ts';
 import { type DueLease, type LeaseRow, mountOfLease, putSecretLease, type SecretLease } from './lease.ts';
 import { EXPIRED_PER_BATCH_MAX } from './token-cleanup.ts';
 
-/** Undefined for a lease that cannot be renewed. A lease has attempts from the moment at which its revocation is ordered. */
+/** Undefined for a lease that cannot be renewed. A lease has `attempts` once its revocation has been requested. */
 export async function lifetimeOfLease(tx: ReadTx, lease: SecretLease): Promise<Lifetime | undefined> {
   if (!lease.renewable || lease.attempts !== undefined || lease.unconfirmed) return undefined;
   const ofMount = (await mountOfLease(tx, lease))?.config.maxLeaseTtlMs;
@@ -39,7 +39,7 @@ export async function leaseAsAssumed(tx: ReadTx, lease: SecretLease, now: number
   return assumed ? { ...lease, expireTime: assumed.expireTime, lastRenewal: assumed.time } : lease;
 }
 
-/** Stores the assumed renewals among `due`, so that the expiry job meets each only once. Returns the other leases. */
+/** Stores the assumed renewals among `due`, so that the expiry job sees each only once. Returns the other leases. */
 export async function storeAssumed(
   store: Store,
   due: readonly DueLease[],
@@ -61,7 +61,7 @@ export async function storeAssumed(
   return due.filter((lease) => !extended.has(lease));
 }
 
-/** What stores the assumed renewal of a lease. Undefined if it has none. */
+/** Returns a function that stores the assumed renewal of a lease. Undefined if it has none. */
 async function writeOf(tx: ReadTx, id: string, now: number): Promise<((tx: Tx) => void) | undefined> {
   const row = await getFrozenJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind === 'secret') {

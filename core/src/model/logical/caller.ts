@@ -18,8 +18,8 @@ import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { DerivedKind, ReadTx } from '../../storage/barrier/store.ts';
 import type { StringMap } from '../identity/alias.ts';
 import { entityOfToken, type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
-import { type Membership, onTheWayTo, type Person } from '../identity/foreign-groups.ts';
-import { membershipsOnTheWay } from '../identity/request-groups.ts';
+import { applyingIn, type Membership, type NamespacedIdentity } from '../identity/foreign-groups.ts';
+import { applicableMemberships } from '../identity/request-groups.ts';
 import { EXTERNAL } from '../mounts/external-plugins.ts';
 import { findMountInCluster } from '../mounts/table.ts';
 import type { Acl } from '../policy/acl.ts';
@@ -147,7 +147,7 @@ async function callerAsOf<Facts>(
     const policies = inherited.length === 0 ? undefined : [...new Set([...own, ...inherited])];
     const memberships = noIdentityPolicies
       ? []
-      : await membershipsOnTheWay(tx, { ...identity, namespace }, pace);
+      : await applicableMemberships(tx, { ...identity, namespace }, pace);
     const all = { namespace, policies: policies ?? own, template: identity.template };
     return { policies, memberships, acl: await aclWith(tx, memory, all, memberships, pace, asOf) };
   });
@@ -162,7 +162,9 @@ async function callerAsOf<Facts>(
 export async function aclWith(
   tx: ReadTx,
   memory: Memory,
-  own: Pick<Person, 'namespace' | 'policies'> & { readonly template: TemplateIdentity | undefined },
+  own: Pick<NamespacedIdentity, 'namespace' | 'policies'> & {
+    readonly template: TemplateIdentity | undefined;
+  },
   memberships: readonly Membership[],
   pace: Pace,
   asOf: number | undefined,
@@ -211,11 +213,11 @@ export async function templateOfCaller(
  * templates.
  */
 function templateIn(
-  namespace: Person['namespace'],
-  { namespace: home, template }: Pick<Person, 'namespace' | 'template'>,
+  namespace: NamespacedIdentity['namespace'],
+  { namespace: home, template }: Pick<NamespacedIdentity, 'namespace' | 'template'>,
   memberships: readonly Membership[],
 ): TemplateIdentity {
-  const seen = [{ namespace: home, groups: template.groups }, ...onTheWayTo(namespace, memberships)];
+  const seen = [{ namespace: home, groups: template.groups }, ...applyingIn(namespace, memberships)];
   const groupsOf = (isHere: boolean) =>
     seen.filter((one) => sameNamespace(one.namespace, namespace) === isHere).flatMap(({ groups }) => groups);
   const foreign = groupsOf(false).map((group) => ({ ...group, isForeign: true as const }));

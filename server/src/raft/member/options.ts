@@ -2,7 +2,7 @@
 import type { Env } from '@holdfast/core/base/env';
 import type { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import type { Peers } from '@holdfast/core/cluster/replica/peers';
-import type { RaftCandidate, RaftCluster, RaftRoom } from '@holdfast/core/model/ha/raft';
+import type { RaftCandidate, RaftCluster, RaftFreeSpace } from '@holdfast/core/model/ha/raft';
 import type { SpacePriority, StorageEngine } from '@holdfast/core/storage/engine/engine';
 import type { ClusterPort } from '../../cluster/port.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
@@ -33,7 +33,7 @@ export interface RaftMember {
   readonly leaser: QuorumLeaser;
   /** As those of `Consensus`. */
   readonly multiplier: number;
-  room(): RaftRoom;
+  room(): RaftFreeSpace;
   canTakeOver(nodeId: string): boolean;
   readonly replicaPeers: Peers;
   /** `log-check.ts`. */

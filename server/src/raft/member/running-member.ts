@@ -3,7 +3,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { type Job, Jobs } from '@holdfast/core/base/jobs';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
 import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
-import type { RaftRoom } from '@holdfast/core/model/ha/raft';
+import type { RaftFreeSpace } from '@holdfast/core/model/ha/raft';
 import type { Listener } from '@holdfast/core/replication/link/network';
 import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
 import { TOUCH_MS, touchSockets } from '../../process/socket-folder.ts';
@@ -252,7 +252,7 @@ export class RunningMember implements RaftMember {
     );
   }
 
-  room(): RaftRoom {
+  room(): RaftFreeSpace {
     return { isShort: this.#disk.room !== 'enough', whyQuorumFull: this.noRoom('ordinary') };
   }
 

@@ -4,7 +4,7 @@ import { tokenRenew, tokenRenewAccessor, tokenRenewSelf } from '@holdfast/api/en
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { entityOfToken } from '../../../model/identity/entity.ts';
-import { keepGroups, presentGroups } from '../../../model/identity/login.ts';
+import { presentGroups, syncExternalGroups } from '../../../model/identity/login.ts';
 import { renewToken, type TokenRenewal } from '../../../model/leases/renew.ts';
 import { authBlock } from '../../../model/logical/auth-block.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../../model/logical/backend.ts';
@@ -117,7 +117,7 @@ async function renewed(
     fresh ?? (mount && entry.groupAliases && (await presentGroups(tx, entry, mount.accessor)));
   const entity = groupAliases === undefined ? undefined : await entityOfToken(tx, entry.entityId);
   if (groupAliases !== undefined && entity !== undefined && mount !== undefined) {
-    await keepGroups(call, entity.id, mount.accessor, groupAliases, mount.local);
+    await syncExternalGroups(call, entity.id, mount.accessor, groupAliases, mount.local);
   }
   const inherited = await inheritedPolicies(tx, result.entry);
   return {

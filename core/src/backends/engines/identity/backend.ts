@@ -1,6 +1,6 @@
 /** The identity engine: the entities and groups behind logins. */
 
-import { forgetLeftMembers } from '../../../model/identity/gone-members.ts';
+import { removePendingMemberships } from '../../../model/identity/membership-cleanup.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { keyEvents } from '../../../model/logical/mount-events.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
@@ -37,7 +37,7 @@ export const identityBackend: Backend = {
     {
       name: 'removal of members of deleted groups',
       intervalMs: 10_000,
-      step: ({ instance, signal }) => forgetLeftMembers(instance.store, signal),
+      step: ({ instance, signal }) => removePendingMemberships(instance.store, signal),
     },
     localAliasCleanup,
     mfaCleanup,

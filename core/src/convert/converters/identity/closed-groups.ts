@@ -5,7 +5,7 @@
 
 import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import type { Member } from '../../../model/identity/foreign-members.ts';
+import type { GroupMember } from '../../../model/identity/foreign-members.ts';
 import { getGroup, memberEntityIds } from '../../../model/identity/group.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Item } from '../../contract/converter.ts';
@@ -33,7 +33,7 @@ export async function closeBucket(item: Item): Promise<void> {
   }
 }
 
-export async function disableForeign(item: Item, { namespaceId: from, id }: Member): Promise<void> {
+export async function disableForeign(item: Item, { namespaceId: from, id }: GroupMember): Promise<void> {
   const home = identityIn(item, from);
   if (home) await disableEntity(home, id);
 }

@@ -1,7 +1,7 @@
 /** The inverse of `groups.ts`. A group may restrict by its policies, its name and login enforcements, so a failure stops the export. */
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { foreignMemberIds, type Member } from '../../../model/identity/foreign-members.ts';
+import { foreignMemberIds, type GroupMember } from '../../../model/identity/foreign-members.ts';
 import {
   type Group,
   type GroupAlias,
@@ -103,7 +103,7 @@ async function dropForeignMembers(item: ExportItem, group: Group): Promise<void>
   if (group.ancestorMembers === undefined) return;
   const { tx } = item;
   const isAny = await isAnyMode(tx);
-  const exists = async (members: readonly Member[]) => {
+  const exists = async (members: readonly GroupMember[]) => {
     const some = { ...group, ancestorMembers: members };
     return (
       [...(await foreignMemberIds(tx, some, 'entity')), ...(await foreignMemberIds(tx, some, 'group'))]

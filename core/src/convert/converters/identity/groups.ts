@@ -6,7 +6,7 @@ import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
 import { mapPaced, paceOf } from '../../../base/pace.ts';
-import type { Member } from '../../../model/identity/foreign-members.ts';
+import type { GroupMember } from '../../../model/identity/foreign-members.ts';
 import {
   type Group,
   type GroupAlias,
@@ -98,10 +98,10 @@ async function entitiesOf(
   item: Item,
   group: Decoded<typeof GROUP>,
   refuse: Refuse,
-): Promise<{ readonly own: readonly string[]; readonly foreign: readonly Member[] }> {
+): Promise<{ readonly own: readonly string[]; readonly foreign: readonly GroupMember[] }> {
   const pace = paceOf(item.env);
   const own: string[] = [];
-  const foreign: Member[] = [];
+  const foreign: GroupMember[] = [];
   for (const listed of group.entityIds) {
     const id = await successorOf(item, idOf(listed));
     const home = await homeOf(item, id, entityKey(id));
@@ -154,7 +154,7 @@ async function nest(item: Item, parentId: string, ids: readonly string[], refuse
   if (home === undefined || parent === undefined) return;
   if (home === item) return save(home, parent, { memberGroupIds: [...parent.memberGroupIds, ...ids].sort() });
   const from = await admitForeign(home, parentId, item, refuse);
-  const members = ids.map((id): Member => ({ namespaceId: from, kind: 'group', id }));
+  const members = ids.map((id): GroupMember => ({ namespaceId: from, kind: 'group', id }));
   await save(home, parent, { ancestorMembers: [...(parent.ancestorMembers ?? []), ...members] });
 }
 

@@ -12,7 +12,7 @@ import { ENFORCEMENTS, type Enforcement } from '../../../model/identity/mfa/enfo
 import {
   METHODS,
   type MfaMethod,
-  type PlacedMethod,
+  type NamespacedMethod,
   type TotpSettings,
   usableMethod,
 } from '../../../model/identity/mfa/methods.ts';
@@ -155,7 +155,7 @@ async function noteUse(item: ExportItem): Promise<void> {
     );
 }
 
-async function exportedMethod(item: ExportItem, id: string): Promise<PlacedMethod | undefined> {
+async function exportedMethod(item: ExportItem, id: string): Promise<NamespacedMethod | undefined> {
   const method = await usableMethod(item.tx, id);
   return method && !item.isLeftOut(`/${namespacePath(method.namespace)}identity/${methodPath(id)}`)
     ? method

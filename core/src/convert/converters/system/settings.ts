@@ -1,10 +1,10 @@
 /** Settings of the whole server. */
 import { parseDuration } from '../../../base/time.ts';
 import {
+  type AutopilotSettings,
   cleanupProblem,
   DEFAULT_SETTINGS,
   putInheritedSettings,
-  type Settings,
 } from '../../../model/ha/autopilot-settings.ts';
 import type { CorsRules } from '../../../requests/kernel/answer.ts';
 import { CORS_KEY } from '../../../requests/system/config/cors.ts';
@@ -62,7 +62,7 @@ async function convertAutopilot(item: Item): Promise<void> {
   const stored = item.stored().ignore('cleanup_dead_servers', 'redundancy_zone_tag', 'upgrade_version_tag');
   const ms = (name: string) => Math.max(0, parseDuration(stored.raw(name)) ?? 0);
   const stabilizationMs = ms('server_stabilization_time');
-  const settings: Settings = {
+  const settings: AutopilotSettings = {
     cleanupDeadServers: stored.number('cleanup_dead_servers_value') === 1,
     lastContactThresholdMs: ms('last_contact_threshold') || DEFAULT_SETTINGS.lastContactThresholdMs,
     deadServerLastContactThresholdMs:

@@ -63,7 +63,7 @@ export async function enforcementsOfLogin(
   );
 }
 
-/** Its own, those of the entities merged into it, and those of all its groups. */
+/** The entity's own ID, those of the entities merged into it, and those of all its groups. */
 async function idsOfEntity(tx: ReadTx, entityId: string): Promise<readonly string[]> {
   const { direct, inherited } = await groupsOfEntity(tx, entityId);
   const merged = (await sharedEntity(tx, entityId))?.mergedEntityIds ?? [];

@@ -9,7 +9,7 @@ import { ROOT } from '../keys.ts';
 
 export const METHODS = `${ROOT}mfa/method/`;
 
-/** How passcodes are made of a secret. */
+/** How passcodes are generated from a secret. */
 export type TotpSettings = {
   readonly periodSeconds: number;
   readonly algorithm: 'SHA1' | 'SHA256' | 'SHA512';
@@ -28,15 +28,15 @@ export type MfaMethod = TotpSettings & {
   readonly selfEnrollment: boolean;
 };
 
-export type PlacedMethod = MfaMethod & { readonly namespace: Namespace | undefined };
+export type NamespacedMethod = MfaMethod & { readonly namespace: Namespace | undefined };
 
-/** `id` may be any text of a client. */
+/** `id` is unvalidated client input. */
 export async function methodById(tx: ReadTx, id: string): Promise<MfaMethod | undefined> {
   return isUuid(id) ? getFrozenJson<MfaMethod>(tx, METHODS + id) : undefined;
 }
 
 /** A method of the namespace of `tx` or of an ancestor. The outermost one has the ID, so a tenant cannot replace it. */
-export async function usableMethod(tx: ReadTx, id: string): Promise<PlacedMethod | undefined> {
+export async function usableMethod(tx: ReadTx, id: string): Promise<NamespacedMethod | undefined> {
   for (const home of [...(await inAncestors(tx)), tx]) {
     const method = await methodById(home, id);
     if (method !== undefined) return { ...method, namespace: home.namespace };

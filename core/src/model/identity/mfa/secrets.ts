@@ -1,6 +1,6 @@
 /**
- * The TOTP secrets of entities, at `shared/identity/mfa/secret/<entity>/<method>`. They end with their entity. That of a
- * deleted method is never read again.
+ * The TOTP secrets of entities, at `shared/identity/mfa/secret/<entity>/<method>`. They are deleted with their entity. The secret
+ * of a deleted method is never read again.
  */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -9,7 +9,7 @@ import { methodById, type TotpSettings } from './methods.ts';
 
 export const SECRETS = `${ROOT}mfa/secret/`;
 
-/** It has its own settings, because the user's app does not learn of a change of the method. */
+/** A secret has its own copy of the settings, because the user's app does not learn of a change of the method. */
 export type MfaSecret = TotpSettings & {
   /** Random. Used passcodes and failed attempts are stored under it, so they follow the secret through a merge. */
   readonly id: string;

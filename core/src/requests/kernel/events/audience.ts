@@ -20,7 +20,7 @@ import {
 import type { Pace } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { type Owner, Shares } from '../../../base/shares.ts';
-import type { Ending, Event, EventSink } from '../../../model/events/event.ts';
+import type { Event, EventSink, SubscriptionEnd } from '../../../model/events/event.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { isBatchText } from '../../../model/tokens/token-text.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -73,17 +73,20 @@ const COSTLY_FAN_OUT_MIN = 8;
 /** Matching for this long counts as one more candidate. */
 const CANDIDATE_MS = 0.1;
 
-const LOCKED: Ending = { kind: 'resync', reason: 'data has changed in a locked namespace' };
-const MOUNT_CHANGED: Ending = { kind: 'resync', reason: 'a secrets engine was disabled, moved or replaced' };
-const TOO_COSTLY: Ending = {
+const LOCKED: SubscriptionEnd = { kind: 'resync', reason: 'data has changed in a locked namespace' };
+const MOUNT_CHANGED: SubscriptionEnd = {
+  kind: 'resync',
+  reason: 'a secrets engine was disabled, moved or replaced',
+};
+const TOO_COSTLY: SubscriptionEnd = {
   kind: 'resync',
   reason: 'this subscription matches more events than the server can send',
 };
-const FILTER_FAILED: Ending = {
+const FILTER_FAILED: SubscriptionEnd = {
   kind: 'resync',
   reason: 'the filter is too costly for an event; simplify it',
 };
-const UNCHECKED: Ending = { kind: 'unavailable', reason: 'the token could not be checked' };
+const UNCHECKED: SubscriptionEnd = { kind: 'unavailable', reason: 'the token could not be checked' };
 
 export class Audience {
   readonly #core: Core;
@@ -237,7 +240,7 @@ export class Audience {
     this.#events = 0;
   }
 
-  endAll(ending: Ending): void {
+  endAll(ending: SubscriptionEnd): void {
     for (const subscriber of this.#all) this.#end(subscriber, ending);
   }
 
@@ -332,7 +335,7 @@ export class Audience {
     }
   }
 
-  #end(subscriber: Subscriber, ending: Ending): void {
+  #end(subscriber: Subscriber, ending: SubscriptionEnd): void {
     if (!this.#remove(subscriber)) return;
     this.#core.env.metrics.increment('vault.events.ended', 1, { cause: ending.kind });
     subscriber.sink.end(ending);
@@ -401,7 +404,7 @@ function watches(subscriber: Subscriber, mount: MountEntry): boolean {
   return [...(rights?.patterns ?? []), ...former].some((text) => reachesBelow(parsePattern(text), folder));
 }
 
-function endingFor(failure: unknown): Ending {
+function endingFor(failure: unknown): SubscriptionEnd {
   if (!(failure instanceof Refusal)) return UNCHECKED;
   return { kind: failure.status < 500 ? 'denied' : 'unavailable', reason: failure.errors.join('; ') };
 }

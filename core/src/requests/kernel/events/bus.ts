@@ -1,7 +1,7 @@
 /** The event notifications of one node. Without subscribers it has no listener, timer or task. */
 import type { CompileRegex } from '../../../base/expression.ts';
 import { OverShare, type Owner, ownerOf } from '../../../base/shares.ts';
-import type { Ending, EventSink, Subscription } from '../../../model/events/event.ts';
+import type { EventSink, Subscription, SubscriptionEnd } from '../../../model/events/event.ts';
 import { type EventFilter, parseEventFilter } from '../../../model/events/filter.ts';
 import type { MountEvent } from '../../../model/logical/mount-events.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
@@ -17,7 +17,7 @@ const CLOSING_REASONS = {
   'role-change': 'the role or the data of this cluster has changed',
 } as const;
 
-const FULL: Ending = {
+const FULL: SubscriptionEnd = {
   kind: 'unavailable',
   reason: 'too many event subscriptions; close some and try again',
 };
@@ -72,7 +72,7 @@ export class EventBus {
 }
 
 /** Ends a subscription asynchronously, because `open` must return before it calls the sink. */
-function refuse(sink: EventSink, ending: Ending): () => void {
+function refuse(sink: EventSink, ending: SubscriptionEnd): () => void {
   let isStopped = false;
   void Promise.resolve().then(() => isStopped || sink.end(ending));
   return () => {

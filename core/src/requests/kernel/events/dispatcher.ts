@@ -10,7 +10,7 @@ import { Jobs } from '../../../base/jobs.ts';
 import { adaptivePace, type Pace } from '../../../base/pace.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Owner } from '../../../base/shares.ts';
-import type { Ending } from '../../../model/events/event.ts';
+import type { SubscriptionEnd } from '../../../model/events/event.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
 import type { MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
@@ -64,9 +64,9 @@ const DRAIN_MS_MAX = 1000;
 /** How long the dispatcher outlives its last subscriber, so that a reconnect needs no new scan of the mount table. */
 const IDLE_MS_MAX = 60_000;
 
-export const NOT_SERVING: Ending = { kind: 'unavailable', reason: 'this node has stopped serving' };
-const REPLACED: Ending = { kind: 'resync', reason: 'the data of this cluster is being replaced' };
-const LOST: Ending = { kind: 'resync', reason: 'the server could not send all events' };
+export const NOT_SERVING: SubscriptionEnd = { kind: 'unavailable', reason: 'this node has stopped serving' };
+const REPLACED: SubscriptionEnd = { kind: 'resync', reason: 'the data of this cluster is being replaced' };
+const LOST: SubscriptionEnd = { kind: 'resync', reason: 'the server could not send all events' };
 
 export function isServing(core: Core): boolean {
   const { replication, ha } = core;
@@ -95,7 +95,7 @@ export class Dispatcher {
   #commits = 0;
   #isBusy = false;
   /** Once it is set, nothing joins the queue. */
-  #ending: Ending | undefined;
+  #ending: SubscriptionEnd | undefined;
 
   constructor(core: Core) {
     const { barrier, replication, config, env } = core;
@@ -153,7 +153,7 @@ export class Dispatcher {
   }
 
   /** Ends all subscriptions after the queued events, the changes of roles until now, and `last`. The caller does not wait. */
-  close(ending: Ending, last?: ClusterEvent): void {
+  close(ending: SubscriptionEnd, last?: ClusterEvent): void {
     if (!this.isOpen) return;
     const { replication, env } = this.#core;
     replication.history.sample();
@@ -302,7 +302,7 @@ export class Dispatcher {
     this.#end(LOST);
   };
 
-  #end(ending: Ending): void {
+  #end(ending: SubscriptionEnd): void {
     this.#ending ??= ending;
     this.#queue.length = 0;
     for (const unwatch of this.#unwatch) unwatch();

@@ -16,7 +16,6 @@ import {
   entityOfToken,
   getEntity,
 } from '../../../model/identity/entity.ts';
-import { refuseEarlyReturn } from '../../../model/identity/gone-members.ts';
 import {
   directGroupIds,
   type Group,
@@ -31,6 +30,7 @@ import {
 } from '../../../model/identity/group.ts';
 import { sortedIds } from '../../../model/identity/id-lists.ts';
 import { entityKey, groupKey } from '../../../model/identity/keys.ts';
+import { refuseEarlyReturn } from '../../../model/identity/membership-cleanup.ts';
 import { METHODS } from '../../../model/identity/mfa/methods.ts';
 import { secretKey } from '../../../model/identity/mfa/secrets.ts';
 import {

@@ -12,7 +12,7 @@ import {
   namespacePath,
 } from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
-import { indexForeignMembers, type Members } from '../../../model/identity/foreign-members.ts';
+import { type GroupMembers, indexForeignMembers } from '../../../model/identity/foreign-members.ts';
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
@@ -201,7 +201,7 @@ async function recoverNamespace(
         inNamespace(tx, now),
         id,
         [],
-        (await getJson<Members>(past, groupKey(id)))?.ancestorMembers,
+        (await getJson<GroupMembers>(past, groupKey(id)))?.ancestorMembers,
       );
     await recoverQuotas(run, tx, pair);
   };

@@ -10,7 +10,7 @@ import {
   allMethods,
   METHODS,
   type MfaMethod,
-  type PlacedMethod,
+  type NamespacedMethod,
   type TotpSettings,
   usableMethod,
 } from '../../../../model/identity/mfa/methods.ts';
@@ -112,7 +112,7 @@ async function list({ tx }: { tx: ReadTx }): Promise<Response> {
   return { data: { keys: Object.keys(infos), key_info: infos } };
 }
 
-function shown(method: PlacedMethod): Json {
+function shown(method: NamespacedMethod): Json {
   const { algorithm, digits, id, issuer, name, skew } = method;
   return {
     ...{ algorithm, digits, id, issuer, name, skew, type: 'totp' },

@@ -4,7 +4,7 @@ import { sysInternalUiNamespaces } from '@holdfast/api/endpoints/sys-internal';
 import { isWithin, namespacePath, relativeTo } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { permissionDenied } from '../../../../base/refusal.ts';
-import { onTheWayTo } from '../../../../model/identity/foreign-groups.ts';
+import { applyingIn } from '../../../../model/identity/foreign-groups.ts';
 import { surveyMemberships } from '../../../../model/identity/group-survey.ts';
 import { aclWith, identityOfLogin, withoutExpired } from '../../../../model/logical/caller.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
@@ -47,7 +47,7 @@ async function aclsOfGroups({ tx, env, core }: Call, { token, policies }: Caller
   for (const { namespace } of memberships) {
     if (!isWithin(namespace, tx.namespace)) continue;
     const path = relativeTo(tx.namespace, namespacePath(namespace));
-    const way = onTheWayTo(namespace, memberships);
+    const way = applyingIn(namespace, memberships);
     await pace();
     const { acl } = await withoutExpired(env, async (asOf) => ({
       acl: await aclWith(tx, core.memory, person, way, pace, asOf),

@@ -2,10 +2,10 @@ import { sysStorageRaftAutopilotConfiguration } from '@holdfast/api/endpoints/sy
 import { badRequest } from '../../../../../base/refusal.ts';
 import { goDuration } from '../../../../../base/time.ts';
 import {
+  type AutopilotSettings,
   changeSettings,
   publishSettings,
   readSettings,
-  type Settings,
   STABILIZATION_MS_DEFAULT,
 } from '../../../../../model/ha/autopilot-settings.ts';
 import { NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
@@ -36,7 +36,7 @@ const read: SystemHandler<Autopilot> = async ({ core }) => {
 };
 
 /** What the request sets. As in Vault, 0 leaves a number as it is. */
-function asked({ fields, given }: SystemContext<Autopilot>): Partial<Settings> {
+function asked({ fields, given }: SystemContext<Autopilot>): Partial<AutopilotSettings> {
   for (const [name, value] of Object.entries(fields)) {
     if (typeof value === 'number' && value < 0) throw badRequest(`${name} must not be negative`);
   }
