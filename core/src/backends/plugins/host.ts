@@ -20,7 +20,7 @@ import type { MountInstance } from '../../model/logical/instance.ts';
 import type { MountEvent } from '../../model/logical/mount-events.ts';
 import { removedPluginMount } from '../../model/mounts/deletions.ts';
 import { type MountEntry, parseMountPrefix, publicType } from '../../model/mounts/mount.ts';
-import { ofPartWith } from '../../model/mounts/part-search.ts';
+import { partMountBy } from '../../model/mounts/part-search.ts';
 import { mountByAccessor } from '../../model/mounts/table.ts';
 import { generatePassword } from '../../model/policy/password-policy.ts';
 import { wrapResponse } from '../../model/wrapping/wrap.ts';
@@ -56,7 +56,7 @@ const NO_IDENTITY_TOKENS = 'plugin workload identity not supported in Vault comm
 /** A disabled mount is found until its leases are revoked and its data is deleted. */
 export async function currentMount(tx: ReadTx, { prefix }: MountInstance): Promise<Found> {
   const id = parseMountPrefix(prefix);
-  const listed = await ofPartWith(tx, id, 'uuid', id.uuid);
+  const listed = await partMountBy(tx, id, 'uuid', id.uuid);
   const mount = listed ?? (await removedPluginMount(tx, id));
   if (mount === undefined) throw new Refusal(404, 'the mount has been disabled');
   return { mount, isDisabled: listed === undefined };

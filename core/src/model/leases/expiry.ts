@@ -1,8 +1,9 @@
 /**
- * The expiry job, in bounded steps. The order of leases by their end is an index in the store, so a new primary reads
- * its first rows and scans nothing. It runs on the primary alone: followers learn the ends from the records.
+ * The expiry job, in bounded steps. An index in the store orders leases by expiry time, so a new primary reads its first rows and
+ * scans nothing. The job runs only on the primary; secondaries get the revocations through the WAL.
  *
- * It finds its work outside of transactions, so that it conflicts with no login, and each scan continues where the last one ended.
+ * It finds its work outside of transactions, so that it conflicts with no login, and each scan continues where the last one
+ * ended.
  */
 
 import { paceOf } from '../../base/pace.ts';
@@ -25,41 +26,41 @@ import {
   REVOKED_PER_BATCH_MAX,
 } from './token-cleanup.ts';
 
-/** How far a step looks behind secrets whose engines do not answer. */
-const LEASES_PER_LOOK_MAX = 2500;
+/** How many leases a step scans past secrets whose engines do not respond. */
+const LEASES_PER_SCAN_MAX = 2500;
 
-/** How often the job looks when no secret is about to end. A token is dead for lookups at its end anyway. */
+/** How often the job polls when no secret is about to expire. Lookups treat an expired token as invalid anyway. */
 export const EXPIRY_INTERVAL_MS = 1000;
-/** Steps lie so far apart for each lease that they meet: looking behind a backlog takes a small share of the time. */
+/** The pause between steps for each lease that a step scanned, so that scanning past a backlog takes a small share of the time. */
 const PAUSE_MS_PER_LEASE = 0.25;
 
-/** While the job is further behind than this, it also looks at what has become due since. */
+/** While the job is further behind than this, it also scans the leases that have recently become due. */
 const RECENT_MS = 5000;
 
 type Cursor = {
-  /** Undefined begins at the start of the index, and says afterwards that nothing more is due. */
+  /** The last key scanned. Undefined begins at the start of the index; after a scan it means that nothing more is due. */
   after: string | undefined;
-  /** It leaves tokens beyond a step's batches to the oldest cursor, so that no secret waits for their throttled deletion. */
+  /** This cursor leaves tokens beyond a step's batches to the oldest cursor, so that no secret waits for their throttled deletion. */
   readonly passesTokens?: true;
 };
 
 export type ExpiryStep = {
   /** How much the step did; 0 when there is nothing that it could begin. */
   readonly done: number;
-  /** False if it only looked for secrets, or continued a revocation that may cover some: they stay valid until it reaches them. */
+  /** False if it only scanned for secrets, or continued a revocation that may cover some: they stay valid until it reaches them. */
   readonly isThrottled: boolean;
-  /** Until the next step. */
+  /** The pause until the next step. */
   readonly pauseMs: number;
 };
 
-/** What a key of the index says. */
+/** Parses a key of the expiry index. */
 export function dueLeaseAt(key: string): DueLease {
   const row = key.slice(LEASE_EXPIRES_PREFIX.length);
   const slash = row.indexOf('/');
   return { id: row.slice(slash + 1), expireTime: Number(row.slice(0, slash)), key };
 }
 
-/** Leases whose end is at or before `now`, earliest first, behind the key `after`. */
+/** Returns the leases that expire at or before `now`, earliest first, after the key `after`. */
 export async function dueLeases(
   tx: ReadTx,
   now: number,
@@ -76,10 +77,10 @@ export async function dueLeases(
 }
 
 /**
- * Makes the job's step: cleaning behind revoked tokens, revocations of prefixes, ended leases, tidying.
- * Secrets go to the revoker, oldest first, which asks their engines.
- * Those that have to wait for it stay in the index, and the next step looks behind them. One tenant's backlog does not
- * hold up the leases that become due meanwhile. A step takes up to `batches` batches of each kind of token.
+ * Creates the job's step, which cleans up after revoked tokens, continues prefix revocations, ends expired leases, and tidies.
+ * Secrets go to the revoker, oldest first, which calls their engines. Those that have to wait for it stay in the index, and the
+ * next step scans past them. One tenant's backlog does not delay the leases that become due meanwhile. A step takes up to
+ * `batches` batches of each kind of token.
  */
 export function createExpiry(
   store: Store,
@@ -89,12 +90,15 @@ export function createExpiry(
   const { clock } = deps.env;
   const withGrace = createGraces(store, deps);
   const oldest: Cursor = { after: undefined };
-  /** The last key that a look at the recent leases has passed. */
+  /** The last key that a scan of the recent leases has passed. */
   let recent = '';
   const clean = createCleanup(store, deps);
 
-  /** What ends within the next interval, behind the last look: up to the first page with tokens, unless it `passesTokens`. */
-  async function look(tx: ReadTx, { after: from, passesTokens }: Cursor, limit: number) {
+  /**
+   * Scans the leases that expire within the next interval, from the cursor on. It stops at the first page with tokens, unless it
+   * `passesTokens`.
+   */
+  async function scanDue(tx: ReadTx, { after: from, passesTokens }: Cursor, limit: number) {
     const leases: DueLease[] = [];
     let after = from;
     do {
@@ -103,7 +107,7 @@ export function createExpiry(
       const last = due[limit - 1];
       after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
       if (!passesTokens && due.some(({ id }) => OF_TOKEN.test(id))) break;
-    } while (after !== undefined && leases.length < LEASES_PER_LOOK_MAX);
+    } while (after !== undefined && leases.length < LEASES_PER_SCAN_MAX);
     return { leases, after };
   }
 
@@ -129,7 +133,7 @@ export function createExpiry(
 
   async function endDue(cursor: Cursor, batches: number): Promise<ExpiryStep> {
     const limit = batches * EXPIRED_PER_BATCH_MAX;
-    const { leases, after } = await readUnvalidated(store, (tx) => look(tx, cursor, limit));
+    const { leases, after } = await readUnvalidated(store, (tx) => scanDue(tx, cursor, limit));
     cursor.after = after;
     const unextended = await storeAssumed(store, leases, clock.now());
     const found = await withGrace(unextended);
@@ -142,7 +146,7 @@ export function createExpiry(
     const begun = secrets.filter((lease) => lease.expireTime <= now && revoker.begin(lease)).length;
     const extended = leases.length - unextended.length;
     const done = tokens.length + begun + extended;
-    // Tokens in their grace must not make the job rest before it has seen what is due behind them.
+    // Tokens in their grace period must not make the job pause before it has seen what is due after them.
     const goesOn = cursor.after !== undefined && (begun + extended > 0 || secrets.length < found.length);
     const isThrottled = tokens.length > 0;
     if (goesOn || isThrottled) return { done, isThrottled, pauseMs: 0 };
@@ -153,8 +157,8 @@ export function createExpiry(
 }
 
 /**
- * Makes a function that gives each lease the end of its grace as its end. Such leases stay in the index, and each step meets
- * them again. So it remembers their ends for an interval, within which it notices a revocation.
+ * Creates a function that replaces each lease's expiry time with the end of its grace period. Such leases stay in the index, and
+ * each step sees them again. So it caches their ends for one interval, within which it notices a revocation.
  */
 function createGraces(store: Store, { env }: TokenDeps) {
   const ends = new Map<string, number | undefined>();
@@ -168,7 +172,8 @@ function createGraces(store: Store, { env }: TokenDeps) {
     if (leases.length === 0 || (await store.read((tx) => graceAt(tx, now))) === undefined) return leases;
     const unknown = leases.filter(({ key }) => !ends.has(key));
     const pace = paceOf(env);
-    // On a busy node each read waits a turn, so one lease after the other would outlast the grace.
+    // On a busy node each read waits for a turn of the event loop, so reading one lease after the other would outlast the grace
+    // period.
     for (let at = 0; at < unknown.length; at += EXPIRED_PER_BATCH_MAX) {
       const page = unknown.slice(at, at + EXPIRED_PER_BATCH_MAX);
       await store.read((tx) =>
@@ -180,7 +185,10 @@ function createGraces(store: Store, { env }: TokenDeps) {
   };
 }
 
-/** Makes the part of a step that continues revocations and tidy operations. It returns how much it did, and whether secrets may wait for it. */
+/**
+ * Creates the part of a step that continues revocations and tidy operations. It returns how much it did, and whether secrets may
+ * wait for it.
+ */
 function createCleanup(
   store: Store,
   deps: TokenDeps,
@@ -204,7 +212,7 @@ function createCleanup(
     done += await transactInBatches(store, revoked, REVOKED_PER_BATCH_MAX, (tx, ids) =>
       cleanRevokedTokens(tx, deps, ids),
     );
-    // They take turns, so that a small one does not wait for the million leases of another.
+    // Round robin, so that a small job does not wait for the million leases of another.
     const job = jobs[++turn % Math.max(1, jobs.length)];
     if (job !== undefined) done += await stepPrefixJob(store, deps, job, batches);
     else if (isTidying) done += await stepTidy(store, deps);

@@ -1,7 +1,7 @@
 /**
- * Grace after a crash failover. A renewal in the loss window is lost, and during the outage no holder could renew. So a
- * renewable secret gets back the time that it had left when the window began, less a reserve for its revocation. So it is
- * gone before it has outlived its lease by the outage.
+ * The grace period after a crash failover. A renewal in the loss window is lost, and no holder could renew during the outage. So
+ * a renewable secret gets back the time that it had left when the window began, less a reserve for its revocation. It therefore
+ * never outlives its lease by more than the outage.
  */
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -29,7 +29,7 @@ export async function graceEnd(
 ): Promise<number | undefined> {
   if (lease?.kind === 'auth')
     return tokenGraceEnd(tx, await getFrozenJson<TokenEntry>(tx, tokenKey(lease.tokenId)), now);
-  // A lease has attempts from the moment at which its revocation is ordered.
+  // A lease has `attempts` once its revocation has been requested.
   if (lease?.kind !== 'secret' || !lease.renewable || lease.attempts !== undefined) return undefined;
   const asAssumed = await leaseAsAssumed(tx, lease, now);
   const assumed = asAssumed !== lease && asAssumed.expireTime > now ? asAssumed.expireTime : undefined;

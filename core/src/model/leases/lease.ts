@@ -1,7 +1,7 @@
 /**
- * Leases: what ends at a time unless it is renewed. A token's lease is a view of the token, which holds the
- * times; a secret's lease is a row of its own. Ids are `<path>/<24 letters>`, for tokens `<path>/h<token id>`.
- * Ids and paths count from the root namespace; clients see them from the lease's own.
+ * Leases, which expire unless they are renewed. A token's lease is a view of the token, which holds the times; a secret's lease
+ * is a row of its own. IDs are `<path>/<24 characters>`, and for tokens `<path>/h<token id>`. IDs and paths are relative to the
+ * root namespace; clients see them relative to the lease's own.
  */
 
 import type { Migrated } from '../../base/as-migrated.ts';
@@ -22,11 +22,11 @@ export type SecretLease = Migrated & {
   readonly id: string;
   /** Absent in the root namespace. */
   readonly namespace?: Namespace | undefined;
-  /** Request path that made the secret. */
+  /** The request path that created the secret. */
   readonly path: string;
-  /** Storage id of the token it dies with; the parent's for a batch token, '' for an orphan batch token. */
+  /** Storage ID of the token with which it is revoked: the parent's for a batch token, '' for an orphan batch token. */
   readonly tokenId: string;
-  /** ms since 1970 when the batch token ends that asked for it; no renewal goes beyond. */
+  /** Expiry time of the batch token that requested it, ms since 1970. No renewal goes beyond it. */
   readonly tokenExpireTime?: number;
   /** `database/`, and its type. */
   readonly mountPath: string;
@@ -38,7 +38,7 @@ export type SecretLease = Migrated & {
   readonly expireTime: number;
   readonly lastRenewal: number | undefined;
   readonly ttlMs: number;
-  /** 0 leaves it to the mount. */
+  /** 0 means the mount's maximum. */
   readonly maxTtlMs: number;
   readonly renewable: boolean;
   /** What the engine needs to revoke. Never shown. */
@@ -48,17 +48,17 @@ export type SecretLease = Migrated & {
   /** When the next attempt is due, ms since 1970. */
   readonly retryTime?: number;
   readonly revokeError?: string;
-  /** The end that its engine is being told, ms since 1970. The lease keeps its own until the engine has agreed. */
+  /** The new expiry time that is being sent to its engine, ms since 1970. The lease keeps its own until the engine has agreed. */
   readonly renewingUntil?: number;
-  /** Ended on request, before its time. */
+  /** Revoked on request, before its expiry. */
   readonly revoked?: true;
-  /** Refused so often that operators see it in their list. It is still tried, every ten minutes. */
+  /** Revocation has failed so often that the lease is listed for operators. It is still retried every ten minutes. */
   readonly irrevocable?: true;
-  /** Gone after the next attempt, whatever comes of it. */
+  /** The lease is deleted after the next attempt, even if that fails. */
   readonly forced?: true;
   /**
-   * The engine is making the secret just now. Until that is over there is nothing that could be revoked, so the lease ends
-   * at its time and no earlier, unless it is confirmed.
+   * The engine is still creating the secret. Until then there is nothing to revoke, so the lease ends at its expiry time and no
+   * earlier, unless it is confirmed.
    */
   readonly unconfirmed?: true;
   /** Revoked while it was unconfirmed: it will never be confirmed. */
@@ -81,7 +81,7 @@ export type AuthLease = {
 
 export type Lease = SecretLease | AuthLease;
 
-/** The stored form: of a token's lease only whose it is, the token has the rest. */
+/** The stored form. A token's lease holds only the token's ID; the token has the rest. */
 export type LeaseRow = SecretLease | { readonly kind: 'auth'; readonly tokenId: string };
 
 /** A row of the expiry index. */
@@ -126,7 +126,7 @@ export async function isRetained(tx: ReadTx, lease: Lease | undefined): Promise<
   return !sameNamespace(lease.namespace, tx.namespace) || (await mountOfLease(tx, lease)) === undefined;
 }
 
-/** Whether a lease can be renewed now; Vault's reason when not. */
+/** Returns Vault's reason why the lease cannot be renewed now, or undefined if it can. */
 export function renewalRefusal(lease: Lease | undefined, now: number, graceEnd?: number): string | undefined {
   if (lease === undefined) return 'lease not found';
   if (lease.kind === 'secret' && lease.irrevocable) {

@@ -1,4 +1,4 @@
-/** Looking at many leases. */
+/** Listing and counting leases. */
 
 import { type Namespace, namespacePath, sameNamespace } from '../../base/namespace.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';
@@ -9,11 +9,11 @@ import { featureKey } from '../../storage/ledger/features.ts';
 import { descendShown } from '../mounts/hidden.ts';
 import { LEASE_PREFIX, leaseKey } from '../tokens/keys.ts';
 import { isInReach, namespaceOwner } from '../tokens/owner.ts';
-import { servedChildAt, storedLeasePrefix } from './given.ts';
 import type { SecretLease } from './lease.ts';
 import { namesBelow, owns, ownsAnyBelow } from './owned.ts';
+import { servedChildAt, storedLeasePrefix } from './resolve-id.ts';
 
-/** Most leases that counting looks at in one request. */
+/** Maximum leases that one request examines for a count. */
 const COUNT_ROWS_MAX = 10_000;
 
 /** Names below a lease ID prefix that a client gave, folders with a trailing slash. */

@@ -11,7 +11,7 @@ import { revokedPrefixes } from '../tokens/revoked-prefixes.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { type LeaseRow, mountUuidOf, type SecretLease } from './lease.ts';
 
-/** Leases of others that a search passes. A namespace is in the key, and a mount needs a read of the row. */
+/** Maximum leases of other owners that a search skips. The namespace is in the key, whereas the mount needs a read of the row. */
 const PASSED_MAX = { namespace: 10_000, mount: 1000 } as const;
 const PAGE_KEYS_MAX = 500;
 
@@ -40,7 +40,7 @@ export async function ownsAnyBelow(tx: ReadTx, owner: Owner, folder: string): Pr
   return false;
 }
 
-/** Up to `limit` secrets of `owner` below a prefix or with this very ID, also those that are still being created. */
+/** Up to `limit` secrets of `owner` below a prefix or with exactly this ID, including those that are still being created. */
 export async function secretsBelow(
   tx: ReadTx,
   owner: Owner,
@@ -92,7 +92,7 @@ export function lastTenant(tx: ReadTx, uuid: string): Promise<Namespace | undefi
   return getJson<Namespace>(tx, tenantKey(uuid));
 }
 
-/** One such secret. `storage` is the mount's shared or its local prefix. */
+/** Returns one secret that the mount still has to revoke. `storage` is the mount's shared or its local prefix. */
 export async function leaseOfStorage(
   tx: ReadTx,
   storage: string,

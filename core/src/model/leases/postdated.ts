@@ -1,6 +1,6 @@
 /**
- * Ends the leases that began at a time which the clock has gone behind since. The expiry index has them too late by that step.
- * Their times are not rewritten, because the present clock may be the wrong one.
+ * Expires the leases that were issued before the clock was set back. The expiry index has them too late by the size of that jump.
+ * Their times are not rewritten, because the current clock may be the wrong one.
  */
 
 import { intervalAfter } from '../../base/budget.ts';
@@ -22,7 +22,10 @@ const PAUSE_MS_MIN = 5000;
 /** A round reads every lease, so rounds take only this share of the time. */
 const ROUND_SHARE = 0.05;
 
-/** Makes the job's step, which gives its pause. It reads nothing unless the clock has gone back and such leases are left. */
+/**
+ * Creates the job's step, which returns the pause until the next. It reads nothing unless the clock has gone back and such leases
+ * are left.
+ */
 export function createPostdatedExpiry(
   store: Store,
   deps: TokenDeps,
@@ -55,7 +58,7 @@ export function createPostdatedExpiry(
   };
 }
 
-/** `begun` is when the lease got its place in the index, at the earliest. */
+/** `begun` is the earliest time at which the lease may have got its position in the index. */
 async function withBeginning(tx: ReadTx, lease: DueLease) {
   const row = await getJson<LeaseRow>(tx, leaseKey(lease.id));
   if (row?.kind === 'secret') {

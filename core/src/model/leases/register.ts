@@ -1,4 +1,4 @@
-/** Giving leases to secrets that secrets engines make. */
+/** Creates leases for the secrets that secrets engines issue. */
 
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
@@ -22,14 +22,14 @@ export type LeaseSpec = {
   readonly mountType: string;
   /** Prefix of the mount's storage. */
   readonly storage: string;
-  /** The token that asked: the lease dies with it. */
+  /** The token that requested the secret. The lease is revoked with it. */
   readonly token: TokenEntry;
-  /** Limited already (`calculateTtl`). */
+  /** Already capped by `calculateTtl`. */
   readonly ttlMs: number;
   readonly maxTtlMs: number;
   readonly renewable: boolean;
   readonly internal: Json;
-  /** Of a secret that its engine is about to make in the world: `confirmLease` follows, or it is revoked. */
+  /** Set for a secret that its engine is about to create in an external service. `confirmLease` must follow, or it is revoked. */
   readonly unconfirmed?: true;
 };
 
@@ -43,7 +43,7 @@ function namesOf(
   return { id: withNamespaceSuffix(id, namespace), path, ...(namespace && { namespace }) };
 }
 
-/** Writes the lease in the transaction of the request that made the secret, and returns it with its id. */
+/** Writes the lease in the transaction of the request that created the secret, and returns it with its id. */
 export async function registerLease(tx: Tx, deps: TokenDeps, spec: LeaseSpec): Promise<SecretLease> {
   assert(spec.ttlMs > 0 && spec.ttlMs <= DURATION_MS_MAX, 'lease TTL out of range');
   if (spec.path.split('/').includes('..')) throw badRequest('path cannot contain parent references');
@@ -71,7 +71,10 @@ export async function registerLease(tx: Tx, deps: TokenDeps, spec: LeaseSpec): P
   return lease;
 }
 
-/** A lease for a secret that its engine found in the world without one. No token holds it, and it is not renewed. */
+/**
+ * Creates a lease for a secret that its engine found in an external service without one. No token holds it, and it is not
+ * renewed.
+ */
 export function registerOrphanLease(
   tx: Tx,
   env: Env,
@@ -97,8 +100,8 @@ export function registerOrphanLease(
 }
 
 /**
- * Gives the lease that was registered before its secret was made the times that the engine gives it. Refusal 503 when
- * that took too long, or when it was revoked meanwhile.
+ * Confirms a lease that was registered before its secret was created, with the times from the engine. Refusal 503 if that took
+ * too long, or if it was revoked meanwhile.
  */
 export async function confirmLease(
   tx: Tx,

@@ -1,4 +1,4 @@
-/** Renewing tokens and leases. Nothing here ever moves an end behind the start plus the maximum (R26). */
+/** Renewal of tokens and leases. Nothing here extends an expiry beyond the issue time plus the maximum TTL (R26). */
 
 import { sameJson } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -23,9 +23,9 @@ import { getLease, putSecretLease, renewalRefusal, type SecretLease } from './le
 export type TokenRenewal = {
   /** What the client asks for; 0 asks for as long as the last time. */
   readonly incrementMs: number;
-  /** Of the mount the login came through. */
+  /** The limits of the auth mount that issued the token. */
   readonly limits: TtlLimits;
-  /** What the user or role of the token says now, 0 where it says nothing; absent: as the token was made. */
+  /** The current settings of the token's user or role, 0 where it has none. If absent, those at the token's creation apply. */
   readonly ttlMs?: number;
   readonly maxTtlMs?: number;
   readonly periodMs?: number;
@@ -97,7 +97,7 @@ export async function renewedLease(
   const refusal = renewalRefusal(lease, now, await graceEnd(tx, lease, now));
   if (lease === undefined || refusal !== undefined) throw badRequest(refusal ?? 'lease not found');
   if (lease.kind === 'auth') throw badRequest('tokens cannot be renewed through this endpoint');
-  // Its token was revoked and the job has not come to it yet.
+  // Its token was revoked, and the job has not reached this lease yet.
   if (lease.tokenId !== '' && (await lookupTokenById(tx, deps, lease.tokenId)) === undefined) {
     throw badRequest('lease not found');
   }
@@ -136,20 +136,20 @@ export async function intendRenewal(tx: Tx, deps: TokenDeps, { id, expireTime }:
 }
 
 /**
- * Renews a secret's lease. `told` is the renewal that its engine has carried out: the lease ends no later. Refusal 400
- * with Vault's reason when it may not be renewed.
+ * Renews a secret's lease. `applied` is the renewal that its engine has performed: the lease ends no later. Refusal 400 with
+ * Vault's reason if it may not be renewed.
  */
 export async function renewLease(
   tx: Tx,
   deps: TokenDeps,
   id: string,
   renewal: SecretRenewal,
-  told?: RenewedLease,
+  applied?: RenewedLease,
 ): Promise<RenewedLease> {
   tx.afterCommit(stopwatch(deps.env, 'vault.expire.renew'));
   const current = await renewedLease(tx, deps, id, renewal);
   const { lease, ttlMs, warnings } =
-    told !== undefined && told.lease.expireTime < current.lease.expireTime ? told : current;
+    applied !== undefined && applied.lease.expireTime < current.lease.expireTime ? applied : current;
   const { renewingUntil: _told, ...rest } = current.lease;
   const { maxTtlMs = rest.maxTtlMs } = renewal;
   const renewed: SecretLease = {
@@ -167,12 +167,18 @@ export async function renewLease(
   return { lease: renewed, ttlMs, warnings };
 }
 
-/** Of a role's maximum TTL, where 0 is none. A renewal stores the present one, because it also limits an assumed renewal. */
+/**
+ * Whether a role's maximum TTL (0 for none) was raised. A renewal stores the current one, because it also limits an assumed
+ * renewal.
+ */
 function isRaised(beforeMs: number, afterMs: number, { limits }: Pick<TokenRenewal, 'limits'>): boolean {
   return beforeMs > 0 && Math.min(afterMs || limits.maxTtlMs, limits.maxTtlMs) > beforeMs;
 }
 
-/** A start that the clock has gone behind counts by its age, or the maximum TTL would grow by that step. */
+/**
+ * If the clock has been set back past the start, the start is derived from the age. Otherwise the maximum TTL would grow by that
+ * jump.
+ */
 function startOf({ env }: TokenDeps, time: number, now: number): number {
   return time <= now || env.clock.stepBack?.() === undefined ? time : now - (nowFor(env.clock, time) - time);
 }

@@ -1,4 +1,4 @@
-/** Ending all leases below a prefix: a first part at once, the rest by the expiry job. */
+/** Revokes all leases below a prefix: a first part at once, and the rest through the expiry job. */
 
 import { toHex, utf8 } from '../../base/bytes.ts';
 import { sameJson } from '../../base/json.ts';
@@ -20,24 +20,24 @@ import {
 } from '../tokens/revoked-prefixes.ts';
 import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
 import { owns } from './owned.ts';
-import { type Revoked, revokeLease } from './revoke.ts';
+import { type RevokeOutcome, revokeLease } from './revoke.ts';
 
 /** Revocations of prefixes that need more than one transaction. */
 const JOBS = 'local/lease/revoking/';
-/** In use while a job releases leases. An older version would go on by revoking their secrets. */
+/** In use while a job releases leases. An older version would continue the job by revoking their secrets. */
 const RELEASING: Feature = 'local-released-leases';
 
 type PrefixJob = {
   /** Lease id prefix, ends with "/". */
   readonly prefix: string;
-  /** Last lease id that was looked at. */
+  /** The last lease ID that was processed. */
   readonly after: string | undefined;
-  /** Leases made later than this stay, ms since 1970. */
+  /** Leases issued after this time are not revoked, ms since 1970. */
   readonly before: number;
   /** Absent in jobs that an earlier version began. */
   readonly force?: boolean;
   readonly owner?: Owner | undefined;
-  /** For `releases`. Secrets made up to this time are revoked all the same, for an earlier job that this one has replaced. */
+  /** For `releases`. Secrets issued up to this time are still revoked, on behalf of an earlier job that this one has replaced. */
   readonly releasesAfter?: number | undefined;
 };
 
@@ -50,13 +50,13 @@ export type PrefixRevocation = {
   readonly releases?: boolean;
   /** The version gate, for a release that needs a job. */
   readonly useFeature?: (feature: Feature) => Promise<void>;
-  /** Most leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
+  /** Maximum leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
   readonly leasesMax?: number;
 };
 
 /**
- * Revokes every lease below `prefix`, or the one with exactly this id. Returns how many this transaction came to and
- * whether the expiry job goes on, with them or with others; tokens it has not come to are dead all the same.
+ * Revokes every lease below `prefix`, or the one with exactly this ID. Returns how many this transaction processed, and whether
+ * the expiry job continues with them or with others. Tokens that it has not reached are already invalid.
  */
 export async function revokePrefix(
   tx: Tx,
@@ -124,7 +124,7 @@ export async function pendingEndOf(
   return end;
 }
 
-/** One bounded step of the revocation that is stored at `key`; returns the leases it looked at. */
+/** One bounded step of the revocation that is stored at `key`; returns the number of leases that it processed. */
 export async function stepPrefixJob(
   store: Store,
   deps: TokenDeps,
@@ -176,7 +176,7 @@ async function revokeOwned(
   deps: TokenDeps,
   id: string,
   { force, owner, releasesAfter }: Pick<PrefixJob, 'force' | 'owner' | 'releasesAfter'>,
-): Promise<Revoked> {
+): Promise<RevokeOutcome> {
   if (owner !== undefined && !(await owns(tx, owner, id))) return undefined;
   if (releasesAfter !== undefined && (await releaseLease(tx, deps, id))) return 'ended';
   const revoked = await revokeLease(tx, deps, id, force);

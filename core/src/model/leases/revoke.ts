@@ -1,4 +1,4 @@
-/** Ending leases before their time. A token ends in the transaction; a secret is due at once, for the expiry job. */
+/** Revokes leases before their expiry. A token is revoked in the transaction; a secret becomes due at once, for the expiry job. */
 
 import { REVOCATION_BULK_ROWS_MAX } from '../../base/limits.ts';
 import { withoutErrorList } from '../../base/refusal.ts';
@@ -10,15 +10,20 @@ import { leaseKey, leaseOfTokenKey } from '../tokens/keys.ts';
 import { revokeTree } from '../tokens/revoke.ts';
 import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
 
-/** `ended` when it is over, `due` when its engine is asked next, undefined when there is none. */
-export type Revoked = 'ended' | 'due' | undefined;
+/** `ended` if the lease is gone, `due` if its engine has yet to be called, undefined if there is no such lease. */
+export type RevokeOutcome = 'ended' | 'due' | undefined;
 
 /**
- * Ends a lease. Only its engine can end a secret, and that takes a call to the world: it is made due, with all its
- * attempts again. With `force` it is gone after the next attempt, whatever comes of it. A secret that is still being made
- * is revoked behind that.
+ * Revokes a lease. Only its engine can revoke a secret, with a call to an external service, so the lease is made due and its
+ * attempts are reset. With `force` it is deleted after the next attempt, even if that fails. A secret that is still being created
+ * is revoked after that.
  */
-export async function revokeLease(tx: Tx, deps: TokenDeps, id: string, force = false): Promise<Revoked> {
+export async function revokeLease(
+  tx: Tx,
+  deps: TokenDeps,
+  id: string,
+  force = false,
+): Promise<RevokeOutcome> {
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row === undefined) return undefined;
   if (row.kind === 'auth') {
@@ -32,8 +37,8 @@ export async function revokeLease(tx: Tx, deps: TokenDeps, id: string, force = f
 }
 
 /**
- * The intent of a caller that revokes a secret itself, stored before its engine is asked. The expiry job takes over after
- * `claimMs`, should the caller not come to an end.
+ * Stores the intent of a caller that revokes a secret itself, before its engine is called. The expiry job takes over after
+ * `claimMs` if the caller does not finish.
  */
 export async function claimRevocation(
   tx: Tx,
@@ -48,21 +53,21 @@ export async function claimRevocation(
   putSecretLease(tx, { ...row, retryTime: deps.env.clock.now() + claimMs }, row);
 }
 
-/** Revokes a secret whose making is over: it was made, and nobody gets it. */
-export async function revokeMade(tx: Tx, deps: TokenDeps, id: string): Promise<void> {
+/** Revokes a secret that has been created, but that no client will receive. */
+export async function revokeUndelivered(tx: Tx, deps: TokenDeps, id: string): Promise<void> {
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind !== 'secret') return;
   const { unconfirmed: _over, cancelled: _known, ...made } = row;
   hasten(tx, deps, made, false, row);
 }
 
-/** Removes the lease of a secret that is gone, or was never made. */
+/** Removes the lease of a secret that is revoked, or was never created. */
 export async function dropLease(tx: Tx, id: string): Promise<void> {
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind === 'secret') deleteSecretLease(tx, row);
 }
 
-/** Keeps why the engine could not revoke a secret, for lookups. */
+/** Stores why the engine could not revoke a secret, for lookups. */
 export async function noteRevokeError(tx: Tx, id: string, failure: unknown): Promise<void> {
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind === 'secret') putSecretLease(tx, { ...row, revokeError: revokeErrorOf(failure) }, row);
@@ -83,7 +88,7 @@ function hasten(
   row: SecretLease,
   force: boolean,
   before: SecretLease = row,
-): Revoked {
+): RevokeOutcome {
   const now = deps.env.clock.now();
   const { irrevocable: _given, retryTime: _wait, ...rest } = row;
   const due = { ...rest, expireTime: Math.min(row.expireTime, now), tokenId: '', attempts: 0 };
@@ -91,7 +96,10 @@ function hasten(
   return 'due';
 }
 
-/** Makes up to `leasesMax` leases of a revoked token due at once. Returns how many; below the maximum: all. */
+/**
+ * Makes up to `leasesMax` leases of a revoked token due at once. Returns how many; fewer than the maximum means that none is
+ * left.
+ */
 export async function revokeLeasesOfToken(
   tx: Tx,
   deps: TokenDeps,

@@ -1,7 +1,7 @@
 /**
- * Asks engines to take back in the world what leases were given for. Some at a time, and only so many of one role: a
- * database that hangs delays neither tokens, nor other databases, nor other tenants. Failures are tried again with
- * growing pauses. After six attempts a lease is listed for operators, and the attempts go on.
+ * Calls engines to revoke the secrets of leases in their external services. Concurrency is limited overall and for each role, so
+ * a database that hangs delays neither tokens, nor other databases, nor other tenants. Failures are retried with backoff. After
+ * six attempts a lease is listed for operators, and the attempts continue.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -26,24 +26,24 @@ import { loggedCause, revokeErrorOf } from './revoke.ts';
 /** First wait after a failed revocation, doubled each time (Vault: 10 s, six attempts). */
 const RETRY_FIRST_MS = 10_000;
 export const RETRY_MS_MAX = 600_000;
-/** Until a secret that was never confirmed is revoked for the second time. */
-const SECOND_LOOK_MS = 600_000;
-/** Tenants share these: the roles that have a revocation under way, and further revocations of such roles. */
+/** The delay before a secret that was never confirmed is revoked a second time. */
+const SECOND_REVOCATION_MS = 600_000;
+/** Limits that tenants share: the roles with a revocation in progress, and further revocations of such roles. */
 const ROLES_MAX = 1024;
 const FURTHER_MAX = 128;
 const RUNNING_OF_ROLE_MAX = 8;
-/** More than a database drops between two looks of the expiry job. */
+/** The queue length for one role: more than a database revokes between two polls of the expiry job. */
 const WAITING_OF_ROLE_MAX = 1024;
-/** Revoked secrets whose leases are being deleted while their role goes on with the next ones. */
+/** Revoked secrets whose leases are being deleted while their role continues with the next ones. */
 const OVERLAPPED_MAX = 256;
 
 export const REMOVED_BY_FORCE = 'the engine could not revoke a secret; its lease was removed by force';
 
-/** Takes back what the lease was given for, also when it is gone already. Throws when it could not. */
+/** Revokes the secret of `lease`. Succeeds if it is already gone, and throws on failure. */
 export type RevokeSecret = (lease: SecretLease) => Promise<void>;
 
 export interface SecretRevoker {
-  /** Begins a revocation; false when it is under way, or when there are too many of its kind already. */
+  /** Starts a revocation. False if it is already in progress, or if there are too many of its kind. */
   begin(lease: DueLease): boolean;
 }
 
@@ -52,17 +52,17 @@ export type RevokerDeps = {
   readonly store: Store;
   readonly arrivals: Arrivals;
   readonly revokeSecret: RevokeSecret;
-  /** The end that a former primary gave the secret, where its engine knows of one. */
+  /** The expiry time that a former primary gave the secret, if its engine knows of one. */
   readonly promisedUntil?: (lease: SecretLease) => Promise<number | undefined>;
-  /** Runs a task. It is told when this node has left its role, or has lost its write lease. */
+  /** Runs a task. Its `ended` returns true once this node has left its role, or has lost its write lease. */
   readonly run: (task: (ended: () => boolean) => Promise<void>) => void;
 };
 
-type Line = { running: number; readonly waiting: DueLease[] };
+type RoleQueue = { running: number; readonly waiting: DueLease[] };
 
 export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
-  /** By the path that made the secrets. */
-  const lines = new Map<string, Line>();
+  /** The queues, by the path that issued the secrets. */
+  const queues = new Map<string, RoleQueue>();
   const taken = new Set<string>();
   const roles = new Shares(ROLES_MAX);
   const further = new Shares(FURTHER_MAX);
@@ -77,7 +77,7 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
     return true;
   }
 
-  async function revokeNext(line: Line, due: DueLease, ended: () => boolean): Promise<void> {
+  async function revokeNext(queue: RoleQueue, due: DueLease, ended: () => boolean): Promise<void> {
     let isRevoked = false;
     try {
       isRevoked = await revoke(deps, due, ended);
@@ -87,25 +87,25 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
     if (!isRevoked) return;
     const commit = () =>
       deps.store.transact((tx) => noteSuccess(tx, deps, due)).finally(() => taken.delete(due.id));
-    if (line.waiting.length === 0 || ended() || !mayOverlap()) return commit();
+    if (queue.waiting.length === 0 || ended() || !mayOverlap()) return commit();
     overlapped += 1;
     deps.run(() => commit().finally(() => overlapped--));
   }
 
-  /** Goes on with the next lease at once, without the expiry job. */
-  async function workOff(path: string, line: Line, ended: () => boolean): Promise<void> {
-    line.running += 1;
+  /** Continues with the next lease at once, without waiting for the expiry job. */
+  async function drainQueue(path: string, queue: RoleQueue, ended: () => boolean): Promise<void> {
+    queue.running += 1;
     try {
       while (!ended()) {
-        const due = line.waiting.shift();
+        const due = queue.waiting.shift();
         if (due === undefined) break;
-        await revokeNext(line, due, ended);
+        await revokeNext(queue, due, ended);
       }
     } finally {
-      line.running -= 1;
-      if (line.running === 0) {
-        for (const { id } of line.waiting) taken.delete(id);
-        lines.delete(path);
+      queue.running -= 1;
+      if (queue.running === 0) {
+        for (const { id } of queue.waiting) taken.delete(id);
+        queues.delete(path);
       }
     }
   }
@@ -113,15 +113,15 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   return {
     begin(due) {
       const path = due.id.slice(0, due.id.lastIndexOf('/'));
-      const line = lines.get(path) ?? { running: 0, waiting: [] };
-      if (taken.has(due.id) || line.waiting.length >= WAITING_OF_ROLE_MAX) return false;
-      const shares = line.running === 0 ? roles : further;
-      const release = line.running < RUNNING_OF_ROLE_MAX ? shares.take(ownerOfPath(due.id)) : undefined;
-      if (release === undefined && line.running === 0) return false;
-      lines.set(path, line);
+      const queue = queues.get(path) ?? { running: 0, waiting: [] };
+      if (taken.has(due.id) || queue.waiting.length >= WAITING_OF_ROLE_MAX) return false;
+      const shares = queue.running === 0 ? roles : further;
+      const release = queue.running < RUNNING_OF_ROLE_MAX ? shares.take(ownerOfPath(due.id)) : undefined;
+      if (release === undefined && queue.running === 0) return false;
+      queues.set(path, queue);
       taken.add(due.id);
-      line.waiting.push(due);
-      if (release !== undefined) deps.run((ended) => workOff(path, line, ended).finally(release));
+      queue.waiting.push(due);
+      if (release !== undefined) deps.run((ended) => drainQueue(path, queue, ended).finally(release));
       return true;
     },
   };
@@ -149,7 +149,7 @@ async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): P
       namespace: namespaceLabel(lease.namespace),
     });
   } catch (failure) {
-    // The next active node begins anew; this one had no full attempt.
+    // The next active node starts again, because this attempt was cut short.
     if (!ended()) await store.transact((tx) => noteFailure(tx, deps, due, failure));
     return false;
   }
@@ -159,19 +159,19 @@ async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): P
 async function noteSuccess(tx: Tx, deps: RevokerDeps, due: DueLease): Promise<void> {
   const lease = await dueSecret(tx, due);
   if (lease === undefined) return;
-  if (lease.unconfirmed) lookAgain(tx, deps, lease);
+  if (lease.unconfirmed) scheduleSecondRevocation(tx, deps, lease);
   else deleteSecretLease(tx, lease);
 }
 
 /**
- * Nobody knows what became of the order to make this secret. A server may carry it out long after the answer was given up,
- * so it is revoked a second time.
+ * Schedules a second revocation. The outcome of the request that creates this secret is unknown, and the external service may
+ * execute it long after the timeout.
  */
-function lookAgain(tx: Tx, { env }: RevokerDeps, lease: SecretLease): void {
+function scheduleSecondRevocation(tx: Tx, { env }: RevokerDeps, lease: SecretLease): void {
   const { unconfirmed: _over, cancelled: _known, revokeError: _past, ...rest } = lease;
   putSecretLease(
     tx,
-    { ...rest, tokenId: '', revoked: true, retryTime: env.clock.now() + SECOND_LOOK_MS },
+    { ...rest, tokenId: '', revoked: true, retryTime: env.clock.now() + SECOND_REVOCATION_MS },
     lease,
   );
 }
@@ -183,13 +183,13 @@ async function keepUntil(tx: Tx, due: DueLease, expireTime: number): Promise<voi
   putSecretLease(tx, { ...kept, expireTime }, lease);
 }
 
-/** The lease, unless it has another end by now. */
+/** The lease, unless its expiry time has changed since. */
 async function dueSecret(tx: ReadTx, due: DueLease): Promise<SecretLease | undefined> {
   const [indexed, row] = await Promise.all([tx.get(due.key), getJson<LeaseRow>(tx, leaseKey(due.id))]);
   return indexed !== undefined && row?.kind === 'secret' ? row : undefined;
 }
 
-/** A row of the index that leads to no secret. Nobody should have left one. */
+/** Deletes an index row that leads to no secret. There should be none. */
 async function dropStale(tx: Tx, due: DueLease): Promise<void> {
   const row = await getJson<LeaseRow>(tx, leaseKey(due.id));
   if (row?.kind !== 'secret') tx.delete(due.key);

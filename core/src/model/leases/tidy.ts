@@ -1,6 +1,6 @@
 /**
- * Tidying: index rows that point to nothing are removed. Rows are written and removed together, so there
- * should never be any; an operator may ask all the same, and the expiry job walks in bounded steps.
+ * Tidy removes index rows that point to nothing. Rows are written and removed together, so there should never be any. An operator
+ * may still request it, and the expiry job then scans in bounded steps.
  */
 
 import { readUnvalidated } from '../../storage/barrier/bulk.ts';
@@ -31,7 +31,7 @@ const ROWS_PER_STEP_MAX = 250;
 
 type Tidy = { readonly phase: number; readonly after: string | undefined; readonly removed: number };
 
-/** An index, and the key its row needs: absent, the row points to nothing. */
+/** An index, and the key that each of its rows points to. If that key is absent, the row is dangling. */
 type Phase = {
   readonly prefix: string;
   readonly target: (tx: ReadTx, rest: string, key: string) => Promise<string | undefined>;
@@ -59,7 +59,7 @@ const PHASES: readonly Phase[] = [
   { prefix: LEASE_LEFT_PREFIX, target: async (_tx, rest) => leaseKey(afterSlash(rest)) },
 ];
 
-/** Asks for a walk over all index rows, and gives the response to that request. */
+/** Requests a scan of all index rows, and returns the response to that request. */
 export async function startTidy(
   tx: Tx,
 ): Promise<{ readonly status: 200 | 202; readonly warnings: readonly string[] }> {
@@ -73,7 +73,7 @@ export async function tidyPending(tx: ReadTx): Promise<boolean> {
   return (await tx.get(TIDY_KEY)) !== undefined;
 }
 
-/** One bounded step of the walk; returns the rows it looked at, 0 when none is asked for. */
+/** One bounded step of the scan. Returns the number of rows that it checked, or 0 if no tidy is requested. */
 export async function stepTidy(store: Store, deps: TokenDeps): Promise<number> {
   // While this row exists, only this job writes it.
   const tidy = await store.read((tx) => getJson<Tidy>(tx, TIDY_KEY));

@@ -16,7 +16,7 @@ import { revokeLeasesOfToken } from './revoke.ts';
 export const EXPIRED_PER_BATCH_MAX: number = Math.floor(REVOCATION_ROWS_MAX / 20);
 /** In a full batch each touches at most 17 rows, which stays below RECORD_OPS_MAX. */
 export const REVOKED_PER_BATCH_MAX = 200;
-/** So many unfinished tokens share the rows that the rest of their batch did not use. */
+/** This many unfinished tokens share the rows that the rest of their batch did not use. */
 const CONTINUED_MAX = 8;
 /** The rows that a secret's lease touches when it is made due. */
 const ROWS_OF_A_LEASE = 5;

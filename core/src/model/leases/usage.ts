@@ -1,6 +1,6 @@
 /**
- * How many tokens, leases, secrets and entities there are, for gauges. Rows are read a page at a time within the
- * background budget, so that a cluster of any size pays the same little for it.
+ * How many tokens, leases, secrets and entities there are, for gauges. Rows are read a page at a time within the background
+ * budget, so that a cluster of any size has the same small load from it.
  */
 
 import { Throttle } from '../../base/budget.ts';
@@ -22,12 +22,12 @@ import { ttlBucket } from '../tokens/ttl.ts';
 import type { LeaseRow } from './lease.ts';
 
 const PAGE_ROWS = 1000;
-/** Of rows that are opened and parsed: a page of them takes some 4 ms. */
+/** The page size for rows that are decrypted and parsed: a page takes about 4 ms. */
 const OPENED_PAGE_ROWS = 50;
 const COUNTING_SHARE = { busy: 0.05, idle: 0.1 };
-/** After 20 mounts. Each takes a read of the disk, and a gauge is worth a fiftieth of a core. */
+/** The pause after each 20 mounts. Each takes a disk read, and a gauge may use a fiftieth of a core. */
 export const MOUNTS_PAUSE_MS = 1000;
-/** Most values of one label (Vault's `maximum_gauge_cardinality`); the most frequent ones are shown. */
+/** Maximum values of one label (Vault's `maximum_gauge_cardinality`); the most frequent ones are shown. */
 export const LABEL_VALUES_MAX = 500;
 
 export type Counted = { readonly labels: Labels; readonly count: number };
@@ -37,8 +37,8 @@ type Throttled = Pick<Env, 'budget' | 'clock' | 'timers'>;
 export type UsageEnv = Throttled & Pick<Env, 'metrics'>;
 
 /**
- * What `read` makes of each page of keys below `prefix`, at most USAGE_ROWS_MAX keys. `read` may run again, so counting is
- * left to the caller. Rejects when the signal is aborted.
+ * Yields the result of `read` for each page of keys below `prefix`, at most USAGE_ROWS_MAX keys. `read` may run again, so
+ * counting is left to the caller. Rejects when the signal is aborted.
  */
 async function* eachPage<T>(
   store: Reads,
@@ -78,7 +78,7 @@ export async function countRows(
   return count;
 }
 
-/** Sets Vault's gauges of tokens, leases and entities. A gauge at USAGE_ROWS_MAX says "so many or more". */
+/** Sets Vault's gauges of tokens, leases and entities. A gauge at USAGE_ROWS_MAX means "this many or more". */
 export async function gaugeUsage(
   store: Reads,
   env: UsageEnv,

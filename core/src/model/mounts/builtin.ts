@@ -54,18 +54,21 @@ export function newRootMount({ entropy }: Env, type: BuiltinType): MountEntry {
   });
 }
 
-/** As it is created. Its cubbyhole is shared, so that it reaches performance secondaries; the data belongs to tokens. */
+/**
+ * The initial entry of a namespace's built-in mount. Its cubbyhole is shared, so that it reaches performance secondaries; the
+ * data belongs to tokens.
+ */
 export function builtinMount({ id, path }: Namespace, type: BuiltinType): MountEntry {
   const accessor = `${type === 'token' ? 'auth_' : ''}ns_${type}_${toHex(utf8(id))}`;
   return { ...builtin(type, { uuid: builtinUuid(type, id), accessor }), namespace: { id, path } };
 }
 
-/** `cubbyhole/`, which a new performance secondary does not get from its primary. */
+/** Creates `cubbyhole/`, which a new performance secondary does not get from its primary. */
 export async function createLocalMounts(tx: Tx, env: Env): Promise<void> {
   await storeMount(tx, { ...newRootMount(env, 'cubbyhole'), local: true });
 }
 
-/** Those of the root namespace, made at init. */
+/** Creates the built-in mounts of the root namespace, at init. */
 export async function createDefaultMounts(tx: Tx, env: Env): Promise<void> {
   await createLocalMounts(tx, env);
   for (const type of ['identity', 'system', 'token'] as const) await storeMount(tx, newRootMount(env, type));

@@ -13,10 +13,10 @@ const RESERVED: ReadonlySet<string> = new Set([
   'kv-v2',
   'plugin',
 ]);
-/** Of command, arguments and environment together. */
+/** The length of command, arguments and environment together. */
 const LAUNCH_LENGTH_MAX = 64 * 1024;
 
-/** Refusal 400. The file is checked at each start of the plugin. */
+/** Validates a catalog entry, or throws Refusal 400. The file is checked at each start of the plugin. */
 export function checkedCatalogEntry(entry: CatalogEntry): CatalogEntry {
   const { name, version, sha256, command, args, env } = entry;
   if (!isPluginName(name))

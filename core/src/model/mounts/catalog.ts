@@ -13,7 +13,7 @@ export type Plugin = {
   readonly kind: PluginKind;
   /** Version as `running_plugin_version` shows it. */
   readonly version: string;
-  /** Made at init, and never a second time. */
+  /** Mounted at init, and never a second time. */
   readonly once?: true;
   /**
    * Auth methods that refuse with WrongCredentials: the user that a login with these fields is for. After too many
@@ -28,7 +28,7 @@ export type Catalog = readonly Plugin[];
 /** Version of the built-in backends. It does not follow the API level: mounts store it, and requests may name it in `plugin_version`. */
 export const CORE_PLUGIN_VERSION = 'v1.18.3+builtin.vault';
 
-/** Types that exist once, made at init: nobody mounts a second one. */
+/** Types that are mounted once, at init, and cannot be mounted again. */
 export const SINGLETON_TYPES: ReadonlySet<string> = new Set([
   'cubbyhole',
   'identity',
@@ -40,7 +40,7 @@ export const SINGLETON_TYPES: ReadonlySet<string> = new Set([
   'token',
 ]);
 
-/** Refusal 400 for a type that is not here, with what to do instead when Vault has it. */
+/** The Refusal 400 for an unsupported type. If Vault has the type, it says what to do instead. */
 export function noPlugin(kind: PluginKind, name: string): Refusal {
   const absent = absentType(kind, name);
   const why = absent === undefined ? '' : `; ${notInHoldfast(absent)}`;

@@ -1,9 +1,9 @@
 /**
- * What a conversion of Vault's data has kept without converting it (docs/formats/closed-items.md). Storing any of it needs the
- * feature `closed-items`.
+ * Closed items: what a conversion of Vault's data has kept without converting it (docs/formats/closed-items.md). Storing any of
+ * it needs the feature `closed-items`.
  *
- * No access decision reads a closed item. Whatever its absence would allow is refused by a substitute, or by the row of a mount. So
- * deleting one grants nothing, and a performance secondary needs no copy.
+ * No access decision reads a closed item. Whatever its absence would allow is refused by a substitute, or by the row of a mount.
+ * So deleting one grants nothing, and a performance secondary needs no copy.
  */
 import { type Bytes, toHex, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
@@ -13,10 +13,10 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { notRegistered, type PluginId, resolvePlugin, withPin } from './external-plugins.ts';
 import { type MountEntry, publicType } from './mount.ts';
 
-/** `path` counts from the root namespace, as it was on the source. */
+/** `path` is relative to the root namespace, as it was on the source. */
 export type ClosedItem = { readonly path: string; readonly reason: string };
 
-/** Of a lease that no engine can revoke. No backend has this type, so none misreads its data. */
+/** The mount type of a lease that no engine can revoke. No backend has this type, so none misreads its data. */
 export const UNCONVERTED = 'unconverted';
 export const CLOSED_MOUNT = 'this mount is closed, because it could not be fully converted (see sys/closed)';
 export const CLOSED_LEASE = 'its engine or configuration could not be converted (see sys/closed)';
@@ -27,7 +27,7 @@ const ENTRIES = 'local/core/closed/entries/';
 const ID_BYTES = 16;
 const DELETE_KEYS_MAX = 500;
 
-/** As clients know it. Terraform would replace a mount whose type has changed. */
+/** The mount's type as clients know it. Terraform would replace a mount whose type has changed. */
 export function shownType(mount: MountEntry): string {
   return mount.typeAlias ?? publicType(mount);
 }

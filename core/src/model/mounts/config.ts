@@ -63,7 +63,7 @@ function ttlOf(value: string, what: 'default' | 'max'): number {
   return ms;
 }
 
-/** The settings a mount begins with. Refusal 400 with Vault's texts. */
+/** Parses the initial settings of a mount. Refusal 400 with Vault's messages. */
 export function parseMountConfig(config: ConfigMap, table: MountTable, maxLeaseTtlMs: number): MountConfig {
   const auditNonHmacRequestKeys = listOf(config, 'audit_non_hmac_request_keys', table);
   const auditNonHmacResponseKeys = listOf(config, 'audit_non_hmac_response_keys', table);

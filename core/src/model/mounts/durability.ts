@@ -15,7 +15,7 @@ import { isInSet, isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { heldMounts, includesMount } from './mount-set.ts';
-import { ofPartOver } from './part-search.ts';
+import { partMountCovering } from './part-search.ts';
 
 export type SynchronousMount = { readonly path: string; readonly secondaries: number };
 
@@ -26,7 +26,7 @@ const LOCAL_INDEX = 'local/core/synchronous/';
 const PAGE_KEYS = 1000;
 const RANK_MAX = 999;
 
-/** The number of secondaries that `text` asks for; undefined when it is no durability. */
+/** The number of secondaries that `text` requires; undefined if it is not a valid durability. */
 export function parseDurability(text: string): number | undefined {
   const plain = text.trim().toLowerCase();
   if (plain === 'local') return 0;
@@ -38,7 +38,7 @@ export function durabilityText(secondaries: number): string {
   return secondaries === 0 ? 'local' : `remote:${secondaries}`;
 }
 
-/** Of a mount: undefined leaves it to the server. Refusal 400 for a text that is no durability. */
+/** Parses a mount's durability. Undefined means the server's default. Refusal 400 for an invalid value. */
 export function mountDurability(text: string): number | undefined {
   if (['', 'system'].includes(text.trim().toLowerCase())) return undefined;
   const secondaries = parseDurability(text);
@@ -46,7 +46,7 @@ export function mountDurability(text: string): number | undefined {
   return secondaries;
 }
 
-/** The secondaries that writes to `mount` wait for here; undefined leaves it to the server. */
+/** The secondaries that writes to `mount` wait for here; undefined means the server's default. */
 export function durabilityOf(mount: MountEntry, isPerformanceSecondary: boolean): number | undefined {
   return isPerformanceSecondary && !mount.local ? undefined : mount.config.durability;
 }
@@ -63,7 +63,10 @@ export async function indexDurability(
   if (after?.config.durability) tx.put(index + keyOf(after, after.config.durability), EMPTY);
 }
 
-/** Local mounts in two namespaces of one name share their index entry, which the disable of either deletes. */
+/**
+ * Restores the index entry of a local mount. Local mounts in two namespaces of the same name share that entry, and disabling
+ * either deletes it.
+ */
 export async function keepIndexed(tx: Tx, local: MountEntry): Promise<void> {
   const key = local.config.durability && LOCAL_INDEX + keyOf(local, local.config.durability);
   if (key && (await tx.get(key)) === undefined) tx.put(key, EMPTY);
@@ -73,7 +76,7 @@ export async function keepIndexed(tx: Tx, local: MountEntry): Promise<void> {
 export async function localizeDurabilityIndex(tx: Tx): Promise<void> {
   for await (const key of eachKey(tx, SHARED_INDEX, PAGE_KEYS)) {
     const { path } = mountOfKey(SHARED_INDEX, key);
-    if ((await ofPartOver(tx, false, path)) !== undefined) continue;
+    if ((await partMountCovering(tx, false, path)) !== undefined) continue;
     tx.delete(key);
     tx.put(LOCAL_INDEX + key.slice(SHARED_INDEX.length), EMPTY);
   }
@@ -85,12 +88,12 @@ export async function synchronousMounts(tx: ReadTx, limit: number): Promise<read
   if (await isSetReadOnly(tx)) return found;
   const held = await heldMounts(tx);
   for (const one of await indexed(tx, SHARED_INDEX, limit + held.uuids.length)) {
-    if (includesMount(held, (await ofPartOver(tx, false, one.path))?.uuid ?? '')) found.push(one);
+    if (includesMount(held, (await partMountCovering(tx, false, one.path))?.uuid ?? '')) found.push(one);
   }
   return found.sort((a, b) => b.secondaries - a.secondaries).slice(0, limit);
 }
 
-/** The most that a mount below `folder` (with its slash) asks for; undefined when none is synchronous. */
+/** The highest durability of the mounts below `folder` (with its slash); undefined if none is synchronous. */
 export async function durabilityBelow(tx: ReadTx, folder: string): Promise<number | undefined> {
   const [most] = await synchronousMounts(tx, 1);
   const indexes = (await isSetReadOnly(tx)) ? [LOCAL_INDEX] : [SHARED_INDEX, LOCAL_INDEX];

@@ -53,12 +53,12 @@ export function isPluginName(name: string): boolean {
   return name.length <= 128 && /^\w[\w.+@-]*(?:\/\w[\w.+@-]*)*$/.test(name) && !name.includes('..');
 }
 
-/** What a mount asks for. Undefined unless an external plugin serves it. */
+/** The plugin that a mount is configured with. Undefined unless an external plugin serves it. */
 export function pluginOfMount({ table, plugin }: Pick<MountEntry, 'table' | 'plugin'>): PluginId | undefined {
   return plugin && { kind: table === 'auth' ? 'auth' : 'secret', name: plugin.name, version: plugin.version };
 }
 
-/** Exactly that version, whatever is pinned. */
+/** Returns the entry of exactly that version, whatever is pinned. */
 export async function catalogEntry(tx: ReadTx, id: PluginId): Promise<CatalogEntry | undefined> {
   const version = canonicalVersion(id.version);
   if (!isPluginName(id.name) || version === undefined) return undefined;
@@ -71,8 +71,9 @@ export async function withPin(tx: ReadTx, id: PluginId): Promise<PluginId> {
 }
 
 /**
- * What runs an existing mount or database connection. A pin overrides its version. One that was built into Vault has a `+builtin`
- * version, and takes the unversioned entry or else the lowest version, so that registering a newer one upgrades nothing.
+ * Returns the entry that runs an existing mount or database connection. A pin overrides its version. One that was built into
+ * Vault has a `+builtin` version, and takes the unversioned entry or else the lowest version, so that registering a newer one
+ * upgrades nothing.
  */
 export async function resolvePlugin(tx: ReadTx, id: PluginId): Promise<CatalogEntry | undefined> {
   const wanted = await withPin(tx, id);
@@ -80,7 +81,10 @@ export async function resolvePlugin(tx: ReadTx, id: PluginId): Promise<CatalogEn
   return (await catalogEntry(tx, { ...id, version: '' })) ?? (await catalogEntries(tx, id))[0];
 }
 
-/** The same for a new one. Without a version or a pin, it gets the unversioned entry, or else the highest version. */
+/**
+ * Like `resolvePlugin`, for a new mount or connection. Without a version or a pin, it gets the unversioned entry, or else the
+ * highest version.
+ */
 export async function selectPlugin(tx: ReadTx, id: PluginId): Promise<CatalogEntry | undefined> {
   const wanted = await withPin(tx, id);
   const entry = await catalogEntry(tx, wanted);
@@ -101,7 +105,7 @@ export function comparePlugins(a: PluginId, b: PluginId): number {
 }
 
 /** Refusal 400 when the catalog is full and lacks `id`. */
-export async function checkCatalogRoom(tx: ReadTx, id: PluginId): Promise<void> {
+export async function checkCatalogCapacity(tx: ReadTx, id: PluginId): Promise<void> {
   const keys = await tx.scan(CATALOG_PREFIX, CATALOG_ENTRIES_MAX);
   if (keys.length === CATALOG_ENTRIES_MAX && !keys.includes(entryKey(id)))
     throw badRequest(`the catalog is limited to ${CATALOG_ENTRIES_MAX} entries: deregister unused versions`);
@@ -155,13 +159,13 @@ export function shownVersion(version: string): string {
   return isBuiltinVersion(version) ? '' : version;
 }
 
-/** For an existing mount or database connection, which is closed until its plugin is registered. */
+/** The error message for an existing mount or database connection, which is closed until its plugin is registered. */
 export function notRegistered(id: PluginId): string {
   const wanted = { ...id, version: shownVersion(id.version) };
   return `${notInCatalog(wanted).message}; ${howToInstall(wanted)}`;
 }
 
-/** A database plugin has a handshake of its own. The process is killed when `until` is aborted. */
+/** Starts the process of a plugin, which is killed when `until` is aborted. A database plugin has a handshake of its own. */
 export function startPlugin(
   plugins: Plugins,
   entry: CatalogEntry,

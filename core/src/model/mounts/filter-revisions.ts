@@ -12,7 +12,7 @@ export const REVISIONS_PREFIX = 'shared/core/performance/filter-revisions/';
 
 /** An older revision counts as lost, which only withholds more. */
 const REVISIONS_MAX = 1000;
-/** CRC-32 and CRC-32C. They guard against chance alone: whoever writes a filter may lift it anyway. */
+/** CRC-32 and CRC-32C. They guard only against accidental collisions: whoever can write a filter can remove it anyway. */
 const CHECKSUMS = [crcOf(0xedb88320), crcOf(0x82f63b78)] as const;
 
 export function revisionFrom(content: unknown): string {
@@ -31,7 +31,7 @@ export async function hasRevision(tx: ReadTx, id: string, revision: string): Pro
   return (await revisionsOf(tx, id)).includes(revision);
 }
 
-/** Whether it was new. */
+/** Adds a revision, and returns whether it was new. */
 export async function addRevision(tx: Tx, id: string, revision: string): Promise<boolean> {
   const known = await revisionsOf(tx, id);
   if (known.includes(revision)) return false;

@@ -19,11 +19,11 @@ import { type Descent, descend, nameOf } from '../namespaces/registry.ts';
 import { type MountEntry, slotIn, slotOf } from './mount.ts';
 import { complement, heldMounts, includesMount, mountSet, storeHeldMounts } from './mount-set.ts';
 import {
-  eachOfPart,
+  eachMountInPart,
   MOUNT_TABLES,
-  ofPartInTheWay,
-  ofPartOver,
-  ofPartWith,
+  partMountBy,
+  partMountCovering,
+  partMountOverlapping,
   sharedMountsIn,
 } from './part-search.ts';
 import { mountOfPart } from './stored-table.ts';
@@ -42,8 +42,8 @@ export async function isHidden(tx: ReadTx, mount: MountEntry): Promise<boolean> 
   const local = { table: mount.table, local: true };
   return (
     !includesMount(await heldMounts(tx), mount.uuid) ||
-    (await ofPartInTheWay(tx, local, slotOf(mount))) !== undefined ||
-    (await ofPartWith(tx, local, 'accessor', mount.accessor)) !== undefined
+    (await partMountOverlapping(tx, local, slotOf(mount))) !== undefined ||
+    (await partMountBy(tx, local, 'accessor', mount.accessor)) !== undefined
   );
 }
 
@@ -53,7 +53,7 @@ export async function descendShown(tx: ReadTx, from: Namespace | undefined, path
   if (tx.isOutsideSet) return whole;
   for (const [at, entry] of whole.chain.entries()) {
     const parent = whole.chain[at - 1] ?? from;
-    if (await ofPartInTheWay(tx, LOCAL_ENGINES, slotIn(parent, `${nameOf(entry)}/`)))
+    if (await partMountOverlapping(tx, LOCAL_ENGINES, slotIn(parent, `${nameOf(entry)}/`)))
       return { chain: whole.chain.slice(0, at), rest: relativeTo(parent, namespacePath(from) + path) };
   }
   return whole;
@@ -65,7 +65,7 @@ export async function* namespaceConflicts(
   pace: Pace,
 ): AsyncGenerator<{ readonly namespace: Namespace; readonly local: MountEntry }> {
   const held = await heldMounts(tx);
-  for await (const local of eachOfPart(tx, LOCAL_ENGINES, pace)) {
+  for await (const local of eachMountInPart(tx, LOCAL_ENGINES, pace)) {
     const [namespace] = (await descend(tx, local.namespace, local.path)).chain;
     if (namespace && includesMount(held, builtinUuid('system', namespace.id))) yield { namespace, local };
   }
@@ -84,7 +84,7 @@ export async function withoutHidden(
 /** The shared mount that would serve `requestPath`, if this cluster lacks its data. */
 export async function lackingMountOver(tx: ReadTx, requestPath: string): Promise<MountEntry | undefined> {
   if (tx.isOutsideSet) return undefined;
-  const mount = await ofPartOver(tx, false, `${namespacePath(tx.namespace)}${requestPath}/`);
+  const mount = await partMountCovering(tx, false, `${namespacePath(tx.namespace)}${requestPath}/`);
   if (mount === undefined || !sameNamespace(mount.namespace, tx.namespace)) return undefined;
   return includesMount(await heldMounts(tx), mount.uuid) ? undefined : mount;
 }
@@ -94,7 +94,7 @@ export async function lackingMounts(tx: ReadTx, pace: Pace): Promise<readonly Mo
   return sharedMountsIn(tx, complement(await heldMounts(tx)), pace);
 }
 
-/** For a secondary that becomes a writer: it goes on lacking the mounts that it lacks now, and holds every new one. */
+/** For a secondary that becomes a writer: it continues to lack the mounts that it lacks now, and holds every new one. */
 export async function holdNewMounts(tx: Tx, pace: Pace): Promise<void> {
   const uuids = (await lackingMounts(tx, pace)).map(({ uuid }) => uuid);
   storeHeldMounts(tx, mountSet('except', uuids));
@@ -103,7 +103,7 @@ export async function holdNewMounts(tx: Tx, pace: Pace): Promise<void> {
 export async function* mountConflicts(tx: ReadTx, pace: Pace): AsyncGenerator<MountConflict> {
   const held = await heldMounts(tx);
   for (const table of MOUNT_TABLES) {
-    for await (const local of eachOfPart(tx, { table, local: true }, pace)) {
+    for await (const local of eachMountInPart(tx, { table, local: true }, pace)) {
       for await (const conflict of conflictsWith(tx, local, pace)) {
         if (includesMount(held, conflict.shared.uuid)) yield conflict;
       }
@@ -113,11 +113,11 @@ export async function* mountConflicts(tx: ReadTx, pace: Pace): AsyncGenerator<Mo
 
 async function* conflictsWith(tx: ReadTx, local: MountEntry, pace: Pace): AsyncGenerator<MountConflict> {
   const part = { table: local.table, local: false };
-  const twin = await ofPartWith(tx, part, 'accessor', local.accessor);
+  const twin = await partMountBy(tx, part, 'accessor', local.accessor);
   if (twin !== undefined) yield { shared: twin, local, reason: 'accessor' };
   const over = await mountOfPart(tx, part, slotOf(local));
   if (over !== undefined) yield { shared: over, local, reason: 'path' };
-  for await (const shared of eachOfPart(tx, part, pace, slotOf(local))) {
+  for await (const shared of eachMountInPart(tx, part, pace, slotOf(local))) {
     if (!slotOf(shared).startsWith(slotOf(local))) return;
     yield { shared, local, reason: 'path' };
   }

@@ -20,7 +20,7 @@ const READ_FROM_CONFIG: readonly string[] = [
   'user_lockout_config',
 ];
 
-/** What clients send for `token_type` and `identity_token_key` when nobody has set them. */
+/** What clients send for `token_type` and `identity_token_key` when the user has not set them. */
 const UNSET = { defaults: ['default-service', 'default'] };
 
 /** Vault's guides list these for a PKI mount, which reads the first and always sends the others. */
@@ -39,7 +39,7 @@ export function ignoredInConfig(
   return noEffect('config', ignored, `${kind} has no such setting`);
 }
 
-/** Only the type `plugin` takes its name from there. */
+/** Warnings about a `plugin_name` that is ignored. Only the type `plugin` takes its name from there. */
 export function ignoredPluginName(type: string, ...given: readonly unknown[]): readonly string[] {
   const isIgnored =
     type !== 'plugin' && given.some((name) => typeof name === 'string' && name !== '' && name !== type);

@@ -10,7 +10,7 @@ const INTERRUPTIONS_KEY = 'local/core/interrupted-calls';
 export const INTERRUPTION_MS: number = 24 * 3_600_000;
 const MOUNTS_MAX = 1000;
 
-/** `path` counts from the root namespace. */
+/** `path` is relative to the root namespace. */
 type Interruption = { readonly path: string; readonly time: number };
 /** `overflowed` is when a mount was last dropped from a full list. */
 type Row = { readonly mounts: readonly Interruption[]; readonly overflowed?: number };

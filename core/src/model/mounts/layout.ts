@@ -12,7 +12,7 @@ import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { MountId } from './mount.ts';
 
-export type Layout = 'joined' | 'migrating' | 'split';
+export type LocalPathLayout = 'joined' | 'migrating' | 'split';
 
 /** How far the migration has got. */
 export type Migration = {
@@ -24,11 +24,11 @@ export type Migration = {
 };
 
 const LAYOUT_KEY = 'local/core/layout/state';
-/** Apart from the layout: each step writes it, and requests must not conflict with that. */
+/** Separate from the layout's key, because each step writes it and requests must not conflict with that. */
 export const MIGRATION_KEY = 'local/core/layout/migration';
 
-export async function layoutOf(tx: ReadTx): Promise<Layout> {
-  return (await getFrozenJson<Layout>(tx, LAYOUT_KEY)) ?? 'joined';
+export async function layoutOf(tx: ReadTx): Promise<LocalPathLayout> {
+  return (await getFrozenJson<LocalPathLayout>(tx, LAYOUT_KEY)) ?? 'joined';
 }
 
 /** Does nothing on a cluster that has been in a set before. */

@@ -1,6 +1,6 @@
 /**
- * Mounting, unmounting and moving. Each is part of the caller's transaction, so tables, leases and the order to
- * delete data change in one record. The data of a removed mount is deleted afterwards (see deletions.ts).
+ * Mounting, unmounting and moving. Each is part of the caller's transaction, so the tables, the leases and the pending deletion
+ * of data change in one WAL entry. The data of a removed mount is deleted afterwards (see deletions.ts).
  */
 
 import type { Env } from '../../base/env.ts';
@@ -80,7 +80,7 @@ function resolveType(input: MountInput): Resolved {
   return { type, options: given };
 }
 
-/** Of a built-in backend. An external plugin checks its own options. */
+/** Validates the options of a built-in backend. An external plugin checks its own. */
 function checkOptions(table: MountTable, { type, options }: Resolved): void {
   const version = options?.['version'];
   if (!version) return;
@@ -161,14 +161,14 @@ export async function planMount(tx: ReadTx, deps: MountDeps, input: MountInput):
   };
 }
 
-/** How the accessor of such a mount begins. */
+/** The prefix of the accessor of such a mount. */
 export function accessorType(table: MountTable, type: string): string {
   return (table === 'auth' ? 'auth_' : '') + type.replaceAll('/', '-');
 }
 
 /**
- * A path where nothing is mounted is no error, as in Vault, so that nobody learns what exists. Refusal 400 for protected
- * mounts.
+ * Returns the mount that an unmount of `path` removes. As in Vault, a path without a mount is no error, so that callers cannot
+ * learn what exists. Refusal 400 for protected mounts.
  */
 export async function mountToRemove(
   tx: ReadTx,
@@ -203,7 +203,7 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
   });
 }
 
-/** The same for any row, as it was read in `tx`. */
+/** Like `removeMount`, for any row as it was read in `tx`. */
 export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promise<void> {
   const writing = writingOf(deps);
   await deps.revokeLeases(tx, entry);
@@ -214,7 +214,7 @@ export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promi
   await dropMount(tx, entry, writing);
   scheduleDeletion(tx, deps.env, entry);
   await unlistRetainedIn(tx, entry.uuid);
-  // The tombstone of a namespace stands for its built-in mounts.
+  // The tombstone of a namespace covers its built-in mounts.
   if (!entry.local && !SINGLETON_TYPES.has(entry.type)) await addTombstone(tx, 'mount', entry.uuid);
   tx.afterCommit(() => deps.removed(entry));
 }
@@ -231,8 +231,8 @@ export async function planMove(
   if (from === '' || to === '') throw badRequest("both 'from' and 'to' path must be specified as a string");
   if (from.trim() !== from) throw badRequest("'from' path cannot contain trailing whitespace");
   if (to.trim() !== to) throw badRequest("'to' path cannot contain trailing whitespace");
-  const { tx: sourceTx, path: source } = await placeBelow(tx, from);
-  const { tx: targetTx, path: target } = await placeBelow(tx, to);
+  const { tx: sourceTx, path: source } = await resolveMountPath(tx, from);
+  const { tx: targetTx, path: target } = await resolveMountPath(tx, to);
   if (target === '' || target === '/' || target === 'auth/')
     throw badRequest(`invalid destination mount path ${quoted(to)}`);
   try {
@@ -274,8 +274,11 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   return moved;
 }
 
-/** The namespace that `given` leads into from that of `tx`, and the path there. */
-export async function placeBelow(tx: Tx, given: string): Promise<{ readonly tx: Tx; readonly path: string }> {
+/** Resolves `given`, relative to the namespace of `tx`, to the namespace that it leads into and the path there. */
+export async function resolveMountPath(
+  tx: Tx,
+  given: string,
+): Promise<{ readonly tx: Tx; readonly path: string }> {
   const { chain, rest } = await descendShown(tx, tx.namespace, mountPath(given));
   const closed = chain.find(({ lock, isDeleting }) => lock !== undefined || isDeleting);
   if (closed !== undefined)

@@ -24,7 +24,7 @@ export class LocationHistory {
   /** By UUID, oldest first. `index` is that of the first WAL entry that showed the mount there. */
   readonly #stays = new Map<string, { readonly index: number; readonly location: MountLocation }[]>();
 
-  /** Call it in the order of the WAL. */
+  /** Records where a WAL entry shows a mount. Call it in WAL order. */
   see(index: number, mount: MountEntry): void {
     const stays = this.#stays.get(mount.uuid) ?? [];
     const last = stays.at(-1);

@@ -14,7 +14,7 @@ const NAMES = [
   'lockout_disable',
 ] as const;
 
-/** As a listener's stanza names them. A read shows each name with `user_` before it, which is taken too. */
+/** The names in a listener's stanza. A read shows each name with the prefix `user_`, which is accepted too. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['lockout_counter_reset', 'lockout_counter_reset_duration'],
   ['disable_lockout', 'lockout_disable'],
@@ -62,7 +62,7 @@ export function parseLockout(
   };
 }
 
-/** Without the empty ones, which typed clients send for what they leave alone. */
+/** The settings in `config`, without the empty ones, which typed clients send for unchanged fields. */
 function settingsIn(config: unknown): ReadonlyMap<string, unknown> {
   if (typeof (config ?? {}) !== 'object') throw badRequest(`${UNCONVERTIBLE}: an object is expected`);
   const settings = new Map<string, unknown>();

@@ -1,4 +1,4 @@
-/** Fits paths filters that were resolved against another mount table to this one. The result passes nothing that they withheld. */
+/** Adapts paths filters that were resolved against another mount table to this one. The result passes nothing that they withheld. */
 
 import { sameJson } from '../../base/json.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -26,7 +26,7 @@ import {
   type Undecided,
 } from './paths-filter.ts';
 
-/** What a secondary without a filter gets. */
+/** The filter that passes everything, which a secondary without a filter gets. */
 export function openFilter(id: string): PathsFilter {
   return { id, mode: 'deny', paths: [], mounts: ALL_MOUNTS, disabled: [] };
 }
@@ -36,8 +36,8 @@ export function isOpen({ mode, paths, disabled }: PathsFilter): boolean {
 }
 
 /**
- * A lost filter that its own secondary may never have applied. That one may be serving mounts that were created at allowed paths
- * since, and no operator has ordered their removal.
+ * Widens a lost filter that its secondary may never have applied. That secondary may be serving mounts that were created at
+ * allowed paths since, and no operator has requested their removal.
  */
 export function withNewMounts(lost: PathsFilter): PathsFilter {
   const { mode, mounts, disabled, movedOut = [] } = lost;
@@ -55,7 +55,10 @@ export function sameRule(a: FilterRule, b: FilterRule): boolean {
   return a.mode === b.mode && sameJson(a.paths.toSorted(), b.paths.toSorted());
 }
 
-/** Withholds what either withholds: by UUID wherever the mount is here, and by path whichever mount comes there. */
+/**
+ * Merges two filters. The result withholds what either withholds: by UUID wherever the mount is here, and by path whichever mount
+ * comes there.
+ */
 export async function mergeFilters(
   tx: ReadTx,
   here: PathsFilter,

@@ -5,7 +5,7 @@ import { PATH_BYTES_MAX } from '../../base/limits.ts';
 import { isPrintable } from '../../base/printable.ts';
 import { badRequest } from '../../base/refusal.ts';
 
-/** Secrets mounts that exist once and stay where they are; nothing is mounted at or below them. */
+/** Secrets mounts that exist once and cannot be moved; nothing is mounted at or below them. */
 export const PROTECTED_MOUNTS: readonly string[] = ['audit/', 'auth/', 'sys/', 'cubbyhole/', 'identity/'];
 
 /** `path` with a trailing slash and without a leading one, as mount tables hold it. */

@@ -14,7 +14,7 @@ export function mountSet(kind: MountSet['kind'], uuids: Iterable<string>): Mount
   return { kind, uuids: [...new Set(uuids)].sort() };
 }
 
-/** A test for membership. Keep it when there are many UUIDs to ask about. */
+/** Returns a membership test. Reuse it when there are many UUIDs to test. */
 export function membership({ kind, uuids }: MountSet): (uuid: string) => boolean {
   const listed = new Set(uuids);
   return (uuid) => listed.has(uuid) === (kind === 'only');

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { type Namespace, namespacePath } from '../../base/namespace.ts';
 
-/** What may be said of locking out users; what is absent is left to the configuration. */
+/** A mount's user lockout settings. An absent field falls back to the server's configuration. */
 export type LockoutOptions = {
   readonly threshold?: number;
   readonly durationMs?: number;
@@ -52,7 +52,7 @@ export type MountEntry = {
   readonly runningVersion: string;
   /** kv only: ms since 1970 when a tune turned version 1 into 2; older entries are converted when first written. */
   readonly versionedSince?: number;
-  /** Those that it had before recoveries for the same tenant, oldest first. Their stranded writes are put back into it. */
+  /** The UUIDs that it had before recoveries for the same tenant, oldest first. Their stranded writes are put back into it. */
   readonly formerUuids?: readonly string[] | undefined;
   /** Set by a conversion of Vault's data (closed.ts). A closed engine serves no request, and a closed auth method no login. */
   readonly closed?: { readonly reason: string } | undefined;
@@ -86,7 +86,7 @@ export function parseMountPrefix(prefix: string): MountId {
   return { table: kind === 'auth' ? 'auth' : 'mounts', local: keyClass === 'local', uuid };
 }
 
-/** Storage prefix of what a mount keeps on this cluster and its DR followers, whether it is local itself or not. */
+/** Storage prefix of what a mount keeps on this cluster and its DR secondaries, whether it is local itself or not. */
 export function localPrefix(mount: MountId): string {
   return mountPrefix({ ...mount, local: true });
 }
@@ -96,15 +96,18 @@ export function pathInNamespace(mount: Pick<MountEntry, 'table' | 'path'>): stri
   return mount.table === 'auth' ? `auth/${mount.path}` : mount.path;
 }
 
-/** The same from the root namespace: `team/auth/userpass/`. Leases, quotas, filters and reports use it. */
+/** Like `pathInNamespace`, but from the root namespace: `team/auth/userpass/`. Leases, quotas, filters and reports use it. */
 export function mountRequestPath(mount: Pick<MountEntry, 'namespace' | 'table' | 'path'>): string {
   return namespacePath(mount.namespace) + pathInNamespace(mount);
 }
 
-/** It sorts behind every character that the path of a mount may have. */
+/** It sorts after every character that the path of a mount may have. */
 export const FIRST_NAMESPACE_SLOT = '\uffff';
 
-/** The place of `path` in the order of a table: first the root namespace, then each other namespace in a range of its own. */
+/**
+ * The slot of `path`, which is its sort key in a table: first the root namespace, then each other namespace in a range of its
+ * own.
+ */
 export function slotIn(namespace: Pick<Namespace, 'id'> | undefined, path: string): string {
   if (namespace !== undefined) return `${FIRST_NAMESPACE_SLOT}${namespace.id}/${path}`;
   return path.startsWith(FIRST_NAMESPACE_SLOT) ? `/${path}` : path;
@@ -131,7 +134,7 @@ export function isSameMount(a: MountEntry, b: MountEntry): boolean {
   return a.type === b.type && uuidStem(a.uuid) === uuidStem(b.uuid);
 }
 
-/** Names a mount across its recoveries. */
+/** The UUID that identifies a mount across its recoveries. */
 export function firstUuid({ uuid, formerUuids }: MountEntry): string {
   return formerUuids?.[0] ?? uuid;
 }

@@ -24,12 +24,12 @@ export type Move = MovePosition & {
   readonly to: MountLocation;
 };
 
-/** Beside the other marks that put-back reads. */
+/** Stored beside the other markers that put-back reads. */
 const MOVES = 'local/core/mended/moved/';
 const MOVES_MAX = 32;
 const DIGEST_BYTES = 16;
 
-/** Oldest first. They include those of the mounts that it was recovered from. */
+/** The moves of a mount, oldest first. They include those of the mounts that it was recovered from. */
 export async function movesOf(tx: ReadTx, env: Env, uuid: string): Promise<readonly Move[]> {
   return (await getJson<readonly Move[]>(inNamespace(tx, undefined), keyOf(env, uuid))) ?? [];
 }

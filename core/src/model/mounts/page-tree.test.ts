@@ -10,7 +10,7 @@ import { type Item, PageTree } from './page-tree.ts';
 async function itemsOf(tree: PageTree<string, ReadTx>): Promise<readonly Item<string>[]> {
   const items: Item<string>[] = [];
   for (;;) {
-    const more = await tree.behind(items.at(-1)?.[0] ?? '');
+    const more = await tree.after(items.at(-1)?.[0] ?? '');
     if (more.length === 0) return items;
     items.push(...more);
   }

@@ -16,17 +16,17 @@ export type Item<V = unknown> = readonly [key: string, value: V];
 type Page = { readonly height: number; readonly items: readonly Item[] };
 
 const ROOT = 0;
-/** A longer page is split, letters of JSON: 7 mounts or 100 children. A single longer item has a page to itself. */
-const PAGE_LETTERS_MAX = 4096;
-/** The same for a leaf of bare keys. A mount changes three of them, and no request is routed by one. */
-const KEYS_LETTERS_MAX = 1280;
-/** A new tree leaves room in its pages, so that the next item splits none. */
-const PAGE_LETTERS_FILLED = PAGE_LETTERS_MAX * 0.9;
-/** A page under this part of its most joins its neighbour, so that few items are always few pages. */
+/** A longer page is split. In characters of JSON: about 7 mounts or 100 children. A single longer item has a page to itself. */
+const PAGE_LENGTH_MAX = 4096;
+/** The limit for a leaf of bare keys. A mount changes three such leaves, and no request is routed by one. */
+const KEYS_LENGTH_MAX = 1280;
+/** A new tree leaves free space in its pages, so that the next item splits none. */
+const PAGE_LENGTH_FILLED = PAGE_LENGTH_MAX * 0.9;
+/** A page below this fraction of its maximum is merged with its neighbor, so that few items always take few pages. */
 const PAGE_PART_MIN = 1 / 3;
 
-/** The place of the greatest key at or before `key` among sorted items; -1 when all are greater. */
-export function placeOf(items: readonly Item[], key: string): number {
+/** The position of the greatest key at or before `key` among sorted items; -1 if all are greater. */
+export function floorIndex(items: readonly Item[], key: string): number {
   let low = 0;
   let high = items.length;
   while (low < high) {
@@ -47,7 +47,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     this.#prefix = prefix;
   }
 
-  /** The entry of the leaf where `key` belongs now. */
+  /** The storage key of the leaf where `key` belongs now. */
   async leafOf(key: string): Promise<string> {
     return this.#prefix + (await this.#leaf(key)).id;
   }
@@ -59,13 +59,13 @@ export class PageTree<V, T extends ReadTx = Tx> {
   async floorIn(leaf: string, key: string): Promise<Item<V> | undefined> {
     const page = await this.#tx.parsed(leaf, parsePage);
     // Leaves hold what `set` and `fill` were given.
-    return page?.height === 0 ? (page.items[placeOf(page.items, key)] as Item<V> | undefined) : undefined;
+    return page?.height === 0 ? (page.items[floorIndex(page.items, key)] as Item<V> | undefined) : undefined;
   }
 
-  /** The next items behind `key`, as many as share a leaf; none at the end. */
-  async behind(key: string): Promise<readonly Item<V>[]> {
+  /** The next items after `key`, as many as share a leaf; none at the end. */
+  async after(key: string): Promise<readonly Item<V>[]> {
     const { items, next } = await this.#leaf(key);
-    const rest = items.slice(placeOf(items, key) + 1);
+    const rest = items.slice(floorIndex(items, key) + 1);
     return rest.length > 0 || next === undefined ? rest : (await this.#leaf(next)).items;
   }
 
@@ -75,10 +75,10 @@ export class PageTree<V, T extends ReadTx = Tx> {
     if (root !== undefined) await this.#putRoot(root, fresh);
   }
 
-  /** Makes a new tree of sorted items. */
+  /** Builds a new tree from sorted items. */
   async fill(this: PageTree<V>, items: readonly Item<V>[], fresh: () => number, pace: Pace): Promise<void> {
     const children: Item[] = [];
-    for (const leaf of cut({ height: 0, items }, PAGE_LETTERS_FILLED)) {
+    for (const leaf of cut({ height: 0, items }, PAGE_LENGTH_FILLED)) {
       children.push(this.#put(fresh(), leaf));
       await pace();
     }
@@ -108,7 +108,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     let id = ROOT;
     let page = await this.#read(id);
     while (page.height > 0) {
-      const at = Math.max(0, placeOf(page.items, key));
+      const at = Math.max(0, floorIndex(page.items, key));
       next = page.items[at + 1]?.[0] ?? next;
       id = childAt(page, at);
       page = await this.#read(id, page);
@@ -117,7 +117,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     return { id, items: page.items as readonly Item<V>[], next };
   }
 
-  /** What `page` becomes, not yet stored and of any length; undefined when it stays. The pages below it are stored. */
+  /** Returns the changed `page`, not yet stored and of any length; undefined if it is unchanged. The pages below it are stored. */
   async #changed(
     this: PageTree<V>,
     page: Page,
@@ -126,7 +126,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     fresh: () => number,
   ): Promise<Page | undefined> {
     const { height, items } = page;
-    const place = placeOf(items, key);
+    const place = floorIndex(items, key);
     if (height === 0) {
       const replaced = items[place]?.[0] === key ? 1 : 0;
       const added: Item[] = value === undefined ? [] : [[key, value]];
@@ -150,7 +150,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     let from = at;
     let json = JSON.stringify(child);
     const ids = [childAt(parent, at)];
-    while (json.length < PAGE_PART_MIN * lettersMaxOf(items) && ids.length < parent.items.length) {
+    while (json.length < PAGE_PART_MIN * lengthMaxOf(items) && ids.length < parent.items.length) {
       const isLeft = from > 0;
       const id = childAt(parent, isLeft ? --from : ids.length);
       const neighbour = (await this.#read(id, parent)).items;
@@ -175,7 +175,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
       this.#tx.delete(this.#prefix + childAt(root, 0));
       return this.#putRoot(only, fresh);
     }
-    const pieces = split(root, lettersOf(root.items));
+    const pieces = split(root, lengthOf(root.items));
     if (pieces.length > 1) {
       const items = pieces.map((piece) => this.#put(fresh(), piece));
       return this.#putRoot({ height: root.height + 1, items }, fresh);
@@ -189,7 +189,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     return [keyAt(page.items, 0), id];
   }
 
-  /** A transaction that meets a change half way fails here, and the barrier runs it again. */
+  /** A transaction that sees a concurrent change only in part fails here, and the barrier runs it again. */
   async #read(id: number, parent?: Page): Promise<Page> {
     const page = await this.#tx.parsed(this.#prefix + id, parsePage);
     if (page === undefined || (parent !== undefined && page.height !== parent.height - 1)) {
@@ -218,35 +218,38 @@ function childAt(branch: Page, at: number): number {
   return Number(branch.items[at]?.[1]);
 }
 
-function lettersOf(value: unknown): number {
+function lengthOf(value: unknown): number {
   return JSON.stringify(value).length;
 }
 
-function lettersMaxOf(items: readonly Item[]): number {
-  return items[0]?.[1] === null ? KEYS_LETTERS_MAX : PAGE_LETTERS_MAX;
+function lengthMaxOf(items: readonly Item[]): number {
+  return items[0]?.[1] === null ? KEYS_LENGTH_MAX : PAGE_LENGTH_MAX;
 }
 
-/** A page of `letters` as pages of about equal length that are not too long; none for an empty one. */
-function split(page: Page, letters: number): readonly Page[] {
-  const lettersMax = lettersMaxOf(page.items);
-  if (letters <= lettersMax) return page.items.length === 0 ? [] : [page];
-  return [...cut(page, letters / Math.ceil(letters / lettersMax))];
+/** Splits a page of `length` characters into pages of about equal length that are not too long; none for an empty one. */
+function split(page: Page, length: number): readonly Page[] {
+  const lettersMax = lengthMaxOf(page.items);
+  if (length <= lettersMax) return page.items.length === 0 ? [] : [page];
+  return [...cut(page, length / Math.ceil(length / lettersMax))];
 }
 
-/** Pages of about `lettersEach`. Branches take two children however long their keys are, so that each level is smaller. */
-function* cut({ height, items }: Page, lettersEach: number): Generator<Page> {
+/**
+ * Cuts a page into pages of about `lengthEach` characters. Branches take two children however long their keys are, so that each
+ * level is smaller.
+ */
+function* cut({ height, items }: Page, lengthEach: number): Generator<Page> {
   let piece: Item[] = [];
-  let letters = 0;
+  let length = 0;
   for (const item of items) {
-    const more = lettersOf(item) + 1;
-    const isFull = letters >= lettersEach || letters + more > PAGE_LETTERS_MAX;
+    const more = lengthOf(item) + 1;
+    const isFull = length >= lengthEach || length + more > PAGE_LENGTH_MAX;
     if (isFull && piece.length >= (height === 0 ? 1 : 2)) {
       yield { height, items: piece };
       piece = [];
-      letters = 0;
+      length = 0;
     }
     piece.push(item);
-    letters += more;
+    length += more;
   }
   if (piece.length > 0) yield { height, items: piece };
 }

@@ -1,4 +1,4 @@
-/** Searches in one part of a mount table as it is stored, including hidden mounts. They take slots (mount.ts) for paths. */
+/** Searches in one part of a mount table as it is stored, including hidden mounts. Paths are given as slots (mount.ts). */
 
 import type { Namespace } from '../../base/namespace.ts';
 import { inBatches, type Pace } from '../../base/pace.ts';
@@ -6,54 +6,58 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import { descend } from '../namespaces/registry.ts';
 import { type MountEntry, mountRequestPath, slotIn, slotOf, splitTable } from './mount.ts';
 import { includesMount, type MountSet } from './mount-set.ts';
-import { EVERY_MOUNT, keyOf, type Selection } from './orders.ts';
+import { EVERY_MOUNT, keyOf, type MountSelection } from './sort-orders.ts';
 import { itemsBehind, mountOfPart, type Part } from './stored-table.ts';
 
 export const MOUNT_TABLES: readonly Part['table'][] = ['mounts', 'auth'];
 
-/** Most letters of mounts that `ofPartBehind` gathers from many pages. */
-const BATCH_LETTERS_MAX: number = 256 * 1024;
+/** Maximum characters of mounts that `partMountsAfter` gathers from many pages. */
+const BATCH_LENGTH_MAX: number = 256 * 1024;
 const WALKED_MOUNTS_MAX = 128;
 
 /** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
-export async function ofPartBehind(
+export async function partMountsAfter(
   tx: ReadTx,
   part: Part,
-  selection: Selection,
+  selection: MountSelection,
   path: string,
   limit: number,
 ): Promise<readonly MountEntry[]> {
   const prefix = keyOf(selection, '');
   const mounts: MountEntry[] = [];
-  let letters = 0;
+  let length = 0;
   for (const [key, value] of await itemsBehind(tx, part, selection.order, prefix + path)) {
-    if (!key.startsWith(prefix) || mounts.length === limit || letters > BATCH_LETTERS_MAX) break;
+    if (!key.startsWith(prefix) || mounts.length === limit || length > BATCH_LENGTH_MAX) break;
     const mount = value ?? (await mountOfPart(tx, part, key.slice(prefix.length)));
     if (mount === undefined) continue;
     mounts.push(mount);
-    if (value === null && limit > 1) letters += JSON.stringify(mount).length;
+    if (value === null && limit > 1) length += JSON.stringify(mount).length;
   }
   return mounts;
 }
 
-export async function ofPartWith(
+export async function partMountBy(
   tx: ReadTx,
   part: Part,
   order: 'uuid' | 'accessor',
   value: string,
 ): Promise<MountEntry | undefined> {
-  const [mount] = await ofPartBehind(tx, part, { order, value }, '', 1);
+  const [mount] = await partMountsAfter(tx, part, { order, value }, '', 1);
   return mount?.[order] === value ? mount : undefined;
 }
 
 /** The first mount below `path`, or else the one at or above it. */
-export async function ofPartInTheWay(tx: ReadTx, part: Part, path: string): Promise<MountEntry | undefined> {
-  const [next] = await ofPartBehind(tx, part, EVERY_MOUNT, path, 1);
+export async function partMountOverlapping(
+  tx: ReadTx,
+  part: Part,
+  path: string,
+): Promise<MountEntry | undefined> {
+  const [next] = await partMountsAfter(tx, part, EVERY_MOUNT, path, 1);
   return next && slotOf(next).startsWith(path) ? next : mountOfPart(tx, part, path);
 }
 
 /** The mount at or above a request path from the root namespace, which ends with a slash. */
-export async function ofPartOver(
+export async function partMountCovering(
   tx: ReadTx,
   local: boolean,
   requestPath: string,
@@ -64,9 +68,9 @@ export async function ofPartOver(
 }
 
 /** The mounts whose paths follow `after`, sorted. */
-export function eachOfPart(tx: ReadTx, part: Part, pace: Pace, after = ''): AsyncGenerator<MountEntry> {
+export function eachMountInPart(tx: ReadTx, part: Part, pace: Pace, after = ''): AsyncGenerator<MountEntry> {
   return inBatches(pace, (last) =>
-    ofPartBehind(tx, part, EVERY_MOUNT, last ? slotOf(last) : after, WALKED_MOUNTS_MAX),
+    partMountsAfter(tx, part, EVERY_MOUNT, last ? slotOf(last) : after, WALKED_MOUNTS_MAX),
   );
 }
 
@@ -77,7 +81,7 @@ export async function* sharedMountsOf(
   pace: Pace,
 ): AsyncGenerator<MountEntry> {
   for (const table of MOUNT_TABLES) {
-    for await (const mount of eachOfPart(tx, { table, local: false }, pace, slotIn(namespace, ''))) {
+    for await (const mount of eachMountInPart(tx, { table, local: false }, pace, slotIn(namespace, ''))) {
       if (mount.namespace?.id !== namespace.id) break;
       yield mount;
     }
@@ -90,12 +94,12 @@ export async function sharedMountsIn(tx: ReadTx, set: MountSet, pace: Pace): Pro
   for (const table of MOUNT_TABLES) {
     const part = { table, local: false };
     if (set.kind === 'except') {
-      for await (const mount of eachOfPart(tx, part, pace))
+      for await (const mount of eachMountInPart(tx, part, pace))
         if (includesMount(set, mount.uuid)) found.push(mount);
       continue;
     }
     for (const uuid of set.uuids) {
-      const mount = await ofPartWith(tx, part, 'uuid', uuid);
+      const mount = await partMountBy(tx, part, 'uuid', uuid);
       if (mount !== undefined) found.push(mount);
       await pace();
     }

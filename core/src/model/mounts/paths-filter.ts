@@ -31,7 +31,7 @@ import {
   withMount,
   withoutMount,
 } from './mount-set.ts';
-import { ofPartOver, sharedMountsIn, sharedMountsOf } from './part-search.ts';
+import { partMountCovering, sharedMountsIn, sharedMountsOf } from './part-search.ts';
 import type { Change } from './table-shares.ts';
 
 export type FilterRule = {
@@ -40,9 +40,10 @@ export type FilterRule = {
   readonly paths: readonly string[];
 };
 
-/** The secondary gets no data. One whose position is beyond `fork`, in that epoch of the WAL, needs no decision. */
+/** A paused filter: the secondary gets no data. One whose position is beyond `fork`, in that epoch of the WAL, needs no decision. */
 export type Pause = { readonly fork?: { readonly epochId: string; readonly index: number } };
 
+/** Marks a filter that was narrowed or paused automatically, and awaits an operator's decision. */
 export type Undecided = { readonly since: number; readonly previous: FilterRule; readonly pause?: Pause };
 
 export type PathsFilter = FilterRule & {
@@ -62,7 +63,7 @@ export type PathsFilter = FilterRule & {
 export const FILTERS_PREFIX = 'shared/core/performance/filters/';
 
 export const FILTERS_MAX: number = 2 * SECONDARIES_MAX;
-/** With their UUIDs so many paths fit one entry. */
+/** This many paths fit in one entry, together with their UUIDs. */
 export const PATHS_MAX = 5000;
 export const DISABLED_MAX = 1000;
 /** The shared mounts that always pass. */
@@ -102,8 +103,8 @@ export async function storeFilter(tx: Tx, filter: PathsFilter): Promise<void> {
 }
 
 /**
- * The filter that `rule` makes of the one that `id` has now. Refusal 400 for a path that is no mount, unless it is among
- * `vacant` or in the present filter: what a read returns can be written again.
+ * Resolves `rule` to the next filter of `id`, based on its current one. Refusal 400 for a path that is no mount, unless it is
+ * among `vacant` or in the current filter: what a read returns can be written again.
  */
 export async function resolveFilter(
   tx: ReadTx,
@@ -116,7 +117,7 @@ export async function resolveFilter(
   const present = await findFilter(tx, id);
   const known = new Set([...vacant, ...(present?.paths ?? [])]);
   const byPath = await mountsByPath(tx, { mode, paths }, pace, known);
-  // A mount that a restore or a put-back has brought back goes by its path again.
+  // A mount that a restore or a put-back has brought back is filtered by its path again.
   const absent = await absentMounts(tx, present?.disabled ?? [], pace);
   // A staged mount has no path yet, and a deny list would let it pass.
   const disabled = [...new Set([...absent, ...(await stagedMounts(tx))])];
@@ -161,7 +162,7 @@ export async function mountsByPath(
         for await (const mount of sharedMountsOf(tx, below, pace)) uuids.push(mount.uuid);
       continue;
     }
-    const over = [await ofPartOver(tx, false, path), await ofPartOver(tx, true, path)];
+    const over = [await partMountCovering(tx, false, path), await partMountCovering(tx, true, path)];
     const mount = over.find((one) => one && mountRequestPath(one) === path);
     if (mount === undefined && !known.has(path)) throw badRequest(noMountText(path, over.find(Boolean)));
     if (mode === 'deny' && SINGLETON_TYPES.has(mount?.type ?? ''))

@@ -84,7 +84,7 @@ export async function pluginToTune(
   return entry;
 }
 
-/** Says so if a pin overrides the configured version of `mount`. */
+/** Returns a warning if a pin overrides the configured version of `mount`. */
 export async function pinWarnings(tx: ReadTx, mount: MountEntry): Promise<readonly string[]> {
   const id = pluginOfMount(mount);
   const pinned = id && (await pinnedVersion(tx, id));

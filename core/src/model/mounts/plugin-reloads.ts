@@ -1,4 +1,4 @@
-/** The latest global reloads. They replicate, and the active node of each cluster carries out those that are new to it. */
+/** The latest global reloads. They replicate, and the active node of each cluster performs those that are new to it. */
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';

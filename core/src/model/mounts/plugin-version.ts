@@ -15,7 +15,7 @@ export function canonicalVersion(given: string): string | undefined {
   return version.length > VERSION_LENGTH_MAX ? undefined : version;
 }
 
-/** The same for a field of a request. Refusal 400. */
+/** Like `canonicalVersion`, for a field of a request. Refusal 400 if it is malformed. */
 export function parsePluginVersion(given: unknown): string {
   const version = typeof given === 'string' ? canonicalVersion(given) : undefined;
   if (version !== undefined) return version;

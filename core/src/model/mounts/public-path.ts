@@ -1,4 +1,4 @@
-/** Paths in answers that need no token. Of what is in a namespace they show only its ID. */
+/** Paths for unauthenticated responses. For anything in a namespace they show only the namespace's ID. */
 
 import { namespaceId } from '../../base/namespace.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -14,7 +14,7 @@ export function publicPathIn(id: string, mountPath: string): string {
   return id === 'root' ? mountPath : `a mount in the namespace with ID ${id}`;
 }
 
-/** `path` counts from the root. Once its mount is gone, it may begin with the name of a deleted namespace. */
+/** `path` is relative to the root namespace. Once its mount is gone, it may begin with the name of a deleted namespace. */
 export async function publicPath(tx: ReadTx, path: string): Promise<string> {
   if (!path.includes('/') || (await tx.get(featureKey('namespaces'))) === undefined) return path;
   const mount = (await findMountInCluster(tx, path))?.mount;

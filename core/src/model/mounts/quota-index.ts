@@ -44,7 +44,7 @@ export class QuotaIndex<Q extends QuotaScope> {
     this.#stemLengths = [...new Set(quotas.map((quota) => stemOf(quota).length))];
   }
 
-  /** Those that cover `subject` for some role, the most specific first. */
+  /** The quotas that cover `subject` for some role, the most specific first. */
   covering(subject: QuotaSubject): readonly Q[] {
     const folder = `${subject.path}/`;
     const found: Q[] = [];

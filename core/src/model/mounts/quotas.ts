@@ -1,9 +1,10 @@
 /**
- * The rate limits and lease count quotas of sys/quotas. Each namespace stores its own, about itself and its descendants. They move
- * with their mounts, and go with their mounts and namespaces.
+ * The rate limits and lease count quotas of sys/quotas. Each namespace stores its own, about itself and its descendants. They
+ * move with their mounts, and are deleted with their mounts and namespaces.
  *
- * A quota is at `shared/core/quotas/<type>/<name>` in its owner's view. QuotaConfig is at `shared/core/quotas/config` in the root.
- * A performance secondary stores those of its local mounts below `local/core/quotas/` (docs/decisions/0095-local-mounts-and-tenants.md).
+ * A quota is at `shared/core/quotas/<type>/<name>` in its owner's view. QuotaConfig is at `shared/core/quotas/config` in the
+ * root. A performance secondary stores those of its local mounts below `local/core/quotas/`
+ * (docs/decisions/0095-local-mounts-and-tenants.md).
  */
 
 import {
@@ -19,16 +20,16 @@ import { isInSet, isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { descend, IDS } from '../namespaces/registry.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
-import { MOUNT_TABLES, ofPartWith } from './part-search.ts';
+import { MOUNT_TABLES, partMountBy } from './part-search.ts';
 
-/** What a quota is about. */
+/** The requests or leases that a quota applies to. */
 export type QuotaScope = {
   /**
    * From the root namespace: '' or a namespace (`team/`), a mount (`secret/`), a path below it (`secret/data/a`), or a prefix
    * below it with a trailing `*`.
    */
   readonly path: string;
-  /** The one that `path` leads into. Absent for the root namespace. */
+  /** The namespace that `path` leads into. Absent for the root namespace. */
   readonly namespace?: Namespace | undefined;
   /** It covers the descendants of that namespace too. Absent: only the empty path does. */
   readonly inheritable?: boolean;
@@ -83,7 +84,7 @@ export const CONFIG = `${QUOTAS}config`;
 const OF_NAMESPACES = `shared/logical/${builtinUuidPrefix('system')}`;
 const LOCAL_OF_NAMESPACES = `local/logical/${builtinUuidPrefix('system')}`;
 
-/** Vault's: what operators need in trouble, and what monitors ask. */
+/** Vault's default exemptions: the paths that operators need in an incident, and that monitors poll. */
 const DEFAULT: QuotaConfig = {
   exemptPaths: [
     'sys/generate-recovery-token/attempt',
@@ -135,7 +136,10 @@ export async function getQuota<T extends QuotaType>(
   return local ?? getJson<Quotas[T]>(tx, quotaKey(type, { name }));
 }
 
-/** Those that the namespace of `tx` owns, and that apply on this cluster. A local one replaces a shared one with its target. */
+/**
+ * The quotas that the namespace of `tx` owns, and that apply on this cluster. A local one replaces a shared one with the same
+ * target.
+ */
 export async function listQuotas<T extends QuotaType>(tx: ReadTx, type: T): Promise<readonly Quotas[T][]> {
   const local = await storedQuotas(tx, type, true);
   const quotas = [...local];
@@ -146,7 +150,7 @@ export async function listQuotas<T extends QuotaType>(tx: ReadTx, type: T): Prom
   return quotas;
 }
 
-/** An owner has at most one of two such quotas. */
+/** Whether both apply to the same target. An owner has at most one quota for each target. */
 export function haveSameTarget(a: QuotaScope, b: QuotaScope): boolean {
   return (
     a.path === b.path &&
@@ -159,7 +163,7 @@ export function haveSameTarget(a: QuotaScope, b: QuotaScope): boolean {
 export async function isOfOtherCluster(tx: ReadTx, { localMount }: Quota): Promise<boolean> {
   if (localMount === undefined || !(await isInSet(tx))) return false;
   for (const table of MOUNT_TABLES) {
-    if ((await ofPartWith(tx, { table, local: true }, 'uuid', localMount)) !== undefined) return false;
+    if ((await partMountBy(tx, { table, local: true }, 'uuid', localMount)) !== undefined) return false;
   }
   return true;
 }
@@ -173,8 +177,9 @@ export function namespaceChangedBy(key: string, type: QuotaType): string | undef
 }
 
 /**
- * A mount was `moved`, or removed: so are its quotas. One goes too when its mount leaves the owner's reach. A performance
- * secondary leaves the shared ones alone. Of those that it set for a local mount while it was the primary, it moves a copy.
+ * Moves or deletes the quotas of a mount that was `moved` or removed. A quota is also deleted if its mount leaves the owner's
+ * namespace and its descendants. A performance secondary leaves the shared ones unchanged. For those that it set for a local
+ * mount while it was the primary, it moves a copy.
  */
 export function quotasFollowMount(tx: Tx, mount: MountEntry, moved?: MountEntry): Promise<void> {
   return moveQuotas(tx, { namespace: mount.namespace, path: mountRequestPath(mount) }, moved);
@@ -203,7 +208,7 @@ async function moveQuotas(tx: Tx, from: QuotaScope, moved: MountEntry | undefine
   }
 }
 
-/** Each as this cluster can store it. */
+/** The quotas below a path, each in the form in which this cluster can store it. */
 async function quotasBelow(
   tx: ReadTx,
   type: QuotaType,

@@ -19,8 +19,8 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import { type MountEntry, slotOf } from './mount.ts';
-import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, ORDERS, type Order } from './orders.ts';
-import { leafItems, PageTree, placeOf } from './page-tree.ts';
+import { floorIndex, leafItems, PageTree } from './page-tree.ts';
+import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, SORT_ORDERS, type SortOrder } from './sort-orders.ts';
 import { bytesOf, type Change, changeWeights, checkMountSize, weightItems } from './table-shares.ts';
 
 export type Part = Pick<MountEntry, 'table' | 'local'>;
@@ -58,7 +58,7 @@ type List = {
   readonly mounts: readonly MountEntry[];
   readonly bytes: number;
   /** Each order is sorted when it is first searched. The barrier forgets it together with the entry. */
-  readonly sorted: Map<Order, readonly MountItem[]>;
+  readonly sorted: Map<SortOrder, readonly MountItem[]>;
 };
 /** `leaves` says by path where a mount was last found. That is a hint: the leaf itself proves it, or the tree is searched. */
 type Pages = { readonly kind: 'pages'; readonly leaves: Map<string, string> };
@@ -72,7 +72,7 @@ const NO_MOUNTS: List = {
   kind: 'list',
   mounts: [],
   bytes: 1,
-  sorted: new Map(ORDERS.map((order) => [order, []])),
+  sorted: new Map(SORT_ORDERS.map((order) => [order, []])),
 };
 
 /** The mount at or above `path`, a slot that ends with a slash. */
@@ -81,7 +81,7 @@ export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise
   const form = await formOf(tx, part);
   if (form.kind === 'list') {
     const items = sortedItems(form, 'path');
-    return over(path, items[placeOf(items, key)]);
+    return over(path, items[floorIndex(items, key)]);
   }
   const tree = treeOf(tx, part);
   const hint = hintFor(form, path);
@@ -114,13 +114,13 @@ function hintFor({ leaves }: Pages, path: string): string | undefined {
 export async function itemsBehind(
   tx: ReadTx,
   part: Part,
-  order: Order,
+  order: SortOrder,
   key: string,
 ): Promise<readonly MountItem[]> {
   const form = await formOf(tx, part);
-  if (form.kind === 'pages') return treeOf(tx, part).behind(key);
+  if (form.kind === 'pages') return treeOf(tx, part).after(key);
   const items = sortedItems(form, order);
-  const from = placeOf(items, key) + 1;
+  const from = floorIndex(items, key) + 1;
   return items.slice(from, from + LIST_ITEMS_MAX);
 }
 
@@ -223,12 +223,12 @@ function longer(list: List, mount: MountEntry, bytes: number): List {
   const sorted = new Map(list.sorted);
   for (const [order, items] of list.sorted) {
     const [item] = itemsOf([mount], order);
-    if (item !== undefined) sorted.set(order, items.toSpliced(placeOf(items, item[0]) + 1, 0, item));
+    if (item !== undefined) sorted.set(order, items.toSpliced(floorIndex(items, item[0]) + 1, 0, item));
   }
   return { kind: 'list', mounts: [...list.mounts, mount], bytes, sorted };
 }
 
-function sortedItems(list: List, order: Order): readonly MountItem[] {
+function sortedItems(list: List, order: SortOrder): readonly MountItem[] {
   let items = list.sorted.get(order);
   if (items === undefined) {
     items = itemsOf(list.mounts, order);
@@ -270,7 +270,7 @@ async function changePages(tx: Tx, part: Part, { before, after }: Change, bytes:
   let { lastPage } = head;
   const fresh = () => ++lastPage;
   await changeWeights(tree, { before, after }, PART_BYTES_MAX - head.bytes, fresh);
-  for (const order of ORDERS) {
+  for (const order of SORT_ORDERS) {
     const [oldKey] = (before && itemsOf([before], order)[0]) ?? [];
     const [key, value] = (after && itemsOf([after], order)[0]) ?? [];
     if (oldKey !== undefined && oldKey !== key) await tree.set(oldKey, undefined, fresh);
@@ -283,7 +283,7 @@ async function turnIntoPages(tx: Tx, part: Part, pace: Pace): Promise<void> {
   const form = await formOf(tx, part);
   if (form.kind === 'pages') return;
   let items: readonly MountItem[] = [];
-  for (const order of ORDERS) {
+  for (const order of SORT_ORDERS) {
     items = items.concat(sortedItems(form, order));
     await pace();
   }

@@ -9,8 +9,8 @@ import { utf8 } from '../../base/bytes.ts';
 import { availableShare, OverShare, ownerOf } from '../../base/shares.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { MountEntry } from './mount.ts';
-import type { MountItem } from './orders.ts';
 import type { PageTree } from './page-tree.ts';
+import type { MountItem } from './sort-orders.ts';
 
 /** A mount comes (only `after`), goes (only `before`) or changes. */
 export type Change = { readonly before?: MountEntry | undefined; readonly after?: MountEntry | undefined };
@@ -63,7 +63,7 @@ export async function changeWeights(
   // The levels of `after` come first, from the outermost. Only they can grow.
   const levels: number[] = [];
   for (const [prefix, change] of changes) {
-    const [[key] = ['']] = await tree.behind(prefix);
+    const [[key] = ['']] = await tree.after(prefix);
     const held = key.startsWith(prefix) ? Number(key.slice(prefix.length)) : 0;
     levels.push(held);
     if (change === 0) continue;

@@ -18,9 +18,9 @@ import { indexDurability } from './durability.ts';
 import { descendShown, isHidden, withoutHidden } from './hidden.ts';
 import { type MountConfig, type MountEntry, slotIn, slotOf, splitTable } from './mount.ts';
 import { heldMounts, includesMount, storeHeldMounts, withMount } from './mount-set.ts';
-import { EVERY_MOUNT, type Selection } from './orders.ts';
-import { MOUNT_TABLES, ofPartBehind, ofPartInTheWay, ofPartWith } from './part-search.ts';
+import { MOUNT_TABLES, partMountBy, partMountOverlapping, partMountsAfter } from './part-search.ts';
 import { filtersFollowMount } from './paths-filter.ts';
+import { EVERY_MOUNT, type MountSelection } from './sort-orders.ts';
 import { changePart, mountOfPart, type Part, type Writing } from './stored-table.ts';
 
 export type MountTable = MountEntry['table'];
@@ -61,7 +61,9 @@ export async function mountInTheWay(
 ): Promise<MountEntry | undefined> {
   const [next] = await mountsBehind(tx, table, EVERY_MOUNT, path, 1);
   const shown = next?.path.startsWith(path) ? next : await mountOver(tx, table, path);
-  return shown ?? (local ? undefined : ofPartInTheWay(tx, { table, local }, slotIn(tx.namespace, path)));
+  return (
+    shown ?? (local ? undefined : partMountOverlapping(tx, { table, local }, slotIn(tx.namespace, path)))
+  );
 }
 
 /**
@@ -101,7 +103,7 @@ export async function mountByAccessorInCluster(
 }
 
 export async function mountByUuid(tx: ReadTx, part: Part, id: string): Promise<MountEntry | undefined> {
-  const mount = await ofPartWith(tx, part, 'uuid', id);
+  const mount = await partMountBy(tx, part, 'uuid', id);
   return mount === undefined || (await isHidden(tx, mount)) ? undefined : mount;
 }
 
@@ -109,7 +111,7 @@ export async function mountByUuid(tx: ReadTx, part: Part, id: string): Promise<M
 export async function mountsBehind(
   tx: ReadTx,
   table: MountTable,
-  selection: Selection,
+  selection: MountSelection,
   path: string,
   limit: number,
 ): Promise<readonly MountEntry[]> {
@@ -122,20 +124,20 @@ export async function mountsBehind(
 export async function mountsInCluster(
   tx: ReadTx,
   table: MountTable,
-  selection: Selection,
+  selection: MountSelection,
   slot: string,
   limit: number,
   goesOn: (hidden: MountEntry) => boolean = () => true,
 ): Promise<readonly MountEntry[]> {
   let shared: readonly MountEntry[] = [];
   for (let after = slot; shared.length === 0; ) {
-    const stored = await ofPartBehind(tx, { table, local: false }, selection, after, limit);
+    const stored = await partMountsAfter(tx, { table, local: false }, selection, after, limit);
     shared = await withoutHidden(tx, stored);
     const last = stored.at(-1);
     if (last === undefined || !goesOn(last)) break;
     after = slotOf(last);
   }
-  const local = await ofPartBehind(tx, { table, local: true }, selection, slot, limit);
+  const local = await partMountsAfter(tx, { table, local: true }, selection, slot, limit);
   const both = [...shared, ...local].sort((a, b) => (slotOf(a) < slotOf(b) ? -1 : 1));
   // Behind the last mount that was read of one part, that part may have more.
   const last = both.findIndex((mount) => mount === shared.at(-1) || mount === local.at(-1));
@@ -159,7 +161,7 @@ export async function storeMount(
   entry: MountEntry,
   writing: Writing = { pace: UNPACED },
 ): Promise<void> {
-  const before = await ofPartWith(tx, entry, 'uuid', entry.uuid);
+  const before = await partMountBy(tx, entry, 'uuid', entry.uuid);
   await indexDurability(tx, before, entry);
   await filtersFollowMount(tx, { before, after: entry });
   await changePart(tx, entry, { before, after: entry }, writing);

@@ -9,7 +9,7 @@ import { inBatches, type Pace, paceOf } from '../../base/pace.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { EXTERNAL } from './external-plugins.ts';
 import { type MountEntry, slotOf } from './mount.ts';
-import { EVERY_MOUNT, type Selection } from './orders.ts';
+import { EVERY_MOUNT, type MountSelection } from './sort-orders.ts';
 import { type MountTable, mountByUuid, mountsBehind, mountsInCluster } from './table.ts';
 
 type Reads = Pick<Store, 'read'>;
@@ -28,7 +28,7 @@ export function eachMount(
   store: Reads,
   pace: Pace,
   table: MountTable,
-  selection: Selection = EVERY_MOUNT,
+  selection: MountSelection = EVERY_MOUNT,
 ): AsyncGenerator<MountEntry> {
   return inBatches(pace, (last) =>
     store.read((tx) => mountsBehind(tx, table, selection, last?.path ?? '', BATCH_MOUNTS_MAX)),
@@ -40,7 +40,7 @@ export function eachMountInCluster(
   store: Reads,
   pace: Pace,
   table: MountTable,
-  selection: Selection = EVERY_MOUNT,
+  selection: MountSelection = EVERY_MOUNT,
 ): AsyncGenerator<MountEntry> {
   return inBatches(pace, (last) =>
     store.read((tx) => mountsInCluster(tx, table, selection, last ? slotOf(last) : '', BATCH_MOUNTS_MAX)),

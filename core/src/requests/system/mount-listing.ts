@@ -15,8 +15,8 @@ import type { Json, Request, Response } from '../../model/logical/request.ts';
 import type { CatalogEntry } from '../../model/mounts/external-plugins.ts';
 import { isHidden } from '../../model/mounts/hidden.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
-import type { Selection } from '../../model/mounts/orders.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
+import type { MountSelection } from '../../model/mounts/sort-orders.ts';
 import { smallTable } from '../../model/mounts/stored-table.ts';
 import type { MountTable } from '../../model/mounts/table.ts';
 import { eachMount } from '../../model/mounts/walk.ts';
@@ -29,7 +29,7 @@ export type Listing = {
    */
   readonly tables: MountTable | Readonly<Record<string, MountTable>>;
   /** Must include every mount that `shown` shows. If absent, all mounts are read. */
-  readonly selection?: Selection;
+  readonly selection?: MountSelection;
   /** Undefined leaves the mount out. */
   readonly shown: (mount: MountEntry, running: CatalogEntry | undefined) => Json | undefined;
 };

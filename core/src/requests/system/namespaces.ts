@@ -13,8 +13,8 @@ import { isReset } from '../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response, warned } from '../../model/logical/request.ts';
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
-import { EVERY_MOUNT } from '../../model/mounts/orders.ts';
 import { deletedInside, noteDeleted } from '../../model/mounts/recently-deleted.ts';
+import { EVERY_MOUNT } from '../../model/mounts/sort-orders.ts';
 import { mountsBehind } from '../../model/mounts/table.ts';
 import { checkNamespaceName } from '../../model/namespaces/names.ts';
 import {

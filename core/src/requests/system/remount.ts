@@ -13,7 +13,7 @@ import { admitPlugins, pluginsOfMount } from '../../model/logical/plugin-admissi
 import type { Response } from '../../model/logical/request.ts';
 import { type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
 import { builtinMount } from '../../model/mounts/builtin.ts';
-import { moveMount, placeBelow, planMove } from '../../model/mounts/lifecycle.ts';
+import { moveMount, planMove, resolveMountPath } from '../../model/mounts/lifecycle.ts';
 import { mountPrefix, mountRequestPath, splitTable } from '../../model/mounts/mount.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
 import { findMount, mountInTheWay } from '../../model/mounts/table.ts';
@@ -142,7 +142,10 @@ const update = withExternalCall({
 });
 
 async function subject({ tx, fields }: Call): Promise<Subject> {
-  const [from, to] = [await placeBelow(tx, fields.from ?? ''), await placeBelow(tx, fields.to ?? '')];
+  const [from, to] = [
+    await resolveMountPath(tx, fields.from ?? ''),
+    await resolveMountPath(tx, fields.to ?? ''),
+  ];
   const { table, path } = splitTable(to.path);
   return subjectOfMounts(
     (await findMount(from.tx, from.path))?.mount,

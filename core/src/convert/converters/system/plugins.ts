@@ -10,7 +10,7 @@ import {
   CATALOG_KINDS,
   type CatalogEntry,
   catalogEntry,
-  checkCatalogRoom,
+  checkCatalogCapacity,
   isPluginName,
   type PluginName,
   putCatalogEntry,
@@ -44,7 +44,7 @@ const LATEST = 'latest';
 export async function convertCatalog(call: CatalogCall): Promise<void> {
   const { source, tx, registered } = call;
   const put = async (entry: CatalogEntry) => {
-    await checkCatalogRoom(tx, entry);
+    await checkCatalogCapacity(tx, entry);
     await call.useFeature('plugins');
     putCatalogEntry(tx, entry);
   };

@@ -7,7 +7,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import type { MountDeps } from '../lifecycle.ts';
 import type { MountEntry } from '../mount.ts';
-import type { Selection } from '../orders.ts';
+import type { MountSelection } from '../sort-orders.ts';
 import { DEFAULT_CONFIG, type MountTable, storeMount } from '../table.ts';
 import { type MountTuning, planTune } from '../tune.ts';
 import { eachMount } from '../walk.ts';
@@ -18,7 +18,7 @@ const LIST = 'shared/core/mounts';
 export async function allMounts(
   tx: ReadTx,
   table: MountTable,
-  selection?: Selection,
+  selection?: MountSelection,
 ): Promise<readonly MountEntry[]> {
   const mounts: MountEntry[] = [];
   for await (const mount of eachMount({ read: (work) => work(tx) }, UNPACED, table, selection))

@@ -4,7 +4,7 @@ import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { SHARED_ORDERS } from '../../../model/mounts/deletions.ts';
+import { SHARED_DELETIONS } from '../../../model/mounts/deletions.ts';
 import { hasRevision } from '../../../model/mounts/filter-revisions.ts';
 import { isHidden } from '../../../model/mounts/hidden.ts';
 import { type MountEntry, mountRequestPath, slotOf } from '../../../model/mounts/mount.ts';
@@ -48,11 +48,11 @@ export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCom
   const suspects = await sharedMountsIn(tx, commit.partial ? held : difference(held, commit.held), pace);
   const leaving: Leaving[] = suspects.map((mount) => ({ mount, stage: 'suspected' }));
   const ordered = new Set(
-    commit.writes.flatMap(({ key, value }) => (value && key.startsWith(SHARED_ORDERS) ? key : [])),
+    commit.writes.flatMap(({ key, value }) => (value && key.startsWith(SHARED_DELETIONS) ? key : [])),
   );
   for (const { mount, stage } of [...leaving, ...(await leavingTable(deps, commit.writes))]) {
     const { table, uuid, namespace } = mount;
-    const isDisabled = ordered.has(SHARED_ORDERS + uuid);
+    const isDisabled = ordered.has(SHARED_DELETIONS + uuid);
     if (!includesMount(held, uuid)) {
       // An allow list drops a disabled mount before the table does, and a filtered namespace may have local mounts.
       const earlier = isDisabled ? await findDeparture(tx, uuid) : undefined;

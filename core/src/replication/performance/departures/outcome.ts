@@ -7,7 +7,7 @@ import { parseBuiltinUuid } from '../../../base/namespace.ts';
 import { isHidden } from '../../../model/mounts/hidden.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
-import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { partMountBy } from '../../../model/mounts/part-search.ts';
 import { isDiscarded } from '../../../model/mounts/retained.ts';
 import { hasTombstone, isNamespaceDeleted } from '../../../model/mounts/tombstones.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -25,7 +25,7 @@ export async function departureOutcomeOf(
   isVerified: boolean,
 ): Promise<DepartureOutcome> {
   const { uuid, wasAbsent } = departure;
-  const mount = await ofPartWith(tx, sharedId(departure), 'uuid', uuid);
+  const mount = await partMountBy(tx, sharedId(departure), 'uuid', uuid);
   const held = await heldMounts(tx);
   if (mount && includesMount(held, uuid) && !(wasAbsent && (await isHidden(tx, mount))))
     return { kind: 'held', mount };
@@ -44,7 +44,7 @@ export async function isFiltered(tx: ReadTx, departure: Departure): Promise<bool
   const filter = await ownFilter(tx);
   if (filter?.mode !== 'allow' || filter.disabled.includes(uuid)) return true;
   return (
-    (await ofPartWith(tx, sharedId(departure), 'uuid', uuid)) !== undefined ||
+    (await partMountBy(tx, sharedId(departure), 'uuid', uuid)) !== undefined ||
     !(await isDeleted(tx, departure))
   );
 }

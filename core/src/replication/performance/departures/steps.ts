@@ -6,7 +6,7 @@ import { namespaceId, parseBuiltinUuid } from '../../../base/namespace.ts';
 import { needsStorage, ownsAnyBelow } from '../../../model/leases/owned.ts';
 import { type MountEntry, mountPrefix, mountRequestPath, slotIn } from '../../../model/mounts/mount.ts';
 import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
-import { MOUNT_TABLES, ofPartInTheWay, ofPartWith } from '../../../model/mounts/part-search.ts';
+import { MOUNT_TABLES, partMountBy, partMountOverlapping } from '../../../model/mounts/part-search.ts';
 import { retain, unlistRetained, unlistRetainedIn } from '../../../model/mounts/retained.ts';
 import { tenantKey } from '../../../model/tokens/keys.ts';
 import { revokedPrefixes } from '../../../model/tokens/revoked-prefixes.ts';
@@ -152,7 +152,7 @@ export async function isRevoking(tx: ReadTx, departure: Departure): Promise<bool
 async function heldMount(tx: ReadTx, departure: Departure): Promise<MountEntry | undefined> {
   const { uuid } = departure;
   return includesMount(await heldMounts(tx), uuid)
-    ? ofPartWith(tx, sharedId(departure), 'uuid', uuid)
+    ? partMountBy(tx, sharedId(departure), 'uuid', uuid)
     : undefined;
 }
 
@@ -161,7 +161,7 @@ async function awaitsLocalMounts(tx: ReadTx, { uuid }: Departure): Promise<boole
   const builtin = parseBuiltinUuid(uuid);
   if (builtin === undefined) return false;
   for (const table of MOUNT_TABLES) {
-    if (await ofPartInTheWay(tx, { table, local: true }, slotIn(builtin, ''))) return true;
+    if (await partMountOverlapping(tx, { table, local: true }, slotIn(builtin, ''))) return true;
   }
   return false;
 }

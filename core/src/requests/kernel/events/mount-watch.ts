@@ -15,7 +15,7 @@ import {
   parseMountPrefix,
 } from '../../../model/mounts/mount.ts';
 import { HELD_MOUNTS_KEY } from '../../../model/mounts/mount-set.ts';
-import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { partMountBy } from '../../../model/mounts/part-search.ts';
 import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
 import { backendOf, findMount, mountByUuid } from '../../../model/mounts/table.ts';
 import { eachMountInCluster } from '../../../model/mounts/walk.ts';
@@ -111,7 +111,7 @@ export class MountWatch {
   async #hasLeft(mount: MountEntry): Promise<boolean> {
     const served = await this.find(mountPrefix(mount));
     if (served !== undefined) return !servesSamePaths(mount, served);
-    if (!(await this.#core.store.read((tx) => ofPartWith(tx, mount, 'uuid', mount.uuid)))) return true;
+    if (!(await this.#core.store.read((tx) => partMountBy(tx, mount, 'uuid', mount.uuid)))) return true;
     if (this.#hidden.size > REMEMBERED_MAX) this.#hidden.clear();
     this.#hidden.add(mountPrefix(mount));
     return false;

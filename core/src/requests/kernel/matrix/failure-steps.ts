@@ -2,7 +2,7 @@
 
 import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { dropLease, revokeMade } from '../../../model/leases/revoke.ts';
+import { dropLease, revokeUndelivered } from '../../../model/leases/revoke.ts';
 import { NothingCreated } from '../../../model/logical/external-call.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
 import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
@@ -28,7 +28,9 @@ export const FAILURE_STEPS = {
 async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Promise<Refusal> {
   if (intent === undefined) return refusal;
   if (phase === 'reached' || phase === 'committed') {
-    await core.store.transact((tx) => revokeMade(tx, tokenDeps(core), intent.id)).catch(() => undefined);
+    await core.store
+      .transact((tx) => revokeUndelivered(tx, tokenDeps(core), intent.id))
+      .catch(() => undefined);
   } else if (refusal instanceof NothingCreated) {
     await core.store.transact((tx) => dropLease(tx, intent.id)).catch(() => undefined);
   }
@@ -49,7 +51,7 @@ async function abandonSecret(pass: Pass, refusal: Refusal): Promise<Refusal> {
     else void target.delegate.abandonIssued(instance, target.mount, request, lease.internal);
   } else {
     const id = namespacePath(request.namespace) + leaseId;
-    await core.store.transact((tx) => revokeMade(tx, tokenDeps(core), id)).catch(() => undefined);
+    await core.store.transact((tx) => revokeUndelivered(tx, tokenDeps(core), id)).catch(() => undefined);
   }
   return refusal;
 }

@@ -12,10 +12,10 @@ import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { keepIndexed } from '../../../model/mounts/durability.ts';
 import { type MountDeps, unmount } from '../../../model/mounts/lifecycle.ts';
 import { FIRST_NAMESPACE_SLOT, type MountEntry, slotIn, slotOf } from '../../../model/mounts/mount.ts';
-import { EVERY_MOUNT } from '../../../model/mounts/orders.ts';
-import { MOUNT_TABLES, ofPartBehind } from '../../../model/mounts/part-search.ts';
+import { MOUNT_TABLES, partMountsAfter } from '../../../model/mounts/part-search.ts';
 import { deleteQuotasOfNamespace } from '../../../model/mounts/quotas.ts';
 import { isDiscarded, retain, retainableOf, unlistRetained } from '../../../model/mounts/retained.ts';
+import { EVERY_MOUNT } from '../../../model/mounts/sort-orders.ts';
 import { addTombstone, isNamespaceDeleted } from '../../../model/mounts/tombstones.ts';
 import { childNames, deletingIds, dropNamespace, namespaceById } from '../../../model/namespaces/registry.ts';
 import { findDeparture } from '../../../replication/performance/departures/rows.ts';
@@ -65,7 +65,7 @@ async function nextMount(tx: ReadTx, namespace: Namespace): Promise<MountEntry |
   for (const table of MOUNT_TABLES) {
     for (const local of [true, false]) {
       for (let after = slotIn(namespace, ''), seen = 0; seen < MOUNTS_EXAMINED_MAX; seen++) {
-        const [mount] = await ofPartBehind(tx, { table, local }, EVERY_MOUNT, after, 1);
+        const [mount] = await partMountsAfter(tx, { table, local }, EVERY_MOUNT, after, 1);
         if (mount === undefined || !sameNamespace(mount.namespace, namespace)) break;
         if (!SINGLETON_TYPES.has(mount.type)) return mount;
         found.push(mount);
@@ -82,7 +82,7 @@ async function reviewLocalMounts(store: Store, deps: MountDeps, signal: Signal):
     for (let after: string | undefined = FIRST_NAMESPACE_SLOT; after !== undefined && !signal.aborted; ) {
       const slot: string = after;
       after = await store.transact(async (tx) => {
-        const [mount] = await ofPartBehind(tx, { table, local: true }, EVERY_MOUNT, slot, 1);
+        const [mount] = await partMountsAfter(tx, { table, local: true }, EVERY_MOUNT, slot, 1);
         if (mount?.namespace) await reviewLocalMount(tx, deps, mount, mount.namespace);
         return mount && slotOf(mount);
       });

@@ -6,7 +6,7 @@
 import type { Outside } from '../../../base/outside.ts';
 import { lastTenant } from '../../../model/leases/owned.ts';
 import { parseMountPrefix } from '../../../model/mounts/mount.ts';
-import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { partMountBy } from '../../../model/mounts/part-search.ts';
 import { loadProgress } from '../../../replication/performance/rows.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
@@ -23,7 +23,7 @@ export type OutsideDeps = {
 export async function mayBeOfTenant(tx: ReadTx, storage: string): Promise<boolean> {
   const id = parseMountPrefix(storage);
   if (!id.local && !tx.isOutsideSet && (await loadProgress(tx)).partial) return true;
-  const mount = await ofPartWith(tx, id, 'uuid', id.uuid);
+  const mount = await partMountBy(tx, id, 'uuid', id.uuid);
   return (mount ? mount.namespace : await lastTenant(tx, id.uuid)) !== undefined;
 }
 

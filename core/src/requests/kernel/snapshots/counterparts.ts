@@ -10,7 +10,7 @@ import {
   mountPrefix,
   uuidStem,
 } from '../../../model/mounts/mount.ts';
-import { ofPartWith } from '../../../model/mounts/part-search.ts';
+import { partMountBy } from '../../../model/mounts/part-search.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import {
   descend,
@@ -46,8 +46,8 @@ export async function tenantOf(
 /** The mount of `tx` that is the same as `mount`, in whichever namespace. Not for built-in mounts. */
 export async function relativeOf(tx: ReadTx, mount: MountEntry): Promise<MountEntry | undefined> {
   const found =
-    (await ofPartWith(tx, mount, 'uuid', mount.uuid)) ??
-    (await ofPartWith(tx, mount, 'accessor', mount.accessor));
+    (await partMountBy(tx, mount, 'uuid', mount.uuid)) ??
+    (await partMountBy(tx, mount, 'accessor', mount.accessor));
   return found !== undefined && isSameMount(found, mount) ? found : withSameStem(tx, mount);
 }
 
@@ -71,7 +71,7 @@ async function withSameStem(tx: ReadTx, mount: MountId): Promise<MountEntry | un
   for (let after = stem, seen = 0; seen < RELATIVES_MAX; seen++) {
     const [folder] = await tx.list(area, { after, limit: 1 });
     if (!folder?.startsWith(stem)) break;
-    const relative = await ofPartWith(tx, mount, 'uuid', folder.slice(0, -1));
+    const relative = await partMountBy(tx, mount, 'uuid', folder.slice(0, -1));
     if (relative !== undefined) return relative;
     after = folder;
   }

@@ -6,7 +6,6 @@ import { sameJson } from '../../../base/json.ts';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { storedLeaseId } from '../../../model/leases/given.ts';
 import { getLease, isRetained, mountOfLease, putSecretLease } from '../../../model/leases/lease.ts';
 import {
   intendRenewal,
@@ -15,6 +14,7 @@ import {
   renewLease,
   type SecretRenewal,
 } from '../../../model/leases/renew.ts';
+import { storedLeaseId } from '../../../model/leases/resolve-id.ts';
 import type { LeaseExtension } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';

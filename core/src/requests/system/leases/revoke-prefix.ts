@@ -3,9 +3,9 @@
 import { sysLeasesRevokePrefix, sysRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
 import { namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { servedChildAt, storedLeasePrefix } from '../../../model/leases/given.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
 import { secretsBelow, secretsLeftBy } from '../../../model/leases/owned.ts';
+import { servedChildAt, storedLeasePrefix } from '../../../model/leases/resolve-id.ts';
 import { loggedCause, noteRevokeError, revokeLease } from '../../../model/leases/revoke.ts';
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../../model/leases/secret-revoker.ts';

@@ -9,9 +9,9 @@ import {
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, type Refusal } from '../../../base/refusal.ts';
 import { stopwatch } from '../../../base/stopwatch.ts';
-import { storedLeaseId, storedLeasePrefix } from '../../../model/leases/given.ts';
 import { getLease, type SecretLease } from '../../../model/leases/lease.ts';
 import { ownsAnyBelow } from '../../../model/leases/owned.ts';
+import { storedLeaseId, storedLeasePrefix } from '../../../model/leases/resolve-id.ts';
 import {
   claimRevocation,
   dropLease,

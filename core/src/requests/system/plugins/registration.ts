@@ -11,7 +11,7 @@ import {
   type CatalogEntry,
   type CatalogKind,
   catalogEntry,
-  checkCatalogRoom,
+  checkCatalogCapacity,
   putCatalogEntry,
 } from '../../../model/mounts/external-plugins.ts';
 import {
@@ -150,7 +150,7 @@ async function register(
   { tx, core, useFeature }: Call,
   { entry, failure, reportedKind }: Inspected,
 ): Promise<Response> {
-  await checkCatalogRoom(tx, entry);
+  await checkCatalogCapacity(tx, entry);
   await useFeature('plugins');
   putCatalogEntry(tx, { ...entry, ...(reportedKind && { reportedKind }) });
   const warnings = [];

@@ -1,7 +1,7 @@
 /** Recovery of whole mounts, with both kinds of secondary and through failures. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SHARED_ORDERS } from '../../../model/mounts/deletions.ts';
+import { SHARED_DELETIONS } from '../../../model/mounts/deletions.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
 
@@ -35,7 +35,7 @@ function halfway({ vault }: Site, act: () => Promise<unknown>): void {
   const admit = guard.admit.bind(guard);
   guard.admit = async (demands) => {
     const isStaging = await vault.core.store.read(async (tx) => {
-      const [uuid] = await tx.list(SHARED_ORDERS);
+      const [uuid] = await tx.list(SHARED_DELETIONS);
       return (await tx.scan(`shared/logical/${uuid}/`, SECRETS)).length > 250;
     });
     if (isStaging && guard.admit !== admit) {

@@ -11,8 +11,8 @@ import type { CatalogEntry } from '../../../../model/mounts/external-plugins.ts'
 import { lackingMountOver } from '../../../../model/mounts/hidden.ts';
 import { type MountEntry, pathInNamespace } from '../../../../model/mounts/mount.ts';
 import { mountPath, quoted } from '../../../../model/mounts/mount-path.ts';
-import { EVERY_MOUNT, PUBLIC_MOUNTS, type Selection } from '../../../../model/mounts/orders.ts';
 import { runningPlugin } from '../../../../model/mounts/plugin-choice.ts';
+import { EVERY_MOUNT, type MountSelection, PUBLIC_MOUNTS } from '../../../../model/mounts/sort-orders.ts';
 import { findMount } from '../../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import { removedMount } from '../../../kernel/snapshots/snapshot-mount.ts';
@@ -26,7 +26,7 @@ export function isVisible(mount: MountEntry, caller: Caller | undefined): boolea
 }
 
 /** Selects the part of the mount table that can have visible mounts, so that a request without a token never scans a large table. */
-export function selectionFor(caller: Caller | undefined): Selection {
+export function selectionFor(caller: Caller | undefined): MountSelection {
   return caller === undefined ? PUBLIC_MOUNTS : EVERY_MOUNT;
 }
 

@@ -4,7 +4,7 @@ import { builtinUuid, type Namespace } from '../../../../base/namespace.ts';
 import { mapPaced, paceOf } from '../../../../base/pace.ts';
 import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
-import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
+import { deletionsEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
 import { sameLocation } from '../../../../model/mounts/location.ts';
 import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { mountByUuid } from '../../../../model/mounts/table.ts';
@@ -120,7 +120,7 @@ export async function lostWrites(
     sees({ ops, time }) {
       for (const uuid of removedBy(ops)) disabled.set(uuid, time);
       // A recovery orders the deletion of its mount at its start, and takes that back at its end.
-      for (const uuid of ordersEndedBy(ops))
+      for (const uuid of deletionsEndedBy(ops))
         if (lostUuids.has(uuid) && !disabled.delete(uuid)) halfRecovered.add(uuid);
     },
     lostMounts: lostMounts.map(({ owner }) => owner.mount),
@@ -216,7 +216,7 @@ export async function mountWrites(core: Core, kept: LocatedStrandedSet): Promise
   const filledAt = new Map<string, number>();
   await lostChanges(core, kept, {
     sees({ ops, index }) {
-      for (const uuid of ordersEndedBy(ops)) filledAt.set(uuid, index);
+      for (const uuid of deletionsEndedBy(ops)) filledAt.set(uuid, index);
     },
     wants,
     each(change, record) {

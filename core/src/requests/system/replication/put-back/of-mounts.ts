@@ -10,7 +10,7 @@ import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import type { Collection, LostRule, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { backendAt } from '../../../../model/mounts/catalog.ts';
-import { isBeingDeleted, LOCAL_ORDERS } from '../../../../model/mounts/deletions.ts';
+import { isBeingDeleted, LOCAL_DELETIONS } from '../../../../model/mounts/deletions.ts';
 import { moveMount, removeMount } from '../../../../model/mounts/lifecycle.ts';
 import { enablingPath } from '../../../../model/mounts/location.ts';
 import {
@@ -60,9 +60,9 @@ const TABLE = {
   },
   // A record changes one mount: it disables the one whose data it orders deleted, or else may add the last one.
   mayBeLost({ id, lost, here, isLast }, keys) {
-    if (lost === undefined) return keys.includes(LOCAL_ORDERS + id);
+    if (lost === undefined) return keys.includes(LOCAL_DELETIONS + id);
     if (isBuiltin(lost) && here === undefined) return true;
-    return !keys.some((key) => key.startsWith(LOCAL_ORDERS)) && (here !== undefined || isLast);
+    return !keys.some((key) => key.startsWith(LOCAL_DELETIONS)) && (here !== undefined || isLast);
   },
 } satisfies Partial<Collection<MountEntry>>;
 

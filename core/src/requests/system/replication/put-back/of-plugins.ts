@@ -10,7 +10,7 @@ import {
 import {
   CATALOG_PREFIX,
   type CatalogEntry,
-  checkCatalogRoom,
+  checkCatalogCapacity,
   deleteCatalogEntry,
   entryToPin,
   PINS_PREFIX,
@@ -30,7 +30,7 @@ export function pluginRules({ replication }: Core): readonly PutBack[] {
         ...copy,
         async apply() {
           if (lost === undefined) return here && deleteCatalogEntry(at.tx, here);
-          await checkCatalogRoom(at.tx, parseJsonEntry<PluginId>(lost));
+          await checkCatalogCapacity(at.tx, parseJsonEntry<PluginId>(lost));
           await replication.versionGate.use(at.tx, 'plugins');
           await copy.apply();
         },

@@ -1,4 +1,7 @@
-/** The stored form of a lease ID or prefix that a client gave. Stored IDs count from the root, and a client's from their namespace. */
+/**
+ * Resolves a lease ID or prefix from a client to its stored form. Stored IDs are relative to the root namespace, and a client's
+ * to its own namespace.
+ */
 
 import { namespacePath } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -12,7 +15,7 @@ import { issuerOf, owns, ownsAnyBelow } from './owned.ts';
 
 /** The end of a whole lease ID: 24 random characters or a token's storage ID, and the ID of its namespace. */
 const WITH_NAMESPACE = /\/[0-9A-Za-z]{24,65}\.[0-9A-Za-z]{5,6}$/;
-/** Names that the search for the path of an absent namespace reads. */
+/** Maximum names that the search for the path of an absent namespace reads. */
 const SEARCHED_NAMES_MAX = 2000;
 
 /** Refusal 400 for a lease that another namespace manages. An ID that no lease has is taken as one of this namespace. */
@@ -49,7 +52,7 @@ async function findStored(tx: ReadTx, given: string): Promise<string | undefined
   if (await isStored(tx, here + given)) return here + given;
   const issuerId = WITH_NAMESPACE.test(given) ? issuerOf(given) : 'root';
   const issuer = issuerId === 'root' ? undefined : await namespaceById(tx, issuerId);
-  // The ID may count from any ancestor of its namespace.
+  // The ID may be relative to any ancestor of its namespace.
   const names = namespacePath(issuer).split('/');
   for (const depth of names.keys()) {
     const id = [...names.slice(0, depth), given].join('/');

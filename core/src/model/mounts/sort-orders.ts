@@ -1,4 +1,7 @@
-/** The orders in which a mount table is searched. A key begins with the name of its order and ends with the mount's slot. */
+/**
+ * The sort orders (indexes) by which a mount table is searched. A key begins with the name of its order and ends with the mount's
+ * slot.
+ */
 import { SINGLETON_TYPES } from './catalog.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import type { Item } from './page-tree.ts';
@@ -6,19 +9,19 @@ import type { Item } from './page-tree.ts';
 /** The order by path holds the mounts themselves; the others only lead to a path. */
 export type MountItem = Item<MountEntry | null>;
 
-/** As their keys are sorted. */
-export const ORDERS = ['accessor', 'path', 'type', 'uuid', 'visibility'] as const;
-export type Order = (typeof ORDERS)[number];
+/** Listed in the order of their keys. */
+export const SORT_ORDERS = ['accessor', 'path', 'type', 'uuid', 'visibility'] as const;
+export type SortOrder = (typeof SORT_ORDERS)[number];
 
 /** The mounts that have `value` in `order`. */
-export type Selection = { readonly order: Order; readonly value: string };
+export type MountSelection = { readonly order: SortOrder; readonly value: string };
 
-export const EVERY_MOUNT: Selection = { order: 'path', value: '' };
+export const EVERY_MOUNT: MountSelection = { order: 'path', value: '' };
 /** The mounts that are shown without a token. */
-export const PUBLIC_MOUNTS: Selection = { order: 'visibility', value: 'unauth' };
+export const PUBLIC_MOUNTS: MountSelection = { order: 'visibility', value: 'unauth' };
 
 /** Undefined leaves the mount out of the order. No value has a colon. */
-const VALUE_OF: { readonly [order in Order]: (mount: MountEntry) => string | undefined } = {
+const VALUE_OF: { readonly [order in SortOrder]: (mount: MountEntry) => string | undefined } = {
   accessor: (mount) => mount.accessor,
   path: () => '',
   // Jobs follow this order, and have no work in an idle namespace.
@@ -27,12 +30,12 @@ const VALUE_OF: { readonly [order in Order]: (mount: MountEntry) => string | und
   visibility: (mount) => (mount.config.listingVisibility === 'unauth' ? 'unauth' : undefined),
 };
 
-export function keyOf({ order, value }: Selection, slot: string): string {
+export function keyOf({ order, value }: MountSelection, slot: string): string {
   return `${order}:${value}:${slot}`;
 }
 
 /** The items of `mounts` in one order, sorted. */
-export function itemsOf(mounts: readonly MountEntry[], order: Order): readonly MountItem[] {
+export function itemsOf(mounts: readonly MountEntry[], order: SortOrder): readonly MountItem[] {
   const items: MountItem[] = [];
   for (const mount of mounts) {
     const value = VALUE_OF[order](mount);
