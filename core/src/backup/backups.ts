@@ -16,7 +16,7 @@ import { rfc3339 } from '../base/time.ts';
 import type { BackupAccess } from '../model/ha/nodes.ts';
 import type { Caller } from '../model/logical/context.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
-import { type Deleted, existedAt } from '../model/mounts/recently-deleted.ts';
+import { type DeletedItem, existedAt } from '../model/mounts/recently-deleted.ts';
 import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
 import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { incompleteText } from '../replication/skeleton/stranded/set.ts';
@@ -437,7 +437,7 @@ export class Backups {
     settings: Settings,
     { name, file, time }: Partial<LoadRequest>,
     isExclusive: boolean,
-    deletions: readonly Deleted[] = [],
+    deletions: readonly DeletedItem[] = [],
   ): Promise<LoadedSnapshotStatus> {
     const deps = this.#deps;
     const stored = this.#archiverOf(settings)?.stored;

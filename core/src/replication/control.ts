@@ -9,7 +9,7 @@ import type { Bytes } from '../base/bytes.ts';
 import type { Memory } from '../base/memory.ts';
 import type { Caller } from '../model/logical/context.ts';
 import type { Response } from '../model/logical/request.ts';
-import type { AccessQuestion } from '../model/policy/acl.ts';
+import type { AccessRequest } from '../model/policy/acl.ts';
 import type { Tx } from '../storage/barrier/store.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
@@ -142,7 +142,7 @@ export interface ReplicationControl {
     path: string,
     body: Readonly<Record<string, unknown>>,
     asked?: {
-      readonly question?: AccessQuestion;
+      readonly question?: AccessRequest;
       readonly sudo?: boolean;
       readonly remoteAddress?: string;
       /** Caches the token's compiled policies. */

@@ -1,7 +1,7 @@
 /** Key shares and a root token for `sys/init`, which a client can store before the cluster depends on them. */
 import { toBase64 } from '@holdfast/core/base/bytes';
 import { base62 } from '@holdfast/core/base/ids';
-import { RANDOM_LETTERS } from '@holdfast/core/model/tokens/token-text';
+import { RANDOM_LENGTH } from '@holdfast/core/model/tokens/token-text';
 import { newUnsealKey, type ShareNumbers } from '@holdfast/core/storage/seal/share-set';
 import { systemEntropy } from '../process/system-env.ts';
 
@@ -12,6 +12,6 @@ export function prepareKeys(numbers: ShareNumbers): PreparedKeys {
   const entropy = systemEntropy();
   return {
     shares: newUnsealKey(entropy, numbers).shares.map(toBase64),
-    rootToken: base62(entropy, RANDOM_LETTERS),
+    rootToken: base62(entropy, RANDOM_LENGTH),
   };
 }

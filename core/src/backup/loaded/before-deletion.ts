@@ -10,7 +10,7 @@ import type { Namespace } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import {
-  type Deleted,
+  type DeletedItem,
   type DeletionRow,
   deletionId,
   deletionKey,
@@ -37,7 +37,11 @@ export type LoadPlan = RestorePlan & {
 };
 
 type IncrementalFile = BackupFile & { readonly from: Point };
-type DeletionMatch = { readonly deleted: Deleted; readonly file: IncrementalFile; readonly index: number };
+type DeletionMatch = {
+  readonly deleted: DeletedItem;
+  readonly file: IncrementalFile;
+  readonly index: number;
+};
 
 export const NOT_BACKED_UP =
   'the backup does not contain the WAL entry of this deletion: use another backup, or an earlier time';
@@ -52,7 +56,7 @@ const SEARCHED_FILES_MAX = 16;
 export async function requestedDeletions(
   { barrier, env }: BackupDeps,
   request: Partial<Pick<LoadRequest, 'before_deletion' | 'file' | 'time'>>,
-): Promise<readonly Deleted[]> {
+): Promise<readonly DeletedItem[]> {
   const { before_deletion: id, file } = request;
   if (id && (file || request.time)) throw badRequest('give only one of time, file and before_deletion');
   const time = parseMoment(request.time);
@@ -66,7 +70,7 @@ export async function requestedDeletions(
     }
     return all;
   });
-  const matching = new Map<string, Deleted>();
+  const matching = new Map<string, DeletedItem>();
   for (const namespace of namespaces) {
     await barrier.read(async (tx) => {
       for await (const one of recentlyDeleted(inNamespace(tx, namespace), pace))
@@ -86,7 +90,7 @@ export async function requestedDeletions(
 export async function planBefore(
   deps: BackupDeps,
   source: Source,
-  deletions: readonly Deleted[],
+  deletions: readonly DeletedItem[],
 ): Promise<LoadPlan | undefined> {
   if (deletions.length === 0) return undefined;
   const catalog = await catalogOf(deps, source, lineageOf(deps.barrier));
@@ -109,7 +113,7 @@ export async function planBefore(
 }
 
 /** The files that may have the deletion, the most likely first. */
-function candidates(catalog: Catalog, { afterIndex, time }: Deleted): readonly IncrementalFile[] {
+function candidates(catalog: Catalog, { afterIndex, time }: DeletedItem): readonly IncrementalFile[] {
   const files = catalog.files.filter(
     (file): file is IncrementalFile =>
       file.from !== undefined && file.from !== file.to && catalog.isRestorable(file),
@@ -135,7 +139,7 @@ async function search(
   deps: BackupDeps,
   { destination }: Source,
   files: readonly IncrementalFile[],
-  deleted: Deleted,
+  deleted: DeletedItem,
 ): Promise<DeletionMatch | undefined> {
   const pace = paceOf(deps.env);
   const isEntry = entryTest(deps, deleted);
@@ -161,7 +165,7 @@ async function search(
  * Builds the test for a deletion's WAL entry. Another history may have written the same key for another deletion, so the row
  * itself is compared.
  */
-function entryTest({ barrier }: BackupDeps, deleted: Deleted): EntryTest {
+function entryTest({ barrier }: BackupDeps, deleted: DeletedItem): EntryTest {
   const rowKey = deletionKey(deleted);
   const isRow = (stored: Bytes): boolean => {
     const opened = barrier.openEntry(rowKey, stored);

@@ -4,7 +4,7 @@ import { isWithin } from '../../base/namespace.ts';
 import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
 import { putClosedEntry, putClosedItem } from '../../model/mounts/closed.ts';
 import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
-import { writingOf } from '../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../model/mounts/stored-table.ts';
 import { mountByAccessorInCluster, storeMount } from '../../model/mounts/table.ts';
 import type { Item, Section } from '../contract/converter.ts';
 import { type Closes, closesWith } from '../converters/absence.ts';
@@ -69,7 +69,7 @@ export async function closeMount(attempt: Attempt, accessor: string, path: strin
   const mount = await mountByAccessorInCluster(tx, accessor);
   if (mount === undefined || mount.closed || SINGLETON_TYPES.has(mount.type)) return;
   const reason = `it may be less restricted without the closed item ${path}`.slice(0, TEXT_CHARACTERS_MAX);
-  await storeMount(tx, { ...mount, closed: { reason } }, writingOf({ env, isAlone: true }));
+  await storeMount(tx, { ...mount, closed: { reason } }, tableWriteOptions({ env, isAlone: true }));
   reportClosed(attempt, [mountRequestPath(mount), reason]);
 }
 

@@ -6,7 +6,7 @@ import { eachKey } from '../../storage/barrier/listing.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { parseMountPrefix } from '../mounts/mount.ts';
 import { LEASE_PREFIX, leaseKey, leftLeaseKey, OF_TOKEN, tenantKey, tokenKey } from '../tokens/keys.ts';
-import { manages, type Owner, ownsToken } from '../tokens/owner.ts';
+import { type LeaseOwner, manages, ownsToken } from '../tokens/owner.ts';
 import { revokedPrefixes } from '../tokens/revoked-prefixes.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { type LeaseRow, mountUuidOf, type SecretLease } from './lease.ts';
@@ -20,7 +20,7 @@ export function issuerOf(leaseId: string): string {
   return namespaceSuffixOf(leaseId) ?? 'root';
 }
 
-export async function owns(tx: ReadTx, owner: Owner, id: string): Promise<boolean> {
+export async function owns(tx: ReadTx, owner: LeaseOwner, id: string): Promise<boolean> {
   if (owner.kind === 'namespace') return manages(tx, owner.id, issuerOf(id));
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind === 'secret') return mountUuidOf(row) === owner.uuid;
@@ -29,7 +29,11 @@ export async function owns(tx: ReadTx, owner: Owner, id: string): Promise<boolea
 }
 
 /** Whether `owner` has a lease below `folder`; undefined when too many of others come first. */
-export async function ownsAnyBelow(tx: ReadTx, owner: Owner, folder: string): Promise<boolean | undefined> {
+export async function ownsAnyBelow(
+  tx: ReadTx,
+  owner: LeaseOwner,
+  folder: string,
+): Promise<boolean | undefined> {
   const others = new Set<string>();
   let passed = 0;
   for await (const id of namesBelow(tx, LEASE_PREFIX, folder)) {
@@ -43,7 +47,7 @@ export async function ownsAnyBelow(tx: ReadTx, owner: Owner, folder: string): Pr
 /** Up to `limit` secrets of `owner` below a prefix or with exactly this ID, including those that are still being created. */
 export async function secretsBelow(
   tx: ReadTx,
-  owner: Owner,
+  owner: LeaseOwner,
   prefix: string,
   limit: number,
 ): Promise<readonly SecretLease[]> {

@@ -12,7 +12,7 @@ import type { Json } from '../logical/request.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
-import { RANDOM_LETTERS } from '../tokens/token-text.ts';
+import { RANDOM_LENGTH } from '../tokens/token-text.ts';
 import { type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
 
 export type LeaseSpec = {
@@ -39,7 +39,7 @@ function namesOf(
   inNamespace: string,
 ): Pick<SecretLease, 'id' | 'path' | 'namespace'> {
   const path = namespacePath(namespace) + inNamespace;
-  const id = `${path.replace(/\/+$/, '')}/${base62(env.entropy, RANDOM_LETTERS)}`;
+  const id = `${path.replace(/\/+$/, '')}/${base62(env.entropy, RANDOM_LENGTH)}`;
   return { id: withNamespaceSuffix(id, namespace), path, ...(namespace && { namespace }) };
 }
 

@@ -11,7 +11,7 @@ import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
-import type { Owner } from '../tokens/owner.ts';
+import type { LeaseOwner } from '../tokens/owner.ts';
 import {
   addRevokedPrefix,
   dropRevokedPrefix,
@@ -36,7 +36,7 @@ type PrefixJob = {
   readonly before: number;
   /** Absent in jobs that an earlier version began. */
   readonly force?: boolean;
-  readonly owner?: Owner | undefined;
+  readonly owner?: LeaseOwner | undefined;
   /** For `releases`. Secrets issued up to this time are still revoked, on behalf of an earlier job that this one has replaced. */
   readonly releasesAfter?: number | undefined;
 };
@@ -45,7 +45,7 @@ export type PrefixRevocation = {
   /** Removes leases whose engines cannot revoke, too. */
   readonly force: boolean;
   /** Absent: whatever is below the prefix. */
-  readonly owner?: Owner;
+  readonly owner?: LeaseOwner;
   /** Drops the leases of secrets without revoking them, as `releaseLease` does. */
   readonly releases?: boolean;
   /** The version gate, for a release that needs a job. */

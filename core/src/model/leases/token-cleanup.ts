@@ -7,7 +7,7 @@ import type { Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { authLeaseId, leaseExpiryKey, leaseKey, OF_TOKEN, revokedKey, tokenKey } from '../tokens/keys.ts';
 import type { RevokedToken } from '../tokens/lookup.ts';
-import { type Cleaned, cleanRevoked, revokeEntry } from '../tokens/revoke.ts';
+import { type CleanupResult, cleanRevoked, revokeEntry } from '../tokens/revoke.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { DueLease, LeaseRow } from './lease.ts';
 import { revokeLeasesOfToken } from './revoke.ts';
@@ -52,7 +52,12 @@ export async function cleanRevokedTokens(tx: Tx, deps: TokenDeps, ids: readonly 
 }
 
 /** Half of the rows go to secrets, so that live credentials do not wait for a large tree of children. */
-async function cleanOne(tx: Tx, deps: TokenDeps, { id, note }: Revoked, rowsMax: number): Promise<Cleaned> {
+async function cleanOne(
+  tx: Tx,
+  deps: TokenDeps,
+  { id, note }: Revoked,
+  rowsMax: number,
+): Promise<CleanupResult> {
   const half = Math.floor(rowsMax / 2);
   const leasesMax = Math.max(2, Math.floor(half / ROWS_OF_A_LEASE));
   const [own, leases] = await Promise.all([

@@ -10,7 +10,7 @@ import { CORE_PLUGIN_VERSION } from './catalog.ts';
 import { descendShown } from './hidden.ts';
 import type { MountEntry } from './mount.ts';
 import { heldMounts, includesMount } from './mount-set.ts';
-import type { Writing } from './stored-table.ts';
+import type { TableWriteOptions } from './stored-table.ts';
 import { DEFAULT_CONFIG, newAccessor, storeMount } from './table.ts';
 
 type Row = Pick<MountEntry, 'table' | 'path' | 'description'> & Partial<MountEntry>;
@@ -74,7 +74,11 @@ export async function createDefaultMounts(tx: Tx, env: Env): Promise<void> {
   for (const type of ['identity', 'system', 'token'] as const) await storeMount(tx, newRootMount(env, type));
 }
 
-export async function createNamespaceMounts(tx: Tx, namespace: Namespace, writing: Writing): Promise<void> {
+export async function createNamespaceMounts(
+  tx: Tx,
+  namespace: Namespace,
+  writing: TableWriteOptions,
+): Promise<void> {
   for (const type of BUILTIN_TYPES) await storeMount(tx, builtinMount(namespace, type), writing);
 }
 

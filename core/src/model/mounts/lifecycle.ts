@@ -24,8 +24,8 @@ import { pluginToMount } from './plugin-choice.ts';
 import { quotasFollowMount } from './quotas.ts';
 import { noteDeleted } from './recently-deleted.ts';
 import { unlistRetainedIn } from './retained.ts';
-import { type Part, writingOf } from './stored-table.ts';
-import { dropMount, freeAccessor, type MountTable, mountAt, mountInTheWay, storeMount } from './table.ts';
+import { type TablePart, tableWriteOptions } from './stored-table.ts';
+import { conflictingMount, dropMount, freeAccessor, type MountTable, mountAt, storeMount } from './table.ts';
 import { addTombstone } from './tombstones.ts';
 
 export type MountDeps = {
@@ -93,14 +93,14 @@ function checkOptions(table: MountTable, { type, options }: Resolved): void {
 /** Refusal 400 when a row of the table lies at, above or below `path`, or a child namespace above it. */
 export async function checkFree(
   tx: ReadTx,
-  part: Part,
+  part: TablePart,
   path: string,
   text: (used: string) => string,
 ): Promise<void> {
   const [name = ''] = path.split('/');
   if (part.table === 'mounts' && isNamespaceName(name) && (await childNamespace(tx, tx.namespace, name)))
     throw badRequest(`${text(`${name}/`)}, by a namespace`);
-  const used = await mountInTheWay(tx, part, path);
+  const used = await conflictingMount(tx, part, path);
   if (used === undefined) return;
   const why = (await isHidden(tx, used)) ? ', by a shared mount that is hidden on this cluster' : '';
   throw badRequest(text(used.path) + why);
@@ -108,7 +108,7 @@ export async function checkFree(
 
 /** Mounts a secrets engine or enables an auth method. Refusal 400 with Vault's texts. */
 export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Promise<MountEntry> {
-  const writing = writingOf(deps);
+  const writing = tableWriteOptions(deps);
   const entry = await planMount(tx, deps, input);
   await storeMount(tx, entry, writing);
   return entry;
@@ -205,7 +205,7 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
 
 /** Like `removeMount`, for any row as it was read in `tx`. */
 export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promise<void> {
-  const writing = writingOf(deps);
+  const writing = tableWriteOptions(deps);
   await deps.revokeLeases(tx, entry);
   // Quotas below the path of a hidden mount may be those of a local one.
   if (!(await isHidden(tx, entry))) {
@@ -265,7 +265,7 @@ export async function planMove(
 
 /** Moves a mount; its data stays where it is, its leases end. Refuses as `planMove`. */
 export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
-  const writing = writingOf(deps);
+  const writing = tableWriteOptions(deps);
   const { entry, moved } = await planMove(tx, from, to);
   await deps.revokeLeases(tx, entry, moved);
   await storeMount(tx, moved, writing);

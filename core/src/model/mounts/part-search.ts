@@ -7,9 +7,9 @@ import { descend } from '../namespaces/registry.ts';
 import { type MountEntry, mountRequestPath, slotIn, slotOf, splitTable } from './mount.ts';
 import { includesMount, type MountSet } from './mount-set.ts';
 import { EVERY_MOUNT, keyOf, type MountSelection } from './sort-orders.ts';
-import { itemsBehind, mountOfPart, type Part } from './stored-table.ts';
+import { itemsAfter, mountOfPart, type TablePart } from './stored-table.ts';
 
-export const MOUNT_TABLES: readonly Part['table'][] = ['mounts', 'auth'];
+export const MOUNT_TABLES: readonly TablePart['table'][] = ['mounts', 'auth'];
 
 /** Maximum characters of mounts that `partMountsAfter` gathers from many pages. */
 const BATCH_LENGTH_MAX: number = 256 * 1024;
@@ -18,7 +18,7 @@ const WALKED_MOUNTS_MAX = 128;
 /** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
 export async function partMountsAfter(
   tx: ReadTx,
-  part: Part,
+  part: TablePart,
   selection: MountSelection,
   path: string,
   limit: number,
@@ -26,7 +26,7 @@ export async function partMountsAfter(
   const prefix = keyOf(selection, '');
   const mounts: MountEntry[] = [];
   let length = 0;
-  for (const [key, value] of await itemsBehind(tx, part, selection.order, prefix + path)) {
+  for (const [key, value] of await itemsAfter(tx, part, selection.order, prefix + path)) {
     if (!key.startsWith(prefix) || mounts.length === limit || length > BATCH_LENGTH_MAX) break;
     const mount = value ?? (await mountOfPart(tx, part, key.slice(prefix.length)));
     if (mount === undefined) continue;
@@ -38,7 +38,7 @@ export async function partMountsAfter(
 
 export async function partMountBy(
   tx: ReadTx,
-  part: Part,
+  part: TablePart,
   order: 'uuid' | 'accessor',
   value: string,
 ): Promise<MountEntry | undefined> {
@@ -49,7 +49,7 @@ export async function partMountBy(
 /** The first mount below `path`, or else the one at or above it. */
 export async function partMountOverlapping(
   tx: ReadTx,
-  part: Part,
+  part: TablePart,
   path: string,
 ): Promise<MountEntry | undefined> {
   const [next] = await partMountsAfter(tx, part, EVERY_MOUNT, path, 1);
@@ -68,7 +68,12 @@ export async function partMountCovering(
 }
 
 /** The mounts whose paths follow `after`, sorted. */
-export function eachMountInPart(tx: ReadTx, part: Part, pace: Pace, after = ''): AsyncGenerator<MountEntry> {
+export function eachMountInPart(
+  tx: ReadTx,
+  part: TablePart,
+  pace: Pace,
+  after = '',
+): AsyncGenerator<MountEntry> {
   return inBatches(pace, (last) =>
     partMountsAfter(tx, part, EVERY_MOUNT, last ? slotOf(last) : after, WALKED_MOUNTS_MAX),
   );

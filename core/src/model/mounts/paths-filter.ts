@@ -32,7 +32,7 @@ import {
   withoutMount,
 } from './mount-set.ts';
 import { partMountCovering, sharedMountsIn, sharedMountsOf } from './part-search.ts';
-import type { Change } from './table-shares.ts';
+import type { MountChange } from './table-shares.ts';
 
 export type FilterRule = {
   readonly mode: 'allow' | 'deny';
@@ -176,7 +176,7 @@ export async function mountsByPath(
 }
 
 /** Keeps every filter in step with a change of the mount table. */
-export async function filtersFollowMount(tx: Tx, { before, after }: Change): Promise<void> {
+export async function filtersFollowMount(tx: Tx, { before, after }: MountChange): Promise<void> {
   if (tx.isOutsideSet || (after ?? before)?.local || (before && after && slotOf(before) === slotOf(after)))
     return;
   for (const filter of await allFilters(tx)) {

@@ -10,20 +10,20 @@ import { inNamespace, storedKey } from '../../storage/barrier/namespace-view.ts'
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { descend, type NamespaceEntry } from '../namespaces/registry.ts';
 
-type Facts = {
-  /** From the namespace of the list: `secret/`, `auth/approle/`, `team/`, `team/secret/`. */
+type DeletionDetails = {
+  /** Relative to the namespace of the list: `secret/`, `auth/approle/`, `team/`, `team/secret/`. */
   readonly path: string;
-  /** That of the mount, or `namespace`. */
+  /** The mount's type, or `namespace`. */
   readonly type: string;
   /** Ms since 1970, when the request ran. Other writes may commit between this time and the deletion. */
   readonly time: number;
   /** The WAL index at that time, so that of the deletion is higher. Release 0.3.0 did not record it. */
   readonly afterIndex?: number | undefined;
-  /** Of a namespace that was locked: its ID, or the one that it was recovered from, and its `lock`. Since 0.5.0. */
+  /** For a namespace that was locked: its ID, or the one that it was recovered from, and its `lock`. Since 0.5.0. */
   readonly locked?: { readonly id: string; readonly lock: string } | undefined;
 };
 
-export type Deleted = Facts & {
+export type DeletedItem = DeletionDetails & {
   /** The ID of the namespace in which the row was written, and the number of the row. */
   readonly list: string;
   readonly number: number;
@@ -32,11 +32,11 @@ export type Deleted = Facts & {
 };
 
 /** The row of a namespace has the list that the namespace had, in `inside`. */
-export type DeletionRow = Facts & { readonly inside?: readonly Deleted[] };
+export type DeletionRow = DeletionDetails & { readonly inside?: readonly DeletedItem[] };
 
 const DELETED = 'local/core/recently-deleted/';
 const KEPT_MAX = 200;
-/** Characters of JSON: room for a full list with ordinary paths. */
+/** Characters of JSON: enough for a full list with ordinary paths. */
 const INSIDE_LENGTH_MAX = 32 * 1024;
 
 export async function noteDeleted(tx: Tx, row: DeletionRow): Promise<void> {
@@ -50,8 +50,8 @@ export async function deletedInside(
   tx: ReadTx,
   namespace: Namespace,
   pace: Pace,
-): Promise<readonly Deleted[]> {
-  const inside: Deleted[] = [];
+): Promise<readonly DeletedItem[]> {
+  const inside: DeletedItem[] = [];
   let length = 0;
   for await (const deleted of recentlyDeleted(inNamespace(tx, namespace), pace)) {
     length += JSON.stringify(deleted).length;
@@ -62,7 +62,7 @@ export async function deletedInside(
 }
 
 /** Newest first, except that each namespace is followed by what had been deleted in it. */
-export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<Deleted> {
+export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<DeletedItem> {
   for (const number of (await tx.list(DELETED)).toReversed()) {
     const row = await getJson<DeletionRow>(tx, DELETED + number);
     if (row === undefined) continue;
@@ -73,23 +73,26 @@ export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<D
   }
 }
 
-/** The same deletion for an ancestor, from which `prefix` leads to its namespace. */
-export function seenFromAbove(deleted: Deleted, prefix: string): Deleted {
+/** The same deletion as an ancestor sees it. `prefix` is the path from that ancestor to the deletion's namespace. */
+export function seenFromAbove(deleted: DeletedItem, prefix: string): DeletedItem {
   return { ...deleted, path: prefix + deleted.path, within: prefix + deleted.within };
 }
 
-/** It includes the time, because a number is used again after a restore or a failover has undone its deletion. */
-export function deletionId({ list, number, time }: Deleted): string {
+/**
+ * The ID of a deletion. It includes the time, because a number is used again after a restore or a failover has undone its
+ * deletion.
+ */
+export function deletionId({ list, number, time }: DeletedItem): string {
   return `${list}-${number}-${time}`;
 }
 
 /** The time that stands for "just before this deletion" in the API. */
-export function existedAt({ time }: Deleted): number {
+export function existedAt({ time }: DeletedItem): number {
   return time - 1;
 }
 
 /** The key of the row in the WAL entry of the deletion. */
-export function deletionKey({ list, number }: Deleted): string {
+export function deletionKey({ list, number }: DeletedItem): string {
   return storedKey(list === namespaceId(undefined) ? undefined : { id: list }, rowKey(number));
 }
 

@@ -12,7 +12,10 @@ import type { MountEntry } from './mount.ts';
 
 type Restriction = 'ip-bound-tokens' | 'metadata-cas' | 'oidc-directory';
 
-type Place = { readonly mount: MountEntry; readonly useFeature: (feature: Feature) => Promise<void> };
+type MountFeatureContext = {
+  readonly mount: MountEntry;
+  readonly useFeature: (feature: Feature) => Promise<void>;
+};
 
 /** The storage keys that can hold each restriction, and the field that is then true (docs/formats/barrier-entry.md). */
 const STORED: readonly (readonly [Restriction, keys: RegExp, field: readonly string[]])[] = [
@@ -21,7 +24,7 @@ const STORED: readonly (readonly [Restriction, keys: RegExp, field: readonly str
   ['metadata-cas', /^(?:shared|local)\/logical\/[^/]+\/(?:config$|metadata\/)/, ['metadataCasRequired']],
 ];
 
-/** Of a database. Version 0.3.0 would give one with an external plugin to the built-in plugin of that name. */
+/** The key of a database connection. Version 0.3.0 would pass one with an external plugin to the built-in plugin of that name. */
 const CONNECTION = /^(?:shared|local)\/logical\/[^/]+\/config\/[^/]+$/;
 
 export function setsGatedField(
@@ -42,7 +45,7 @@ export function setsGatedField(
 }
 
 export function useMountFeature(
-  { mount, useFeature }: Place,
+  { mount, useFeature }: MountFeatureContext,
   restriction: Restriction = ofGatedField(mount.table === 'auth'),
 ): Promise<void> {
   return useFeature(featureOf(restriction, mount.local));

@@ -1,6 +1,6 @@
 /**
- * The list of local data whose shared parent is absent without a tombstone. The data stays where it is, out of reach, and
- * serves again when the parent returns. Each cleanup job lists what it retains, and removes what an operator has discarded.
+ * The list of local data whose shared parent is absent without a tombstone. The data stays where it is, inaccessible, and is
+ * served again when the parent returns. Each cleanup job lists what it retains, and removes what an operator has discarded.
  */
 import type { RetainedKind } from '@holdfast/api/performance-status';
 import type { Env } from '../../base/env.ts';
@@ -11,7 +11,7 @@ import { type MountEntry, mountRequestPath } from './mount.ts';
 
 export type Retainable = {
   readonly kind: RetainedKind;
-  /** Of the mount that has the data. */
+  /** The UUID of the mount that has the data. */
   readonly uuid: string;
   /** From the root namespace. */
   readonly path: string;
@@ -63,19 +63,19 @@ export async function retain(tx: Tx, env: Pick<Env, 'clock' | 'log'>, item: Reta
   );
 }
 
-/** The parent is back, or the data is gone. */
+/** Removes an item from the list, because its parent is back or its data is deleted. */
 export async function unlistRetained(tx: Tx, name: Name): Promise<void> {
   if (await findRetained(tx, retainedId(name))) tx.delete(RETAINED + retainedId(name));
 }
 
-/** For a mount that leaves: no job visits it any more. */
+/** Removes the items of a mount that is being removed, since no job visits it any more. */
 export async function unlistRetainedIn(tx: Tx, uuid: string): Promise<void> {
   if (tx.isOutsideSet) return;
   for (const kind of ['local-mount', 'aliases', 'secret-ids'] as const)
     await unlistRetained(tx, { kind, uuid });
 }
 
-/** It has no effect if the parent returns before the job has run. */
+/** Marks an item for deletion. This has no effect if the parent returns before the job has run. */
 export function discardRetained(tx: Tx, item: Retained): void {
   putJson(tx, RETAINED + retainedId(item), { ...item, isDiscarded: true } satisfies Retained);
 }

@@ -25,7 +25,7 @@ export type Relocation = {
   readonly paths: readonly string[];
 };
 
-/** What one step of the migration moves at most: a few milliseconds of decrypting and encrypting. */
+/** The most that one step of the migration moves: a few milliseconds of decrypting and encrypting. */
 const MOVED_KEYS_MAX = 128;
 const MOVED_BYTES_MAX: number = 512 * 1024;
 
@@ -102,11 +102,11 @@ class SplitView implements Tx {
   }
 
   put(key: string, value: Bytes, form?: ParsedForm): void {
-    this.#placeToWrite(key).put(key, value, form);
+    this.#viewToWrite(key).put(key, value, form);
   }
 
   delete(key: string): void {
-    this.#placeToWrite(key).delete(key);
+    this.#viewToWrite(key).delete(key);
   }
 
   list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
@@ -130,8 +130,8 @@ class SplitView implements Tx {
     return (await read(this.#to)) ?? (this.#isMigrating ? read(this.#from) : undefined);
   }
 
-  /** Also removes the entry that the migration has not reached yet. */
-  #placeToWrite(key: string): Tx {
+  /** Returns the view in which `key` is written. Also removes the entry that the migration has not reached yet. */
+  #viewToWrite(key: string): Tx {
     if (!this.#isRelocated(key)) return this.#from;
     if (this.#isMigrating) this.#from.delete(key);
     return this.#to;

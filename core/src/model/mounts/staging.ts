@@ -2,8 +2,8 @@
  * A mount whose storage is filled before it enters the table.
  *
  * Invariants
- *   -    Its deletion is ordered before its first entry, and only the memory of the active node holds that back. So after a
- *        crash or a failover any version purges what is there.
+ *   -    Its deletion is scheduled before its first entry is written, and only the memory of the active node holds that back.
+ *        So after a crash or a failover any version purges what is there.
  *   -    Its entries reach no performance secondary whose filter would withhold the mount.
  */
 
@@ -34,7 +34,7 @@ export async function beginStaging(tx: Tx, env: Env, mount: MountEntry): Promise
   }
 }
 
-/** The caller puts it into the table in the same transaction, and the filters then go by its path. */
+/** Ends the staging. The caller adds the mount to the table in the same transaction, and the filters then apply by its path. */
 export async function endStaging(tx: Tx, mount: MountEntry): Promise<void> {
   cancelDeletion(tx, mount);
   for (const filter of mount.local ? [] : await allFilters(tx))

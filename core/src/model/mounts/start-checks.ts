@@ -14,10 +14,10 @@ export type StartProblem = BinaryProblem | { readonly kind: 'no-start'; readonly
 type Trial = { readonly problem: StartProblem | undefined; readonly at: number };
 
 const PING_MS_MAX = 5000;
-/** A library or a file beside the binary can disappear while its hash stays. */
+/** How long a successful trial is trusted. A library or a file beside the binary can disappear while its hash stays the same. */
 const SUCCESS_MS = 3_600_000;
 const FAILURE_MS = 60_000;
-/** An operator who has repaired the cause need not wait. */
+/** Short, so that an operator who has repaired the cause need not wait. */
 const FRESH_FAILURE_MS = 3000;
 const TRIALS_MAX = 4096;
 

@@ -1,14 +1,15 @@
 /**
- * How a mount table is stored (docs/formats/mount-table.md). It has two parts, one for each key class: local mounts, and
- * all others.
+ * How a mount table is stored (docs/formats/mount-table.md). It has two parts, one for each key class: local mounts, and all
+ * others.
  *
- * While each part fits into one entry, both are lists (format 1), which version 0.1.0 reads and writes too. Otherwise both
- * are trees of pages (format 2), and a notice that version 0.1.0 cannot parse stands in place of each list. A table has one
- * form at a time, and changes it in the record of the mount that makes the difference.
+ * While each part fits into one entry, both are lists (format 1), which version 0.1.0 reads and writes too. Otherwise both are
+ * trees of pages (format 2), and a notice that version 0.1.0 cannot parse replaces each list. A table has one form at a time, and
+ * changes it in the WAL entry of the mount that crosses the limit.
  *
  * In a performance replication set each part has its own form, because a secondary writes only the local one.
  *
- * A cluster that does not replicate has no such reader, and leaves the lists much earlier: each change writes a whole one.
+ * A cluster that does not replicate has no such reader, and switches to pages much earlier, because each change rewrites a whole
+ * list.
  */
 
 import { type Bytes, concat, text, utf8 } from '../../base/bytes.ts';
@@ -21,37 +22,38 @@ import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import { floorIndex, leafItems, PageTree } from './page-tree.ts';
 import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, SORT_ORDERS, type SortOrder } from './sort-orders.ts';
-import { bytesOf, type Change, changeWeights, checkMountSize, weightItems } from './table-shares.ts';
+import { bytesOf, changeWeights, checkMountSize, type MountChange, weightItems } from './table-shares.ts';
 
-export type Part = Pick<MountEntry, 'table' | 'local'>;
+/** One of the two parts of a mount table: its local mounts, or its shared ones. */
+export type TablePart = Pick<MountEntry, 'table' | 'local'>;
 
-export type Writing = {
+export type TableWriteOptions = {
   readonly pace: Pace;
   /** This cluster does not replicate, so no secondary of version 0.1.0 can have its tables. */
   readonly isAlone?: boolean | undefined;
 };
 
-export function writingOf(deps: {
+export function tableWriteOptions(deps: {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly isAlone?: boolean;
-}): Writing {
+}): TableWriteOptions {
   return { pace: paceOf(deps.env), isAlone: deps.isAlone };
 }
 
-/** The longest list that a cluster writes while it is alone, bytes: some 130 mounts. */
+/** The longest list that a cluster without replication writes, bytes: about 130 mounts. */
 const LIST_BYTES_ALONE_MAX: number = 64 * 1024;
 /** The largest entry of version 0.1.0, bytes. */
 export const LIST_BYTES_MAX: number = 1024 * 1024;
 /** The largest part, in the bytes of its list: some 200,000 mounts. sys/mounts holds one and a half times that in memory. */
 export const PART_BYTES_MAX: number = 96 * 1024 * 1024;
 
-/** Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20 letters whole. */
+/** Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20 characters in full. */
 const NOTICE = 'mounts v2: upgrade';
-/** Items of a list that `itemsBehind` gives at a time. */
+/** Items of a list that `itemsAfter` returns at a time. */
 const LIST_ITEMS_MAX = 128;
-/** Mounts whose leaves are remembered, and the letters of such a mount's path: 4 MB at most. */
+/** The number of mounts whose leaves are cached, and the maximum length of such a mount's path: 4 MB at most. */
 const HINTS_MAX = 16_384;
-const HINT_LETTERS_MAX = 128;
+const HINT_LENGTH_MAX = 128;
 
 type List = {
   readonly kind: 'list';
@@ -67,7 +69,7 @@ type Form = List | Pages;
 /** Only changes read it, so a new mount does not make requests to other mounts run again. */
 type Head = { readonly bytes: number; readonly lastPage: number };
 
-/** A list is its opening bracket, and each mount with the comma or bracket behind it. */
+/** A list is its opening bracket, and each mount with the comma or bracket after it. */
 const NO_MOUNTS: List = {
   kind: 'list',
   mounts: [],
@@ -76,7 +78,11 @@ const NO_MOUNTS: List = {
 };
 
 /** The mount at or above `path`, a slot that ends with a slash. */
-export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise<MountEntry | undefined> {
+export async function mountOfPart(
+  tx: ReadTx,
+  part: TablePart,
+  path: string,
+): Promise<MountEntry | undefined> {
   const key = keyOf(EVERY_MOUNT, path);
   const form = await formOf(tx, part);
   if (form.kind === 'list') {
@@ -89,21 +95,21 @@ export async function mountOfPart(tx: ReadTx, part: Part, path: string): Promise
   if (hinted !== undefined) return hinted;
   const leaf = await tree.leafOf(key);
   const mount = over(path, await tree.floorIn(leaf, key));
-  if (mount !== undefined && mount.path.length <= HINT_LETTERS_MAX) {
+  if (mount !== undefined && mount.path.length <= HINT_LENGTH_MAX) {
     if (form.leaves.size === HINTS_MAX) form.leaves.clear();
     form.leaves.set(slotOf(mount), leaf);
   }
   return mount;
 }
 
-/** Mounts never nest, so one that fits the path is the only one. */
+/** Mounts never nest, so one that matches the path is the only one. */
 function over(path: string, item: MountItem | undefined): MountEntry | undefined {
   const mount = item?.[1];
   return mount && path.startsWith(slotOf(mount)) ? mount : undefined;
 }
 
 function hintFor({ leaves }: Pages, path: string): string | undefined {
-  for (let end = path.indexOf('/'); end >= 0 && end < HINT_LETTERS_MAX; end = path.indexOf('/', end + 1)) {
+  for (let end = path.indexOf('/'); end >= 0 && end < HINT_LENGTH_MAX; end = path.indexOf('/', end + 1)) {
     const leaf = leaves.get(path.slice(0, end + 1));
     if (leaf !== undefined) return leaf;
   }
@@ -111,9 +117,9 @@ function hintFor({ leaves }: Pages, path: string): string | undefined {
 }
 
 /** Some of the items that follow `key` of `order`, at least one when there is one. Those of later orders may follow. */
-export async function itemsBehind(
+export async function itemsAfter(
   tx: ReadTx,
-  part: Part,
+  part: TablePart,
   order: SortOrder,
   key: string,
 ): Promise<readonly MountItem[]> {
@@ -127,7 +133,7 @@ export async function itemsBehind(
 /** All mounts of a table that is stored as lists, also hidden ones and those of every namespace, sorted by path; undefined for a larger one. */
 export async function smallTable(
   tx: ReadTx,
-  table: Part['table'],
+  table: TablePart['table'],
 ): Promise<readonly MountEntry[] | undefined> {
   const shared = await formOf(tx, { table, local: false });
   const local = await formOf(tx, { table, local: true });
@@ -135,12 +141,12 @@ export async function smallTable(
   return [...shared.mounts, ...local.mounts].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** Stores a change of `part`, and leaves the table in the form that its size asks for. Refusal 413 when it is full. */
+/** Stores a change of `part`, and leaves the table in the form that its size requires. Refusal 413 when it is full. */
 export async function changePart(
   tx: Tx,
-  part: Part,
-  change: Change,
-  { pace, isAlone }: Writing,
+  part: TablePart,
+  change: MountChange,
+  { pace, isAlone }: TableWriteOptions,
 ): Promise<void> {
   checkMountSize(change);
   const other = (await isInSet(tx)) ? undefined : { table: part.table, local: !part.local };
@@ -159,7 +165,7 @@ export async function changePart(
   if (fits) for (const each of parts) await turnIntoList(tx, each, pace);
 }
 
-/** Turns the tables that version 0.1.0 could hold into lists. A primary does so before it serves and lets a secondary in. */
+/** Converts the tables that version 0.1.0 could hold to lists. A primary does so before it serves and admits a secondary. */
 export async function listTablesThatFit(store: Store, pace: Pace): Promise<void> {
   for (const table of ['mounts', 'auth'] as const) {
     const parts = [false, true].map((local) => ({ table, local }));
@@ -192,19 +198,19 @@ export function mountsIn(key: string, bytes: Bytes): readonly MountEntry[] {
   return key.endsWith('/head') ? [] : leafItems<MountEntry | null>(bytes).flatMap(([, mount]) => mount ?? []);
 }
 
-function listKey({ table, local }: Part): string {
+function listKey({ table, local }: TablePart): string {
   return LIST_KEYS[table][local ? 'local' : 'shared'];
 }
 
-function headKey(part: Part): string {
+function headKey(part: TablePart): string {
   return `${listKey(part)}-pages/head`;
 }
 
-function treeOf<T extends ReadTx>(tx: T, part: Part): PageTree<MountEntry | null, T> {
+function treeOf<T extends ReadTx>(tx: T, part: TablePart): PageTree<MountEntry | null, T> {
   return new PageTree(tx, `${listKey(part)}-pages/`);
 }
 
-async function formOf(tx: ReadTx, part: Part): Promise<Form> {
+async function formOf(tx: ReadTx, part: TablePart): Promise<Form> {
   return (await tx.parsed(listKey(part), parseForm)) ?? NO_MOUNTS;
 }
 
@@ -237,23 +243,28 @@ function sortedItems(list: List, order: SortOrder): readonly MountItem[] {
   return items;
 }
 
-async function headOf(tx: ReadTx, part: Part): Promise<Head> {
+async function headOf(tx: ReadTx, part: TablePart): Promise<Head> {
   const head = await getJson<Head>(tx, headKey(part));
   if (head === undefined) throw new Fault(`the entry ${headKey(part)} is missing`);
   return head;
 }
 
-async function bytesOfPart(tx: ReadTx, part: Part): Promise<number> {
+async function bytesOfPart(tx: ReadTx, part: TablePart): Promise<number> {
   const form = await formOf(tx, part);
   return form.kind === 'list' ? form.bytes : (await headOf(tx, part)).bytes;
 }
 
-async function changeList(tx: Tx, part: Part, list: List, { before, after }: Change): Promise<void> {
+async function changeList(
+  tx: Tx,
+  part: TablePart,
+  list: List,
+  { before, after }: MountChange,
+): Promise<void> {
   const { mounts } = list;
   const key = listKey(part);
   const stored = before === undefined && mounts.length > 0 ? await tx.get(key) : undefined;
   if (stored !== undefined) {
-    // Copying the bytes of the other mounts is many times faster than writing them anew.
+    // Copying the bytes of the other mounts is many times faster than encoding them again.
     const open = stored.subarray(0, stored.lastIndexOf(']'.charCodeAt(0)));
     const row = JSON.stringify(after);
     const bytes = concat(open, utf8(`,${row}]`));
@@ -264,7 +275,12 @@ async function changeList(tx: Tx, part: Part, list: List, { before, after }: Cha
   putJson(tx, key, before === undefined ? [...changed, after] : changed);
 }
 
-async function changePages(tx: Tx, part: Part, { before, after }: Change, bytes: number): Promise<void> {
+async function changePages(
+  tx: Tx,
+  part: TablePart,
+  { before, after }: MountChange,
+  bytes: number,
+): Promise<void> {
   const tree = treeOf(tx, part);
   const head = await headOf(tx, part);
   let { lastPage } = head;
@@ -279,7 +295,7 @@ async function changePages(tx: Tx, part: Part, { before, after }: Change, bytes:
   putJson(tx, headKey(part), { bytes, lastPage } satisfies Head);
 }
 
-async function turnIntoPages(tx: Tx, part: Part, pace: Pace): Promise<void> {
+async function turnIntoPages(tx: Tx, part: TablePart, pace: Pace): Promise<void> {
   const form = await formOf(tx, part);
   if (form.kind === 'pages') return;
   let items: readonly MountItem[] = [];
@@ -293,7 +309,7 @@ async function turnIntoPages(tx: Tx, part: Part, pace: Pace): Promise<void> {
   tx.put(listKey(part), utf8(NOTICE));
 }
 
-async function turnIntoList(tx: Tx, part: Part, pace: Pace): Promise<void> {
+async function turnIntoList(tx: Tx, part: TablePart, pace: Pace): Promise<void> {
   if ((await formOf(tx, part)).kind === 'list') return;
   const mounts = (await treeOf(tx, part).drain(pace)).flatMap(([, mount]) => mount ?? []);
   tx.delete(headKey(part));

@@ -12,10 +12,13 @@ import type { MountEntry } from './mount.ts';
 import type { PageTree } from './page-tree.ts';
 import type { MountItem } from './sort-orders.ts';
 
-/** A mount comes (only `after`), goes (only `before`) or changes. */
-export type Change = { readonly before?: MountEntry | undefined; readonly after?: MountEntry | undefined };
+/** A mount is added (only `after`), removed (only `before`) or changed. */
+export type MountChange = {
+  readonly before?: MountEntry | undefined;
+  readonly after?: MountEntry | undefined;
+};
 
-/** Of a mount outside the root namespace, with its description and options. An ordinary one has 500 bytes. */
+/** The size limit of a mount outside the root namespace, with its description and options. An ordinary one has 500 bytes. */
 const MOUNT_BYTES_MAX = 64 * 1024;
 /** Only the root namespace gets the last bytes of a table: some 8,000 mounts. */
 const ROOT_RESERVE_BYTES = 4 * 1024 * 1024;
@@ -25,7 +28,7 @@ export function bytesOf(mount: MountEntry | undefined): number {
   return mount === undefined ? 0 : utf8(JSON.stringify(mount)).length + 1;
 }
 
-export function checkMountSize({ before, after }: Change): void {
+export function checkMountSize({ before, after }: MountChange): void {
   // A larger mount of an earlier version can still be tuned.
   if (
     after?.namespace === undefined ||
@@ -53,7 +56,7 @@ export function weightItems(mounts: readonly MountEntry[]): readonly MountItem[]
 /** Counts a change in a tree that had `freeBytes` left. Throws OverShare. */
 export async function changeWeights(
   tree: PageTree<MountEntry | null, Tx>,
-  { before, after }: Change,
+  { before, after }: MountChange,
   freeBytes: number,
   fresh: () => number,
 ): Promise<void> {

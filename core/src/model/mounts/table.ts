@@ -1,10 +1,10 @@
 /**
- * The mount tables: which backend answers below which path.
+ * The mount tables: which backend serves which path.
  *
- * Mounts never nest, so at most one fits a request path, and it is the last one that is sorted at or before that path.
- * Every look-up here is a search, and leaves out the mounts that are hidden on this cluster (hidden.ts). It sees only the
- * namespace of its transaction, unless its name says otherwise or it goes by UUID.
- * walk.ts goes through all mounts, and stored-table.ts knows how they are stored.
+ * Mounts never nest, so at most one matches a request path, and it is the last one that is sorted at or before that path. Every
+ * look-up here is a search, and leaves out the mounts that are hidden on this cluster (hidden.ts). It sees only the namespace of
+ * its transaction, unless its name says otherwise or it searches by UUID. walk.ts iterates over all mounts, and stored-table.ts
+ * knows how they are stored.
  */
 
 import { toHex } from '../../base/bytes.ts';
@@ -21,7 +21,7 @@ import { heldMounts, includesMount, storeHeldMounts, withMount } from './mount-s
 import { MOUNT_TABLES, partMountBy, partMountOverlapping, partMountsAfter } from './part-search.ts';
 import { filtersFollowMount } from './paths-filter.ts';
 import { EVERY_MOUNT, type MountSelection } from './sort-orders.ts';
-import { changePart, mountOfPart, type Part, type Writing } from './stored-table.ts';
+import { changePart, mountOfPart, type TablePart, type TableWriteOptions } from './stored-table.ts';
 
 export type MountTable = MountEntry['table'];
 
@@ -53,13 +53,13 @@ export async function mountAt(tx: ReadTx, table: MountTable, path: string): Prom
   return mount?.path === path ? mount : undefined;
 }
 
-/** A mount at, above or below `path` that leaves no room for a new one of `part`. Only a local one may hide another. */
-export async function mountInTheWay(
+/** A mount at, above or below `path` that conflicts with a new one of `part`. Only a local one may hide another. */
+export async function conflictingMount(
   tx: ReadTx,
-  { table, local }: Part,
+  { table, local }: TablePart,
   path: string,
 ): Promise<MountEntry | undefined> {
-  const [next] = await mountsBehind(tx, table, EVERY_MOUNT, path, 1);
+  const [next] = await mountsAfter(tx, table, EVERY_MOUNT, path, 1);
   const shown = next?.path.startsWith(path) ? next : await mountOver(tx, table, path);
   return (
     shown ?? (local ? undefined : partMountOverlapping(tx, { table, local }, slotIn(tx.namespace, path)))
@@ -102,13 +102,13 @@ export async function mountByAccessorInCluster(
   return undefined;
 }
 
-export async function mountByUuid(tx: ReadTx, part: Part, id: string): Promise<MountEntry | undefined> {
+export async function mountByUuid(tx: ReadTx, part: TablePart, id: string): Promise<MountEntry | undefined> {
   const mount = await partMountBy(tx, part, 'uuid', id);
   return mount === undefined || (await isHidden(tx, mount)) ? undefined : mount;
 }
 
 /** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
-export async function mountsBehind(
+export async function mountsAfter(
   tx: ReadTx,
   table: MountTable,
   selection: MountSelection,
@@ -120,7 +120,7 @@ export async function mountsBehind(
   return (await mountsInCluster(tx, table, selection, slot, limit, isHere)).filter(isHere);
 }
 
-/** The same for all namespaces, behind a slot. A run of hidden mounts is followed only while `goesOn` holds. */
+/** Like `mountsAfter`, for all namespaces and after a slot. A run of hidden mounts is followed only while `goesOn` returns true. */
 export async function mountsInCluster(
   tx: ReadTx,
   table: MountTable,
@@ -139,12 +139,12 @@ export async function mountsInCluster(
   }
   const local = await partMountsAfter(tx, { table, local: true }, selection, slot, limit);
   const both = [...shared, ...local].sort((a, b) => (slotOf(a) < slotOf(b) ? -1 : 1));
-  // Behind the last mount that was read of one part, that part may have more.
+  // After the last mount that was read from one part, that part may have more.
   const last = both.findIndex((mount) => mount === shared.at(-1) || mount === local.at(-1));
   return both.slice(0, Math.min(limit, last + 1));
 }
 
-/** Which declared endpoints answer below the mount. There are none for a type that this version does not know. */
+/** The name of the backend whose declared endpoints serve the mount. There are none for a type that this version does not know. */
 export function backendOf(mount: MountEntry): string {
   if (mount.type === 'system') return 'sys';
   if (mount.type === 'oidc') return 'jwt';
@@ -159,7 +159,7 @@ export function backendOf(mount: MountEntry): string {
 export async function storeMount(
   tx: Tx,
   entry: MountEntry,
-  writing: Writing = { pace: UNPACED },
+  writing: TableWriteOptions = { pace: UNPACED },
 ): Promise<void> {
   const before = await partMountBy(tx, entry, 'uuid', entry.uuid);
   await indexDurability(tx, before, entry);
@@ -167,11 +167,11 @@ export async function storeMount(
   await changePart(tx, entry, { before, after: entry }, writing);
 }
 
-/** Takes `entry`, as it was read in `tx`, out of its table. */
+/** Removes `entry`, as it was read in `tx`, from its table. */
 export async function dropMount(
   tx: Tx,
   entry: MountEntry,
-  writing: Writing = { pace: UNPACED },
+  writing: TableWriteOptions = { pace: UNPACED },
 ): Promise<void> {
   await indexDurability(tx, entry);
   await filtersFollowMount(tx, { before: entry });
@@ -188,7 +188,7 @@ export function newAccessor(entropy: Entropy, type: string): string {
   return `${type}_${toHex(entropy.bytes(4))}`;
 }
 
-/** Draws of an accessor; even in a full table only one in 10,000 is taken. */
+/** Attempts to generate a free accessor. Even in a full table only one in 10,000 is taken. */
 const ACCESSOR_DRAWS_MAX = 8;
 
 /** An accessor that no mount has. Among 100,000 draws of 32 bits, two are more likely equal than not. */

@@ -1,6 +1,7 @@
 /**
- * What was deleted on purpose in a performance replication set. Other clusters have local data below shared objects, and an
- * object that a promotion or a restore has lost looks like a deleted one there. They remove that data only for a tombstone.
+ * Tombstones record what was deleted on purpose in a performance replication set. Other clusters have local data below shared
+ * objects, and an object that a promotion or a restore has lost looks like a deleted one there. They remove that data only for a
+ * tombstone.
  *
  * A tombstone counts only while its object is absent, so putting the object back need not remove it.
  */
@@ -15,7 +16,7 @@ import { namespaceById } from '../namespaces/registry.ts';
 type Kind = 'namespace' | 'mount' | 'entity' | 'approle';
 
 type Tombstone = {
-  /** Of a namespace. */
+  /** Set for a namespace. */
   readonly parentId?: string;
   /** When `expireTombstones` first saw it, ms since 1970. */
   readonly seen?: number;
@@ -39,7 +40,7 @@ export async function hasTombstone(tx: ReadTx, kind: Kind, id: string): Promise<
   return (await findTombstone(tx, kind, id)) !== undefined;
 }
 
-/** Also while its deletion is under way. */
+/** Whether the namespace is deleted, or its deletion is in progress. */
 export async function isNamespaceDeleted(tx: ReadTx, id: string): Promise<boolean> {
   const entry = await namespaceById(tx, id);
   return entry === undefined ? hasTombstone(tx, 'namespace', id) : entry.isDeleting === true;

@@ -28,7 +28,7 @@ export type MountTuning = {
   readonly durability?: string | undefined;
   readonly pluginVersion?: string | undefined;
   readonly options?: Readonly<Record<string, string>> | undefined;
-  /** Members as Vault names them: `lockout_threshold`, `lockout_duration` … */
+  /** Fields as Vault names them: `lockout_threshold`, `lockout_duration` … */
   readonly userLockout?: Readonly<Record<string, unknown>> | undefined;
 };
 
@@ -148,8 +148,8 @@ type Tuned = {
 };
 
 /**
- * What a tune makes of the mount that serves `path` (as requests name it: `secret/`, `auth/userpass/`). Returns a warning
- * when a kv mount was upgraded to version 2. Refusal 400 with Vault's texts.
+ * Computes the result of a tune of the mount that serves `path` (as requests name it: `secret/`, `auth/userpass/`). Returns a
+ * warning when a kv mount was upgraded to version 2. Refusal 400 with Vault's texts.
  */
 export async function planTune(
   tx: ReadTx,

@@ -1,6 +1,6 @@
 /**
- * Going through many mounts, in the order of their paths. Each batch is read in a transaction of its own, so a change in
- * between makes nothing begin again. A mount that stays at its path throughout comes exactly once.
+ * Iterates over many mounts, in the order of their paths. Each batch is read in a transaction of its own, so a concurrent change
+ * causes no restart. A mount that stays at its path throughout is visited exactly once.
  */
 
 import type { Env, Signal } from '../../base/env.ts';
@@ -10,7 +10,7 @@ import type { Store } from '../../storage/barrier/store.ts';
 import { EXTERNAL } from './external-plugins.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import { EVERY_MOUNT, type MountSelection } from './sort-orders.ts';
-import { type MountTable, mountByUuid, mountsBehind, mountsInCluster } from './table.ts';
+import { type MountTable, mountByUuid, mountsAfter, mountsInCluster } from './table.ts';
 
 type Reads = Pick<Store, 'read'>;
 /** Without a type, the whole table. */
@@ -20,10 +20,10 @@ const SHARED_ENGINES = { table: 'mounts', local: false } as const;
 
 /** Mounts that one transaction reads; fewer when they are large. */
 const BATCH_MOUNTS_MAX = 20;
-/** A job rests so long after that many mounts, ms: at 100 mounts a second every cluster pays the same little for it. */
+/** A job pauses this long after each batch, ms. At 100 mounts a second, the load is equally small for every cluster. */
 const JOB_PAUSE_MS = 200;
 
-/** The mounts of the store's namespace, for an answer that a client waits for. */
+/** The mounts of the store's namespace, for a response that a client waits for. */
 export function eachMount(
   store: Reads,
   pace: Pace,
@@ -31,11 +31,11 @@ export function eachMount(
   selection: MountSelection = EVERY_MOUNT,
 ): AsyncGenerator<MountEntry> {
   return inBatches(pace, (last) =>
-    store.read((tx) => mountsBehind(tx, table, selection, last?.path ?? '', BATCH_MOUNTS_MAX)),
+    store.read((tx) => mountsAfter(tx, table, selection, last?.path ?? '', BATCH_MOUNTS_MAX)),
   );
 }
 
-/** The same for all namespaces. */
+/** Like `eachMount`, for all namespaces. */
 export function eachMountInCluster(
   store: Reads,
   pace: Pace,
@@ -81,7 +81,7 @@ async function* mountsOfType(
   if (type === 'identity') yield* identityMountsInUse(store);
 }
 
-/** The mounts of one type in all namespaces, for a job. Rejects when the signal is aborted during a rest. */
+/** The mounts of one type in all namespaces, for a job. Rejects when the signal is aborted during a pause. */
 export async function* mountsForJob(
   store: Reads,
   env: Pick<Env, 'timers' | 'clock'>,

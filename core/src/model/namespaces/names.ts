@@ -3,7 +3,7 @@ import { badRequest } from '../../base/refusal.ts';
 
 const NAME = /^[\w.,:=@~!$&'()-]{1,128}$/;
 
-/** Vault's, and the segment that locks and unlocks. */
+/** Vault's reserved names, and the path segment of the lock and unlock endpoints. */
 const RESERVED: ReadonlySet<string> = new Set([
   ...['root', 'sys', 'audit', 'auth', 'cubbyhole', 'identity'],
   ...['api-lock', '.', '..'],

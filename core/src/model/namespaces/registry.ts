@@ -16,7 +16,7 @@ export type NamespaceEntry = Namespace & {
   readonly lock?: string | undefined;
   /** It serves nothing and its tokens are invalid. Its name stays taken until its mounts are gone. */
   readonly isDeleting?: true;
-  /** Of the namespace in a snapshot that it was recovered from. */
+  /** The ID of the namespace in a snapshot that it was recovered from. */
   readonly originId?: string;
   /** Its ID in the snapshot of its last recovery, and that snapshot's WAL index and time. Releases before 0.5.0 do not record it. */
   readonly source?: { readonly id: string; readonly index: number; readonly time: number };
@@ -77,7 +77,7 @@ export async function namespaceById(tx: ReadTx, id: string): Promise<NamespaceEn
   return key === undefined ? undefined : getFrozenJson<NamespaceEntry>(tx, CHILDREN + key);
 }
 
-/** The descendants of `namespace`, parents first. One that `isWanted` refuses is left out with its own. */
+/** The descendants of `namespace`, parents first. One that `isWanted` refuses is skipped together with its descendants. */
 export async function* eachDescendant(
   tx: ReadTx,
   namespace: Namespace | undefined,

@@ -1,4 +1,4 @@
-/** An Acl as a descendant of its namespace sees it: the rules name `team/secret/a`, the questions `secret/a`. */
+/** An Acl as a descendant of its namespace sees it: the rules name `team/secret/a`, and the requests `secret/a`. */
 import type { AccessPath, Acl, ResultantAcl } from './acl.ts';
 
 type Rules = ResultantAcl['exact_paths'];
@@ -10,21 +10,21 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
   if (prefix === '' || acl.root) return acl;
   const names = prefix.split('/').slice(0, -1);
   const full = (path: string) => prefix + path.replace(/^\/+/, '');
-  const question = <T extends AccessPath>(asked: T): T => askedFromAbove(asked, prefix);
+  const request = <T extends AccessPath>(asked: T): T => inAncestorPaths(asked, prefix);
   return {
     root: false,
     ownBytes: (acl.ownBytes ?? 0) + CLOSURES_BYTES,
     expiries: acl.expiries,
-    decide: (asked) => acl.decide(question(asked)),
-    grantingPolicies: (asked) => acl.grantingPolicies(question(asked)),
-    denies: (asked) => acl.denies(question(asked)),
+    decide: (asked) => acl.decide(request(asked)),
+    grantingPolicies: (asked) => acl.grantingPolicies(request(asked)),
+    denies: (asked) => acl.denies(request(asked)),
     rulePath(path) {
       const rule = acl.rulePath(full(path));
       return rule === undefined ? undefined : patternBelow(rule, names);
     },
-    permissions: (asked) => acl.permissions(question(asked)),
+    permissions: (asked) => acl.permissions(request(asked)),
     rulePaths: () => acl.rulePaths().flatMap((pattern) => patternBelow(pattern, names) ?? []),
-    capabilities: (path) => acl.capabilities(question(typeof path === 'string' ? { path } : path)),
+    capabilities: (path) => acl.capabilities(request(typeof path === 'string' ? { path } : path)),
     reaches: (mount) => acl.reaches(full(mount)),
     allowsEvent: (path, type) => acl.allowsEvent(full(path), type),
     subscribable: () => acl.subscribable().flatMap((pattern) => patternBelow(pattern, names) ?? []),
@@ -33,8 +33,8 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
   };
 }
 
-/** A question of the descendant at `prefix`, in the paths of its ancestor. */
-export function askedFromAbove<T extends AccessPath>(question: T, prefix: string): T {
+/** Translates a request in the descendant at `prefix` to the paths of its ancestor. */
+export function inAncestorPaths<T extends AccessPath>(request: T, prefix: string): T {
   const depth = prefix.split('/').length - 1;
   const moved = <P extends Pick<AccessPath, 'path' | 'spelling'>>(asked: P): P => {
     const { spelling } = asked;
@@ -45,9 +45,9 @@ export function askedFromAbove<T extends AccessPath>(question: T, prefix: string
         spelling && ((segment: string, at: number) => (at < depth ? segment : spelling(segment, at - depth))),
     };
   };
-  const { equivalents } = question;
+  const { equivalents } = request;
   return {
-    ...moved(question),
+    ...moved(request),
     ...(equivalents && { equivalents: equivalents.map((other) => ({ ...moved(other), depth })) }),
   };
 }

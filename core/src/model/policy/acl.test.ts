@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJsonExact } from '../../base/json.ts';
 import { Refusal } from '../../base/refusal.ts';
-import type { AccessQuestion, Acl } from './acl.ts';
+import type { AccessRequest, Acl } from './acl.ts';
 import { compileAcl, ROOT_ACL } from './compile.ts';
 import { parsePolicy } from './policy.ts';
 import type { TemplateIdentity } from './template.ts';
@@ -16,7 +16,7 @@ function acl(...texts: string[]): Acl {
 
 function may(
   rules: Acl,
-  operation: AccessQuestion['operation'],
+  operation: AccessRequest['operation'],
   path: string,
   body = {},
   wrapTtlMs?: number,
@@ -461,7 +461,7 @@ test('the policies that grant are those of the deciding rule that name the opera
     parsePolicy(text).rules.map((rule) => ({ ...rule, policy })),
   );
   const rules = compileAcl(named, undefined);
-  const granting = (operation: AccessQuestion['operation'], path: string) =>
+  const granting = (operation: AccessRequest['operation'], path: string) =>
     rules.grantingPolicies({ operation, path }).map(({ name }) => name);
   assert.deepEqual(granting('read', 'secret/a'), ['reader', 'both']);
   assert.deepEqual(granting('update', 'secret/a'), ['writer', 'both']);

@@ -1,4 +1,4 @@
-/** Compiled policies of one caller. `policy/compile.ts` makes it. */
+/** The compiled policies of one caller. `policy/compile.ts` builds it. */
 
 import type { OperationName } from '@holdfast/api';
 import type { Namespace } from '../../base/namespace.ts';
@@ -23,32 +23,33 @@ export type Capability =
 export type AccessPath = {
   /** Full request path, LIST with trailing slash. */
   readonly path: string;
-  /** Where `path` has names without letter case: a rule's segment number `at` in the spelling of `path`. */
+  /** Set where `path` has case-insensitive names: converts a rule's segment number `at` to the spelling of `path`. */
   readonly spelling?: ((segment: string, at: number) => string) | undefined;
   /** The client added a slash that the handler ignores. A more specific rule for the path with it decides. */
   readonly hasSlash?: boolean;
-  /** Other paths whose work the request does. A denial of one refuses it, unless that rule also matches `path`. */
+  /** Other paths that have the same effect as this request. A denial of one refuses it, unless that rule also matches `path`. */
   readonly equivalents?: readonly EquivalentPath[];
 };
 
 export type EquivalentPath = Pick<AccessPath, 'path' | 'spelling'> & {
-  /** A denial counts only when it has at least so many characters before its first wildcard. */
+  /** A denial counts only when it has at least this many characters before its first wildcard. */
   readonly literalMin: number;
   /** Leading segments that name namespaces, and do not count for that. */
   readonly depth?: number;
 };
 
-export type AccessQuestion = AccessPath & {
+/** A request, as the ACL checks it. */
+export type AccessRequest = AccessPath & {
   readonly operation: OperationName | 'create' | 'recover' | 'scan';
   readonly body: Readonly<Record<string, unknown>>;
-  /** In place of `body`, with how the handler reads them. Called only for rules with parameter constraints. */
+  /** Replaces `body`: the parameters, with how the handler reads them. Called only for rules with parameter constraints. */
   readonly parameters?: () => readonly Parameter[];
   readonly wrapTtlMs: number | undefined;
   /** It is the PATCH of an ACL policy. */
   readonly patchesPolicy?: boolean;
 };
 
-export type AccessAnswer = {
+export type AccessDecision = {
   readonly allowed: boolean;
   readonly sudo: boolean;
 };
@@ -62,14 +63,14 @@ export interface Acl {
   readonly ownBytes?: number;
   /** When some of its rules expire, ascending. It is out of date from the first of these times. */
   readonly expiries?: readonly number[] | undefined;
-  decide(question: AccessQuestion): AccessAnswer;
+  decide(request: AccessRequest): AccessDecision;
   /** The policies whose rule grants what `decide` allows: what audit lines show. */
-  grantingPolicies(question: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[];
+  grantingPolicies(request: AccessPath & Pick<AccessRequest, 'operation'>): readonly GrantingPolicy[];
   /** Whether an explicit `deny` holds for the path. False when no rule matches. */
   denies(path: AccessPath): boolean;
   /** The path of the rule that decides, as its policy has it; undefined when no rule matches. */
   rulePath(path: string): string | undefined;
-  /** That rule, or the denial of an equivalent path. */
+  /** The permissions of the rule that decides, or the denial of an equivalent path. */
   permissions(path: AccessPath): Permissions | undefined;
   /** The paths of all rules, with their wildcards. */
   rulePaths(): readonly string[];
@@ -81,7 +82,10 @@ export interface Acl {
   allowsEvent(path: string, type: string): boolean;
   /** The paths of the rules with `subscribe`, with their wildcards. */
   subscribable(): readonly string[];
-  /** Without the policies that groups outside of `namespace` and its ancestors give. Those of the token's own namespace stay. */
+  /**
+   * This Acl without the policies that come from groups outside of `namespace` and its ancestors. Those of the token's own
+   * namespace stay.
+   */
   grantedFrom(namespace: Namespace | undefined): Acl;
   /** Every rule as sys/internal/ui/resultant-acl shows them: prefixes without their `*`. */
   resultant(): ResultantAcl;

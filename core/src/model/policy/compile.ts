@@ -18,9 +18,9 @@ import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics'
 import { isWithin, type Namespace } from '../../base/namespace.ts';
 import { runSync } from '../../base/pace.ts';
 import type {
-  AccessAnswer,
+  AccessDecision,
   AccessPath,
-  AccessQuestion,
+  AccessRequest,
   Acl,
   Capability,
   GrantingPolicy,
@@ -29,19 +29,19 @@ import type {
 import { DENY, isListing, mergePermissions, type Permissions, permits } from './permissions.ts';
 import {
   compileRules,
-  type Entry,
   findExact,
   findPattern,
   isExact,
   type Match,
   type NamedRule,
   patternOf,
+  type RuleEntry,
   type RuleIndex,
   rulesOf,
 } from './rule-index.ts';
 import type { TemplateIdentity } from './template.ts';
 
-const REFUSED: AccessAnswer = { allowed: false, sudo: false };
+const REFUSED: AccessDecision = { allowed: false, sudo: false };
 /** The opposite of `isExact`, for a path that is not parsed. */
 const HAS_WILDCARD = /\*$|(?:^|\/)\+(?:\/|$)/;
 
@@ -75,7 +75,7 @@ export function compileAcl(rules: Iterable<NamedRule>, identity: TemplateIdentit
 /** `namespace` is set when the rules are a descendant's. */
 export type AclPart = { readonly index: RuleIndex; readonly namespace?: Namespace };
 
-/** The Acl of all rules in `parts`. It asks each part at each question, so that many Acls can share one index. */
+/** The Acl of all rules in `parts`. It searches each part for each request, so that many Acls can share one index. */
 export function aclOf(parts: readonly AclPart[], ownBytes = 0, expiries?: readonly number[]): Acl {
   return new CompiledAcl(parts, ownBytes, expiries);
 }
@@ -87,18 +87,22 @@ export type Explanation = {
 };
 
 /** What the rules of `index` grant on a path, and why. */
-export function explain(index: RuleIndex, asked: AccessPath): Explanation {
+export function explain(index: RuleIndex, target: AccessPath): Explanation {
   const acl = new CompiledAcl([{ index }], 0);
-  const sum = acl.deciding(asked);
+  const sum = acl.deciding(target);
   const written = sum?.sources[0]?.[1];
   return {
-    capabilities: acl.capabilities(asked),
+    capabilities: acl.capabilities(target),
     rule: sum && written && { path: (written.hasSlash ? '/' : '') + written.text, permissions: sum.value },
   };
 }
 
 /** The entries of one pattern in several parts. */
-type Sum = { readonly pattern: Pattern; value: Permissions; readonly sources: (readonly [AclPart, Entry])[] };
+type Sum = {
+  readonly pattern: Pattern;
+  value: Permissions;
+  readonly sources: (readonly [AclPart, RuleEntry])[];
+};
 
 function added(sum: Sum | undefined, part: AclPart, { pattern, entry }: Match): Sum {
   if (sum === undefined) return { pattern, value: entry.value, sources: [[part, entry]] };
@@ -124,22 +128,22 @@ class CompiledAcl implements Acl {
     this.ownBytes = ownBytes;
   }
 
-  decide(question: AccessQuestion): AccessAnswer {
-    const list = isListing(question.operation);
-    const rule = this.#find(question, list);
-    if (rule === undefined || this.#equivalentDenial(question, list)) return REFUSED;
-    if (question.patchesPolicy && !coversPolicyPatch(rule)) return REFUSED;
+  decide(request: AccessRequest): AccessDecision {
+    const list = isListing(request.operation);
+    const rule = this.#find(request, list);
+    if (rule === undefined || this.#equivalentDenial(request, list)) return REFUSED;
+    if (request.patchesPolicy && !coversPolicyPatch(rule)) return REFUSED;
     const permissions = rule.value;
     return {
-      allowed: permits(permissions, question),
+      allowed: permits(permissions, request),
       sudo: permissions.capabilities.has('sudo'),
     };
   }
 
-  denies(asked: AccessPath): boolean {
+  denies(target: AccessPath): boolean {
     return (
-      this.#find(asked, true)?.value.capabilities.has('deny') ||
-      this.#equivalentDenial(asked, true) !== undefined
+      this.#find(target, true)?.value.capabilities.has('deny') ||
+      this.#equivalentDenial(target, true) !== undefined
     );
   }
 
@@ -147,17 +151,17 @@ class CompiledAcl implements Acl {
     return this.#find({ path }, false)?.pattern.text;
   }
 
-  permissions(asked: AccessPath): Permissions | undefined {
-    return (this.#equivalentDenial(asked, true) ?? this.#find(asked, true, folderRule))?.value;
+  permissions(target: AccessPath): Permissions | undefined {
+    return (this.#equivalentDenial(target, true) ?? this.#find(target, true, folderRule))?.value;
   }
 
   rulePaths(): readonly string[] {
     return this.#parts.flatMap(({ index }) => index.written.flat().map(({ text }) => text));
   }
 
-  grantingPolicies(asked: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[] {
-    const { operation } = asked;
-    const sources = this.#find(asked, isListing(operation))?.sources ?? [];
+  grantingPolicies(target: AccessPath & Pick<AccessRequest, 'operation'>): readonly GrantingPolicy[] {
+    const { operation } = target;
+    const sources = this.#find(target, isListing(operation))?.sources ?? [];
     const granting: GrantingPolicy[] = [];
     for (const alike of sources.length === 1
       ? [sources]
@@ -175,20 +179,20 @@ class CompiledAcl implements Acl {
   }
 
   capabilities(path: string | AccessPath): readonly Capability[] {
-    const asked = typeof path === 'string' ? { path } : path;
-    const permissions = this.deciding(asked)?.value;
+    const target = typeof path === 'string' ? { path } : path;
+    const permissions = this.deciding(target)?.value;
     return permissions === undefined || permissions.capabilities.size === 0 ? ['deny'] : sorted(permissions);
   }
 
-  /** Like Vault it asks as LIST does, so that the answer holds for folders too. */
-  deciding(asked: AccessPath): Sum | undefined {
-    return this.#equivalentDenial(asked, true) ?? this.#find(asked, true);
+  /** Finds the rule that decides. Like Vault it matches as for a LIST, so that the result holds for folders too. */
+  deciding(target: AccessPath): Sum | undefined {
+    return this.#equivalentDenial(target, true) ?? this.#find(target, true);
   }
 
   reaches(prefix: string): boolean {
     const parts = prefix.replace(/\/$/, '').split('/');
     const bare = prefix.slice(0, -1);
-    const near = (entry: Entry) =>
+    const near = (entry: RuleEntry) =>
       mayBeginWith(entry.text, bare) && (entry.text === bare || reachesBelow(patternOf(entry), parts));
     return this.#sums((index) => index.sorted.filter(near)).some(({ value }) => grants(value));
   }
@@ -212,7 +216,7 @@ class CompiledAcl implements Acl {
   }
 
   subscribable(): readonly string[] {
-    const subscribes = ({ value }: Entry) => value.capabilities.has('subscribe');
+    const subscribes = ({ value }: RuleEntry) => value.capabilities.has('subscribe');
     return this.#sums((index) => index.sorted.filter(subscribes)).map(({ pattern }) => pattern.text);
   }
 
@@ -229,7 +233,7 @@ class CompiledAcl implements Acl {
   }
 
   /** The rules for each `wanted` pattern, added up over the parts. */
-  #sums(wanted: (index: RuleIndex) => readonly Entry[]): readonly Sum[] {
+  #sums(wanted: (index: RuleIndex) => readonly RuleEntry[]): readonly Sum[] {
     const byText = new Map<string, Sum>();
     for (const part of this.#parts) {
       for (const entry of wanted(part.index))
@@ -294,8 +298,8 @@ class CompiledAcl implements Acl {
 }
 
 /**
- * Of the best patterns for a folder with its slash and without it, the former decides, unless the latter is a more specific denial:
- * asking with a slash must not be a way around that (GHSA-xp3c-3jw3-4vcr).
+ * Of the best patterns for a folder with its slash and without it, the former decides, unless the latter is a more specific
+ * denial: a request with a slash must not be a way around that (GHSA-xp3c-3jw3-4vcr).
  */
 function folderRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undefined {
   return folder && bare ? unlessDenied(folder, bare) : (folder ?? bare);

@@ -15,7 +15,7 @@ import { compileRules, type Matching, type NamedRule, type RuleIndex } from './r
 export type PolicySource = Matching & {
   readonly name: string;
   readonly text: string;
-  /** Stands before the path of each rule. */
+  /** Prepended to the path of each rule. */
   readonly prefix: string;
   readonly isClosed?: true | undefined;
   /** Rules that expire by this time are left out. */
@@ -27,7 +27,7 @@ export type CompiledPolicy = {
   readonly fixed: RuleIndex;
   readonly templated: readonly NamedRule[];
   readonly warnings: readonly string[];
-  /** Of its rules, as `Acl.expiries`. */
+  /** When its rules expire, as `Acl.expiries`. */
   readonly expiries: readonly number[] | undefined;
   /** A closed policy that cannot be parsed. It may deny anything. */
   readonly isUnreadable: boolean;
@@ -42,9 +42,9 @@ const BY_TEXT: Slot<SharedCache<Promise<CompiledPolicy>>> = {
 /** One for each combination of capabilities, so 1025 at most. */
 const PLAIN_PERMISSIONS: Slot<Map<string, Permissions>> = { create: () => new Map() };
 
-/** Memory of a policy beside its rules, and of its place in the cache. */
+/** Memory of a policy besides its rules, and of its slot in the cache. */
 const POLICY_BYTES = 150;
-const PLACE_BYTES = 500;
+const CACHE_SLOT_BYTES = 500;
 const STEP_RULES = 500;
 
 /** Rejects with Refusal 400 for an invalid text. */
@@ -62,7 +62,7 @@ export function compiledPolicy(
   if (known !== undefined) return known;
   const policy = runPaced(compilePolicy(source, memory.of(PLAIN_PERMISSIONS)), pace);
   const keep = (bytes: number) =>
-    byText.set(ownerOf(namespace, ''), key, policy, PLACE_BYTES + textBytes(key) + bytes);
+    byText.set(ownerOf(namespace, ''), key, policy, CACHE_SLOT_BYTES + textBytes(key) + bytes);
   keep(0);
   policy.then(
     ({ bytes }) => keep(bytes),
@@ -71,7 +71,7 @@ export function compiledPolicy(
   return policy;
 }
 
-/** Each time once, ascending; undefined for none. */
+/** Merges expiry times: each once, ascending; undefined for none. */
 export function joinExpiries(
   all: readonly (readonly number[] | number | undefined)[],
 ): readonly number[] | undefined {

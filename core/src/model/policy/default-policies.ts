@@ -1,6 +1,6 @@
 /** Texts of the built-in policies. They grant what Vault's grant; the words are ours. */
 
-/** Given to every token that does not refuse it. */
+/** Attached to every token that does not opt out. */
 export const DEFAULT_POLICY = `# A token may see, renew and revoke itself.
 path "auth/token/lookup-self" {
   capabilities = ["read"]

@@ -22,9 +22,9 @@ const UNENFORCED = [
   'pagination_limit',
   'list_scan_response_keys_filter_path',
 ];
-/** An ID has no special characters. */
+/** Matches a template whose value may have special characters. An ID has none. */
 export const FREE_TEMPLATE: RegExp = /(?:\.name\s*\}\}|metadata\.)/;
-/** Every `default` policy has it, and it only reads the caller's own entity. */
+/** Every `default` policy has this path, which only reads the caller's own entity. */
 export const OWN_ENTITY = 'identity/entity/name/{{identity.entity.name}}';
 export const WITH_EQUIVALENTS: RegExp = /(?:^|\/)(?:sys|identity|auth)\/[^*]/;
 export const WITH_CASELESS_NAMES: RegExp =

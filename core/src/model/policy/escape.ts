@@ -6,7 +6,7 @@ import type { Steps } from '../../base/pace.ts';
 import type { Acl, Capability } from './acl.ts';
 import { limitsParameters, type Permissions } from './permissions.ts';
 
-/** Stands for any text that no rule names. Request paths have no control characters. */
+/** A placeholder for any text that no rule names. Request paths have no control characters. */
 export const UNNAMED = '\u0001';
 
 export const READING: readonly Capability[] = ['read', 'list', 'scan'];
@@ -32,10 +32,10 @@ export function escapes(
 }
 
 /**
- * A path at which the copy escapes, or undefined. Each Acl answers for the paths below its own folder.
+ * A path at which the copy escapes, or undefined. Each Acl decides the paths below its own folder.
  *
- * At most one rule of each side decides a path. The most general path of the same depth that fits both matches no further rule, so the
- * same two decide it. It is therefore enough to try that path for each pair of rules and each depth.
+ * At most one rule of each side decides a path. The most general path of the same depth that fits both matches no further rule,
+ * so the same two decide it. It is therefore enough to try that path for each pair of rules and each depth.
  */
 export function* findEscape(
   original: Acl,
@@ -59,7 +59,7 @@ export function* findEscape(
   return undefined;
 }
 
-/** The path of `depth` segments that fits all patterns and says no more than they do; undefined when there is none. */
+/** The most general path of `depth` segments that matches all patterns; undefined if there is none. */
 function mostGeneral(patterns: readonly Pattern[], depth: number): string | undefined {
   if (
     patterns.some(({ segments, glob }) => (glob ? depth <= segments.length : depth !== segments.length + 1))

@@ -1,4 +1,7 @@
-/** The rules of a policy, simplified so that two of them can be compared. Each answer errs towards "it may". */
+/**
+ * The rules of a policy, simplified so that two of them can be compared. Each comparison is conservative: in doubt, it reports
+ * that a rule may apply.
+ */
 
 import { parsePattern } from '@holdfast/api/policy-pattern';
 import { type Pace, runPaced } from '../../base/pace.ts';
@@ -23,7 +26,7 @@ export type Grant = PathRange & {
 
 export const ALL_PATHS: PathRange = { stem: '', matches: 'all-below' };
 
-/** Every rule is compared with every other. */
+/** A limit, because every rule is compared with every other. */
 const RULES_MAX = 300;
 
 /** Undefined for a policy that cannot be compared. */

@@ -1,8 +1,8 @@
 /**
- * From policy names to an Acl.
+ * Loads the Acl for a list of policy names.
  *
- * Each compiled policy, and each set of them, is a derived value: all callers share it, and it ends with the commit that changes
- * a policy. Only the rules with templates are compiled for each identity.
+ * Each compiled policy, and each set of them, is a derived value: all callers share it, and it is invalidated by the commit that
+ * changes a policy. Only the rules with templates are compiled for each identity.
  *
  * A derived value cannot depend on the clock. So an Acl lists the times at which its rules expire, and once one has passed, its
  * caller loads the Acl `asOf` that time, which is another derived value.
@@ -36,7 +36,7 @@ type PolicySet = {
   readonly acl: Acl;
   /** By policy. */
   readonly templated: readonly (readonly NamedRule[])[];
-  /** One of its policies is, so its holders may do nothing. */
+  /** One of its policies is unreadable, so its holders may do nothing. */
   readonly isUnreadable?: true;
   readonly bytes: number;
 };
@@ -48,7 +48,7 @@ const POLICY: DerivedKind<CompiledPolicy | undefined> = {
 };
 const POLICY_SET: DerivedKind<PolicySet> = { name: 'policies', bytesOf: ({ bytes }) => bytes };
 
-/** A question costs a lookup for each part, so more policies are joined into one. */
+/** An access check costs a lookup for each part, so more policies than this are joined into one. */
 const SEPARATE_POLICIES_MAX = 4;
 /** A longer policy stays a part of its own: each set would need a reference to each of its rules. */
 const JOINED_RULES_MAX = 256;
@@ -56,8 +56,8 @@ const ACL_BYTES = 200;
 const PART_BYTES = 48;
 
 /**
- * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone,
- * as a root token carries it, and only in the root namespace. The rules of `below` join them, each behind the path of its namespace.
+ * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone, as a root token
+ * carries it, and only in the root namespace. The rules of `below` join them, each prefixed with the path of its namespace.
  */
 export async function loadAcl(
   tx: ReadTx,
@@ -102,7 +102,7 @@ export async function loadAcl(
   );
 }
 
-/** The latest of the expiries that has come by `now`. */
+/** The latest of the expiry times that have passed by `now`. */
 export function lastExpiry({ expiries }: Pick<Acl, 'expiries'>, now: number): number | undefined {
   return expiries?.findLast((time) => time <= now);
 }
@@ -111,7 +111,7 @@ function isRoot(tx: ReadTx, names: readonly string[]): boolean {
   return names.length === 1 && names[0] === 'root' && tx.namespace === undefined;
 }
 
-/** `prefix` stands before the path of each rule. */
+/** `prefix` is prepended to the path of each rule. */
 function loadSet(
   outer: ReadTx,
   memory: Memory,

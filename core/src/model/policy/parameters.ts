@@ -1,8 +1,8 @@
 /**
- * `allowed_parameters`, `denied_parameters` and `required_parameters` against the parameters of a request.
+ * Checks `allowed_parameters`, `denied_parameters` and `required_parameters` against the parameters of a request.
  *
- * The request's value and the policy's values are both read as the handler reads them, so no spelling of a value passes
- * where another is refused. Where the reading is in doubt, a denial matches more and an allowance less.
+ * The request's value and the policy's values are both read as the handler reads them, so no spelling of a value passes where
+ * another is refused. Where the reading is in doubt, a denial matches more and an allowance less.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -19,12 +19,12 @@ export type ParameterConstraints = {
 };
 
 /** How a handler reads a declared field. */
-export type Reading = {
+export type FieldReader = {
   /** All names of the field, old ones included. */
   readonly names: readonly string[];
   /** The name that replaced the others. */
   readonly current: string;
-  /** `items` may be allowed one by one; `pairs` are the members of an object, which is allowed only whole. */
+  /** `items` may be allowed one by one; `pairs` are the fields of an object, which is allowed only whole. */
   readonly kind: 'one' | 'items' | 'pairs';
   /** An empty list grants nothing. In most fields it lifts a restriction instead. */
   readonly isEmptyHarmless: boolean;
@@ -35,13 +35,13 @@ export type Reading = {
 export type Parameter = {
   readonly name: string;
   readonly value: unknown;
-  /** Undefined for a member of the client's own document, and for one that the handler ignores. */
-  readonly reading?: Reading | undefined;
+  /** Undefined for a field of the client's own document, and for one that the handler ignores. */
+  readonly reading?: FieldReader | undefined;
   /** From the path or from an item of a batch: only constraints that name it apply. */
   readonly isIndirect?: boolean;
 };
 
-/** The members of a document that no declaration describes. */
+/** The fields of a document that no declaration describes. */
 export function plainParameters(body: Readonly<Record<string, unknown>>): readonly Parameter[] {
   return Object.entries(body).map(([name, value]) => ({ name, value }));
 }
@@ -82,7 +82,7 @@ export function valuesPermitted(
   });
 }
 
-/** JSON with sorted members, so that equal values have equal texts. A string, number or boolean is its own text. */
+/** JSON with sorted fields, so that equal values have equal texts. A string, number or boolean is its own text. */
 export function valueText(value: unknown): string {
   if (typeof value === 'string') return value;
   return exactNumberText(value) ?? canonical(value);
@@ -142,7 +142,7 @@ function sameValue(listed: unknown, value: unknown): boolean {
   return canonical(listed) === canonical(value);
 }
 
-/** A `*` at the beginning, the end or both ends of a text of two letters or more stands for anything. */
+/** A `*` at the beginning, the end or both ends of a pattern of two characters or more matches anything. */
 function textMatches(pattern: string, value: string): boolean {
   if (pattern.length < 2) return pattern === value;
   const open = pattern.startsWith('*');

@@ -22,11 +22,11 @@ export type PasswordPolicy = {
 export const PASSWORD_POLICIES = 'shared/core/policy/password/';
 
 /** `entropy_source` is kept only because Terraform compares it. */
-export type StoredPolicy = { readonly policy: string; readonly entropy_source?: 'platform' };
+export type StoredPasswordPolicy = { readonly policy: string; readonly entropy_source?: 'platform' };
 
 /** Refusal 404 when there is none. */
-export async function storedPasswordPolicy(tx: ReadTx, name: string): Promise<StoredPolicy> {
-  const stored = await getJson<StoredPolicy>(tx, PASSWORD_POLICIES + name);
+export async function storedPasswordPolicy(tx: ReadTx, name: string): Promise<StoredPasswordPolicy> {
+  const stored = await getJson<StoredPasswordPolicy>(tx, PASSWORD_POLICIES + name);
   if (stored === undefined) throw new Refusal(404, 'policy does not exist');
   return stored;
 }
@@ -58,7 +58,10 @@ export function parsePasswordPolicy(source: string): PasswordPolicy {
   }
 }
 
-/** A password that follows `policy`: what the rules ask for, the rest from all their letters, then shuffled. */
+/**
+ * Generates a password that follows `policy`: first the characters that the rules require, the rest from all their character
+ * sets, then shuffled.
+ */
 export function generatePassword(entropy: Entropy, policy: PasswordPolicy): string {
   const letters: string[] = [];
   for (const rule of policy.rules) {
@@ -100,13 +103,13 @@ function pick(entropy: Entropy, letters: readonly string[]): string {
   return letters[below(entropy, letters.length)] ?? '';
 }
 
-/** A number from 0 to `bound` - 1, each with equal chance. */
+/** Returns a uniformly random number from 0 to `bound` - 1. */
 function below(entropy: Entropy, bound: number): number {
   const space = 2 ** 32;
   const fair = space - (space % bound);
   for (;;) {
     const word = entropy.bytes(4).reduce((sum, byte) => sum * 256 + byte, 0);
-    // Numbers above the largest multiple of `bound` would favour the first letters.
+    // Numbers above the largest multiple of `bound` would favour the first characters.
     if (word < fair) return word % bound;
   }
 }

@@ -1,5 +1,5 @@
 /** What a path of a policy permits, how the same path in several policies adds up, and the check of a request. */
-import type { AccessQuestion, Capability } from './acl.ts';
+import type { AccessRequest, Capability } from './acl.ts';
 import {
   namesPermitted,
   type ParameterConstraints,
@@ -9,7 +9,7 @@ import {
 } from './parameters.ts';
 
 export type Permissions = ParameterConstraints & {
-  /** Only `deny` when it is in. */
+  /** If it contains `deny`, it contains nothing else. */
   readonly capabilities: ReadonlySet<Capability>;
   /** `subscribe_event_types`. */
   readonly eventTypes: readonly string[];
@@ -76,20 +76,20 @@ export function onlyHasCapabilities(permissions: Permissions): boolean {
   return !limitsParameters(permissions) && eventTypes.length + minWrappingTtlMs + maxWrappingTtlMs === 0;
 }
 
-export function isListing(operation: AccessQuestion['operation']): boolean {
+export function isListing(operation: AccessRequest['operation']): boolean {
   return operation === 'list' || operation === 'scan';
 }
 
 /** Whether the request is within these permissions. */
-export function permits(permissions: Permissions, question: AccessQuestion): boolean {
-  const { operation, wrapTtlMs } = question;
+export function permits(permissions: Permissions, request: AccessRequest): boolean {
+  const { operation, wrapTtlMs } = request;
   if (!permissions.capabilities.has(operation)) return false;
   const { minWrappingTtlMs: min, maxWrappingTtlMs: max } = permissions;
   if (max > 0 && (wrapTtlMs === undefined || wrapTtlMs > max)) return false;
   if (min > 0 && (wrapTtlMs === undefined || wrapTtlMs < min)) return false;
   if (!limitsParameters(permissions)) return true;
-  const given = question.parameters?.() ?? plainParameters(question.body);
-  // Vault checks no parameters of these. Here a constraint holds for those that it names.
+  const given = request.parameters?.() ?? plainParameters(request.body);
+  // Vault checks no parameters of these operations. Here a constraint applies to the parameters that it names.
   return operation === 'delete' || isListing(operation) || operation === 'recover'
     ? valuesPermitted(permissions, given)
     : namesPermitted(permissions, given) && valuesPermitted(permissions, given);

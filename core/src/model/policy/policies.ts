@@ -14,7 +14,7 @@ import { IMMUTABLE_POLICIES, NON_ASSIGNABLE_POLICIES, policyName } from './names
 import type { Matching } from './rule-index.ts';
 
 export const POLICY_PREFIX = 'shared/core/policy/acl/';
-/** Keys read at a time; only a matter of memory. */
+/** Keys read at a time. It only limits memory. */
 const SCAN_PAGE = 1000;
 
 /** Absent by default. Older versions would ignore them, so each starts a feature. */
@@ -88,8 +88,8 @@ export function sameSettings(a: PolicySettings, b: PolicySettings): boolean {
 }
 
 /**
- * Writes a policy after checking its text; gives what its author should know. Throws Refusal 400 for the built-in ones
- * and for mistakes in the text.
+ * Validates and writes a policy, and returns warnings for its author. Throws Refusal 400 for the built-in ones and for errors in
+ * the text.
  */
 export async function putPolicy(
   tx: Tx,
@@ -135,7 +135,7 @@ export async function listPolicies(tx: ReadTx): Promise<readonly string[]> {
   return [...names.filter((name) => !NON_ASSIGNABLE_POLICIES.has(name)), ...(tx.namespace ? [] : ['root'])];
 }
 
-/** The same without those that have expired. */
+/** Like `listPolicies`, without those that have expired. */
 export async function listLivePolicies(tx: ReadTx, now: number, pace: Pace): Promise<readonly string[]> {
   const names = await listPolicies(tx);
   if ((await tx.get(featureKey('policy-expiry'))) === undefined) return names;
@@ -148,8 +148,8 @@ export async function listLivePolicies(tx: ReadTx, now: number, pace: Pace): Pro
 }
 
 /**
- * Writes the built-in policies of a new cluster or namespace. The operator's own `default` is kept; those that nobody can
- * change are brought to this program's text.
+ * Writes the built-in policies of a new cluster or namespace. The operator's own `default` is kept; the immutable ones are
+ * updated to this version's text.
  */
 export async function createDefaultPolicies(tx: Tx): Promise<void> {
   if ((await tx.get(keyOf('default'))) === undefined)

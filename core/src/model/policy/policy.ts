@@ -27,7 +27,7 @@ export type PathRule = {
   readonly expireTime?: number;
 };
 
-/** Ms since 1970 of RFC 3339 or Unix seconds. Infinity for no time, and undefined for a mistake. */
+/** Parses RFC 3339 or Unix seconds to ms since 1970. Infinity for no time, and undefined for invalid input. */
 export function parseExpiration(text: string): number | undefined {
   if (text === '' || text === ZERO_TIME) return Infinity;
   return /^\d{1,11}$/.test(text) ? Number(text) * 1000 : completeTime(text);
@@ -40,7 +40,7 @@ export function isTemplated(rule: PathRule): boolean {
 
 export type ParsedPolicy = {
   readonly rules: readonly PathRule[];
-  /** What its author should know. */
+  /** Warnings for its author. */
   readonly warnings: readonly string[];
   /** It names `scan` or `expiration`, which versions before 0.4.0 cannot parse. */
   readonly hasNewSyntax: boolean;
@@ -97,7 +97,10 @@ export function parsePolicy(source: string): ParsedPolicy {
 /** Rules that are read in one step. */
 const STEP_RULES = 100;
 
-/** The same for policies that may be long. `granted` has the permissions that its rules share with those of other policies. */
+/**
+ * Like `parsePolicy`, but yields in between, for long policies. `granted` has the permissions that its rules share with those of
+ * other policies.
+ */
 export function* readPolicy(
   source: string,
   granted: Map<string, Permissions> = new Map(),
@@ -106,7 +109,7 @@ export function* readPolicy(
   try {
     const rules: PathRule[] = [];
     let hasNewSyntax = false;
-    // Mistakes of syntax and unknown keys are told first, wherever they stand.
+    // Syntax errors and unknown keys are reported first, wherever they occur.
     const mistakes: unknown[] = [];
     const root = yield* hclTree(source, function* (item) {
       try {
@@ -217,7 +220,7 @@ function permissionsOf(body: HclObject): Permissions {
     allowedParameters: parameters(body, 'allowed_parameters'),
     deniedParameters: parameters(body, 'denied_parameters'),
     requiredParameters: texts(body, 'required_parameters'),
-    // Released versions have stored policies with any value here. What is no string grants nothing.
+    // Released versions have stored policies with any value here. A value that is not a string grants nothing.
     eventTypes: itemsNamed(body, 'subscribe_event_types')
       .flatMap(({ value }) => listed(value))
       .flatMap((item) => (item.kind === 'string' ? item.value : [])),

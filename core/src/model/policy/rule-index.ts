@@ -1,5 +1,5 @@
 /**
- * Rules by their paths, in a sorted array. The paths with one beginning are a span of it, so it is searched like a trie without
+ * Rules by their paths, in a sorted array. The paths with a common prefix are a span of it, so it is searched like a trie without
  * the memory of one. A lookup visits a span at most once: its cost is bounded by the size of the policies, whatever they and the
  * path hold. Nothing is turned into a regular expression.
  */
@@ -23,29 +23,29 @@ export type Matching = {
 export type NamedRule = PathRule & { readonly policy?: string; readonly matching?: Matching };
 
 /** A rule, or the sum of several for one path. Indexes share it. */
-export type Entry = {
+export type RuleEntry = {
   /** Without its leading slash, if it `hasSlash`. */
   readonly text: string;
   readonly hasSlash: boolean;
   readonly value: Permissions;
   /** The name of the rule's policy, or the rules of the sum. */
-  readonly origin: string | undefined | readonly Entry[];
+  readonly origin: string | undefined | readonly RuleEntry[];
   /** Of a single rule. */
   readonly semantics?: PolicySemantics;
 };
 
 export type RuleIndex = {
   /** By text, each text once. */
-  readonly sorted: readonly Entry[];
+  readonly sorted: readonly RuleEntry[];
   /** The entries of each policy, in the order of its text. */
-  readonly written: readonly (readonly Entry[])[];
+  readonly written: readonly (readonly RuleEntry[])[];
   /** Those with capitals, which may match a name in lower case. */
-  readonly capitalized: readonly Entry[];
+  readonly capitalized: readonly RuleEntry[];
   /** Its memory, without the permissions of single rules and the entries of other indexes. */
   readonly bytes: number;
 };
 
-export type Match = { readonly pattern: Pattern; readonly entry: Entry };
+export type Match = { readonly pattern: Pattern; readonly entry: RuleEntry };
 
 /** The entries from `low` to before `high`. Their first `offset` characters match the first `at` of the path. */
 type Span = { readonly low: number; readonly high: number; readonly offset: number; readonly at: number };
@@ -63,7 +63,7 @@ export function* compileRules(
   rules: Iterable<NamedRule>,
   identity: TemplateIdentity | undefined,
 ): Steps<RuleIndex> {
-  const byText = new Map<string, [Entry, ...Entry[]]>();
+  const byText = new Map<string, [RuleEntry, ...RuleEntry[]]>();
   let bytes = INDEX_BYTES;
   let seen = 0;
   for (const { path, permissions, policy, matching } of rules) {
@@ -72,7 +72,7 @@ export function* compileRules(
     const rendered = renderTemplate(path, identity, semantics !== undefined);
     if (rendered === undefined) continue;
     // A value with wildcards must not widen what is granted; a denial may only get wider.
-    if (saysMore(rendered, matching) && !permissions.capabilities.has('deny')) continue;
+    if (widensPath(rendered, matching) && !permissions.capabilities.has('deny')) continue;
     const hasSlash = rendered.path.startsWith('/');
     const text = detached(rendered.path.slice(Number(hasSlash)));
     const entry = semantics
@@ -81,18 +81,18 @@ export function* compileRules(
     if (byText.get(text)?.push(entry) === undefined) byText.set(text, [entry]);
     bytes += ENTRY_BYTES + textBytes(text) + (semantics ? 3 : 2) * REFERENCE_BYTES;
   }
-  const entries: Entry[] = [];
+  const entries: RuleEntry[] = [];
   for (const alike of byText.values()) {
     const sum = alike.length === 1 ? undefined : yield* sumOf(alike);
     bytes += sum?.bytes ?? 0;
     if (entries.push(sum?.entry ?? alike[0]) % STEP_RULES === 0) yield;
   }
-  const runs: Entry[][] = [];
+  const runs: RuleEntry[][] = [];
   for (let from = 0; from < entries.length; from += STEP_RULES) {
     if (from > 0) yield;
     runs.push(entries.slice(from, from + STEP_RULES).sort((a, b) => (a.text < b.text ? -1 : 1)));
   }
-  // An array that has grown has spare room, and its copy has none.
+  // An array that has grown has spare capacity, and its copy has none.
   return {
     sorted: (yield* mergeRuns(runs)).slice(),
     written: [entries.slice()],
@@ -104,7 +104,7 @@ export function* compileRules(
 /** One index for the rules of all `indexes`, at the cost of a reference for each. */
 export function* joinIndexes(indexes: readonly RuleIndex[]): Steps<RuleIndex> {
   const all = yield* mergeRuns(indexes.map(({ sorted }) => sorted));
-  const sorted: Entry[] = [];
+  const sorted: RuleEntry[] = [];
   let bytes = INDEX_BYTES;
   let to = 0;
   for (let first = all[0]; first !== undefined; first = all[to]) {
@@ -136,7 +136,7 @@ export function findExact({ sorted }: RuleIndex, path: string): Match | undefine
 
 /** The most specific rule with wildcards that matches `path`. */
 export function findPattern({ sorted }: RuleIndex, path: string): Match | undefined {
-  const found: Entry[] = [];
+  const found: RuleEntry[] = [];
   const spans: Span[] = [{ low: 0, high: sorted.length, offset: 0, at: 0 }];
   for (let span = spans.pop(); span !== undefined; span = spans.pop()) {
     const slash = path.indexOf('/', span.at);
@@ -154,7 +154,7 @@ export function findPattern({ sorted }: RuleIndex, path: string): Match | undefi
   return mostSpecific(found);
 }
 
-export function patternOf({ text }: Entry): Pattern {
+export function patternOf({ text }: RuleEntry): Pattern {
   return parsePattern(text.startsWith('/') ? `/${text}` : text);
 }
 
@@ -163,12 +163,12 @@ export function isExact({ glob, wildcards }: Pattern): boolean {
 }
 
 /** The single rules of `entry`. */
-export function rulesOf(entry: Entry): readonly Entry[] {
+export function rulesOf(entry: RuleEntry): readonly RuleEntry[] {
   return typeof entry.origin === 'object' ? entry.origin : [entry];
 }
 
-/** Whether a value makes the path say more than its author wrote or allowed (GHSA-59w7-v8rr-pr4p). */
-function saysMore({ path, values }: Rendered, matching: Matching | undefined): boolean {
+/** Whether a template value makes the path match more than its author wrote or allowed (GHSA-59w7-v8rr-pr4p). */
+function widensPath({ path, values }: Rendered, matching: Matching | undefined): boolean {
   return values.some(
     (value) =>
       /\p{Cc}/u.test(value) ||
@@ -178,7 +178,7 @@ function saysMore({ path, values }: Rendered, matching: Matching | undefined): b
   );
 }
 
-function mostSpecific(entries: readonly Entry[]): Match | undefined {
+function mostSpecific(entries: readonly RuleEntry[]): Match | undefined {
   let best: Match | undefined;
   for (const entry of entries) {
     const pattern = patternOf(entry);
@@ -190,11 +190,11 @@ function mostSpecific(entries: readonly Entry[]): Match | undefined {
 
 /** Follows the characters of `path` up to `end`, and adds the rules that end with `*` on the way to `found`. */
 function alongSegment(
-  sorted: readonly Entry[],
+  sorted: readonly RuleEntry[],
   from: Span,
   path: string,
   end: number,
-  found: Entry[],
+  found: RuleEntry[],
 ): Span | undefined {
   let span: Span | undefined = from;
   while (span !== undefined) {
@@ -207,20 +207,20 @@ function alongSegment(
 }
 
 /** The text that has no more characters is the first of its span. */
-function addEnded(sorted: readonly Entry[], { low, offset }: Span, found: Entry[]): void {
+function addEnded(sorted: readonly RuleEntry[], { low, offset }: Span, found: RuleEntry[]): void {
   const entry = sorted[low];
   if (entry?.text.length === offset) found.push(entry);
 }
 
 /** The part of `span` whose next character is `code`. */
-function narrowed(sorted: readonly Entry[], span: Span, code: number, at: number): Span | undefined {
+function narrowed(sorted: readonly RuleEntry[], span: Span, code: number, at: number): Span | undefined {
   const low = firstFrom(sorted, span, code);
   if (low === span.high || codeAt(sorted[low], span.offset) !== code) return undefined;
   return { low, high: firstFrom(sorted, span, code + 1), offset: span.offset + 1, at };
 }
 
 /** Where the entries begin whose next character is `code` or above. */
-function firstFrom(sorted: readonly Entry[], { low, high, offset }: Span, code: number): number {
+function firstFrom(sorted: readonly RuleEntry[], { low, high, offset }: Span, code: number): number {
   if (low === high || codeAt(sorted[low], offset) >= code) return low;
   if (codeAt(sorted[high - 1], offset) < code) return high;
   while (low < high) {
@@ -231,13 +231,13 @@ function firstFrom(sorted: readonly Entry[], { low, high, offset }: Span, code: 
   return low;
 }
 
-function codeAt(entry: Entry | undefined, offset: number): number {
+function codeAt(entry: RuleEntry | undefined, offset: number): number {
   return entry !== undefined && offset < entry.text.length ? entry.text.charCodeAt(offset) : -1;
 }
 
 function* sumOf(
-  alike: readonly [Entry, ...Entry[]],
-): Steps<{ readonly entry: Entry; readonly bytes: number }> {
+  alike: readonly [RuleEntry, ...RuleEntry[]],
+): Steps<{ readonly entry: RuleEntry; readonly bytes: number }> {
   const [first, ...others] = alike;
   let { value } = first;
   for (const [at, other] of others.entries()) {
@@ -252,11 +252,14 @@ function* sumOf(
 }
 
 /** A stable merge of sorted `runs`. */
-function* mergeRuns(runs: readonly (readonly Entry[])[], work = { done: 0 }): Steps<readonly Entry[]> {
+function* mergeRuns(
+  runs: readonly (readonly RuleEntry[])[],
+  work = { done: 0 },
+): Steps<readonly RuleEntry[]> {
   if (runs.length <= 1) return runs[0] ?? [];
   const left = yield* mergeRuns(runs.slice(0, runs.length >> 1), work);
   const right = yield* mergeRuns(runs.slice(runs.length >> 1), work);
-  const merged: Entry[] = [];
+  const merged: RuleEntry[] = [];
   for (let l = 0, r = 0; ; ) {
     const a = left[l];
     const b = right[r];

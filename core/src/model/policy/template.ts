@@ -20,12 +20,12 @@ export type TemplateIdentity = {
     readonly id: string;
     readonly name: string;
     readonly metadata: Readonly<Record<string, string>>;
-    /** Of another namespace than the template. Only its ID selects it, as in Vault. */
+    /** The group is in another namespace than the template. Only its ID selects it, as in Vault. */
     readonly isForeign?: true;
   }[];
 };
 
-/** Literal text and directives in turn. */
+/** Alternating literal text and directives. */
 export type Template = readonly { readonly kind: 'text' | 'directive'; readonly text: string }[];
 
 /** The parts of `path`, or undefined when its braces do not balance. */
@@ -102,7 +102,7 @@ function groupValue(selector: readonly string[], groups: TemplateIdentity['group
     const key = by === 'ids' ? group.id : group.isForeign ? '' : group.name;
     if (key === '' || !text.startsWith(`${key}.`)) continue;
     const value = memberValue(group, text.slice(key.length + 1).split('.'));
-    // Otherwise it may be the name of another group, which goes on behind this dot.
+    // Otherwise it may be the name of another group, which continues after this dot.
     if (value !== undefined) return value;
   }
   return undefined;

@@ -1,4 +1,7 @@
-/** Whether a change of a policy or a role certainly takes no access away. Each answer errs towards "it may". */
+/**
+ * Whether a change of a policy or a role certainly takes no access away. Each check is conservative: in doubt, it reports that
+ * access may be lost.
+ */
 
 import { isObject } from '@holdfast/api/values';
 import { sameJson } from '../../base/json.ts';
@@ -10,7 +13,7 @@ import { getPolicy } from './policies.ts';
 /** Policies add up. Only these words let one forbid what another grants on the same path; an escape may hide any word. */
 const RESTRICTING = /deny|_parameters|_ttl|control_group|mfa_methods|pagination_limit|_filter_path|\\/i;
 
-/** Members of stored roles, by what widens them. */
+/** Fields of stored roles, grouped by what widens them. */
 const ALLOWING = /^allow(?:_|[A-Z])/;
 const DEMANDING = /^(?:enforce_|require_|bindSecretId$)/;
 const LIFETIME = /^(?:ttl|max_ttl)$|[tT]tlMs$/;
@@ -46,7 +49,7 @@ export async function policyOnlyWidens(before: string, after: string, pace: Pace
   });
 }
 
-/** For the stored documents of roles and users. `name` is that of the member that holds both values. */
+/** Whether a change of a stored role or user only widens access. `name` is that of the field that holds both values. */
 export async function roleOnlyWidens(
   tx: ReadTx,
   before: unknown,
@@ -55,7 +58,7 @@ export async function roleOnlyWidens(
 ): Promise<boolean> {
   if (sameJson(before, after)) return true;
   if (isObject(before) && isObject(after)) {
-    // The members of a map, such as bound claims, have names that users chose.
+    // The keys of a map, such as bound claims, are names that users chose.
     if (!['', 'token'].includes(name)) return false;
     for (const member of Object.keys({ ...before, ...after }))
       if (!(await roleOnlyWidens(tx, before[member], after[member], member))) return false;

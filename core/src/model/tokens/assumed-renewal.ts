@@ -30,28 +30,28 @@ const ROUNDING_MS = 1000;
 
 /** Times are ms since 1970. */
 export type Failover = {
-  /** Of the last WAL entry that arrived. What had expired by then was not renewed afterwards. */
+  /** The time of the last WAL entry that arrived. What had expired by then was not renewed afterwards. */
   readonly from: number;
   readonly servedUntil: number;
   /** The system's longest TTL. */
   readonly maxTtlMs: number;
 };
 
-/** Of a token or lease. `durationMs` is what it was granted last, and no renewal goes beyond `limit`. */
+/** The lifetime of a token or lease. `durationMs` is what it was granted last, and no renewal goes beyond `limit`. */
 export type Lifetime = {
   readonly expireTime: number;
   readonly durationMs: number;
   limit(systemMaxTtlMs: number): number;
 };
 
-export type Assumed = { readonly time: number; readonly expireTime: number };
+export type AssumedRenewal = { readonly time: number; readonly expireTime: number };
 
-/** In the commit of a promotion. */
+/** Records a failover, in the commit of its promotion. */
 export async function assumeRenewals(tx: Tx, failover: Failover, now: number): Promise<void> {
   putJson(tx, FAILOVERS_KEY, [...(await failoversAt(tx, now)), failover]);
 }
 
-/** Oldest first. One that was stored under a clock which was ahead would extend everything by that much. */
+/** The recorded failovers, oldest first. One that was stored under a clock which was ahead would extend everything by that much. */
 export async function failoversAt(tx: ReadTx, now: number): Promise<readonly Failover[]> {
   const all = (await getFrozenJson<readonly Failover[]>(tx, FAILOVERS_KEY)) ?? [];
   return all.filter(
@@ -60,8 +60,11 @@ export async function failoversAt(tx: ReadTx, now: number): Promise<readonly Fai
 }
 
 /** Undefined unless a failover extends the lifetime. */
-export function assumedRenewal(failovers: readonly Failover[], lifetime: Lifetime): Assumed | undefined {
-  let assumed: Assumed | undefined;
+export function assumedRenewal(
+  failovers: readonly Failover[],
+  lifetime: Lifetime,
+): AssumedRenewal | undefined {
+  let assumed: AssumedRenewal | undefined;
   for (const { from, servedUntil: time, maxTtlMs } of failovers) {
     const before = assumed?.expireTime ?? lifetime.expireTime;
     const expireTime = renewedEnd(lifetime, time, maxTtlMs);
@@ -74,7 +77,7 @@ export function assumedRenewal(failovers: readonly Failover[], lifetime: Lifetim
 export function markIfUnassumable(
   tx: Tx,
   lifetime: Lifetime | undefined,
-  { time, expireTime }: Assumed,
+  { time, expireTime }: AssumedRenewal,
   maxTtlMs: number,
 ): void {
   const isAssumable =
@@ -90,7 +93,7 @@ export function markUnassumable(tx: Tx): void {
   tx.put(UNASSUMABLE_KEY, EMPTY);
 }
 
-/** How long the last renewal gave; `createdMs` before there was one. */
+/** The duration that the last renewal granted; `createdMs` if there was none. */
 export function lastDurationMs(
   createdMs: number,
   lastRenewal: number | undefined,
@@ -124,7 +127,7 @@ export async function tokenAsAssumed(tx: ReadTx, token: TokenEntry, now: number)
   return assumed ? { ...token, expireTime: assumed.expireTime, lastRenewalTime: assumed.time } : token;
 }
 
-/** Stores a token with another end, and moves its row of the expiry index. */
+/** Stores a token with another expiry time, and moves its row of the expiry index. */
 export function putRenewedToken(tx: Tx, renewed: TokenEntry, before: TokenEntry): void {
   const id = authLeaseId(before);
   if (before.expireTime !== undefined) tx.delete(leaseExpiryKey(before.expireTime, id));

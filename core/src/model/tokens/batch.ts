@@ -25,7 +25,7 @@ export function sealBatch(deps: TokenDeps, entry: TokenEntry): string {
   return withNamespaceSuffix(BATCH_PREFIX + toBase64Url(sealed), entry.namespace);
 }
 
-/** The entry inside `text`, undefined when it was not made here. Says nothing of expiry or parent. */
+/** Decrypts the entry inside `text`. Undefined if it was not issued here. It checks neither expiry nor parent. */
 export function openBatch(deps: TokenDeps, text: string): TokenEntry | undefined {
   if (!text.startsWith(BATCH_PREFIX)) return undefined;
   const namespaceId = namespaceSuffixOf(text);

@@ -1,4 +1,4 @@
-/** Making tokens. All rows of a token, its lease among them, are written in the caller's transaction. */
+/** Creates tokens. All rows of a token, including its lease, are written in the caller's transaction. */
 
 import { assert } from '../../base/assert.ts';
 import { EMPTY } from '../../base/bytes.ts';
@@ -22,7 +22,7 @@ import {
 import { ancestors } from './lookup.ts';
 import { sanitizePolicies } from './policies.ts';
 import type { TokenEntry } from './token.ts';
-import { ensureTokenId, newServiceText, RANDOM_LETTERS } from './token-text.ts';
+import { ensureTokenId, newServiceText, RANDOM_LENGTH } from './token-text.ts';
 
 export type TokenSpec = {
   readonly type: 'service' | 'batch';
@@ -33,7 +33,7 @@ export type TokenSpec = {
   readonly path: string;
   readonly displayName: string;
   readonly metadata: Readonly<Record<string, string>>;
-  /** Limited already (`calculateTtl`). 0 never expires and is only for tokens with the policy `root`. */
+  /** Already capped by `calculateTtl`. 0 never expires and is only for tokens with the policy `root`. */
   readonly ttlMs: number;
   readonly explicitMaxTtlMs: number;
   readonly askedExplicitMaxTtlMs?: number;
@@ -48,7 +48,7 @@ export type TokenSpec = {
   /** `auth/userpass/`. */
   readonly mountPath: string;
   readonly mountUuid?: string;
-  /** What an auth method allows at most in renewals; absent or 0 leaves it to the mount. */
+  /** The auth method's maximum TTL for renewals; absent or 0 means the mount's. */
   readonly maxTtlMs?: number;
   readonly groupAliases?: readonly string[];
   readonly internal?: unknown;
@@ -57,9 +57,8 @@ export type TokenSpec = {
 };
 
 /**
- * Makes a token and returns its text, which is stored nowhere. A service token gets its accessor, its row
- * below the parent and, when it expires, its lease. Refusal 400 for a requested id that may not be, and for
- * a parent that is gone or too deep.
+ * Creates a token and returns its text, which is stored nowhere. A service token gets its accessor, its row below the parent and,
+ * if it expires, its lease. Refusal 400 for a requested ID that is not allowed, and for a parent that is gone or too deep.
  */
 export async function createToken(
   tx: Tx,
@@ -117,14 +116,14 @@ export async function createToken(
   if (spec.text !== undefined) checkRequestedText(spec.text);
   const text = spec.text ?? withNamespaceSuffix(newServiceText(deps), namespace);
   const id = await ensureTokenId(tx, deps, text);
-  // A random text has 142 bits, like an accessor: it is new without a look at the disk.
+  // A random token has 142 bits, like an accessor, so it is unique without a check of the storage.
   if (spec.text !== undefined && (await isTaken(tx, id))) {
     throw badRequest('cannot create a token with a duplicate ID');
   }
   const entry: TokenEntry = {
     ...shared,
     id,
-    accessor: withNamespaceSuffix(base62(deps.env.entropy, RANDOM_LETTERS), namespace),
+    accessor: withNamespaceSuffix(base62(deps.env.entropy, RANDOM_LENGTH), namespace),
     renewable: spec.renewable && expires,
     numUses: spec.numUses,
     ...(spec.mountUuid !== undefined && { mountUuid: spec.mountUuid }),
@@ -132,7 +131,7 @@ export async function createToken(
   };
   putToken(tx, entry);
   const took = clock.monotonic() - begun;
-  // Alert rules compare how many were made with how many were stored: here one commit does both.
+  // Alert rules compare how many tokens were created with how many were stored. Here one commit does both.
   tx.afterCommit(() => {
     metrics.sample('vault.token.create', took);
     metrics.sample('vault.token.store', took);
@@ -155,7 +154,7 @@ export function putToken(tx: Tx, entry: TokenEntry): void {
   }
 }
 
-/** What a root token is: everything, for ever, without a lease. */
+/** The spec of a root token: all rights, no expiry, and no lease. */
 export const ROOT_TOKEN: TokenSpec = {
   type: 'service',
   policies: ['root'],
@@ -176,15 +175,15 @@ export const ROOT_TOKEN: TokenSpec = {
 };
 
 /**
- * Makes a root token that never expires, as init and generate-root do, and returns its text: `asked` when a
- * ceremony needs a text of its own form.
+ * Creates a root token that never expires, as init and generate-root do, and returns its text. That is `requested` if a ceremony
+ * needs a text of its own form.
  */
-export async function createRootToken(tx: Tx, deps: TokenDeps, asked?: string): Promise<string> {
-  const spec = { ...ROOT_TOKEN, ...(asked !== undefined && { text: asked }) };
+export async function createRootToken(tx: Tx, deps: TokenDeps, requested?: string): Promise<string> {
+  const spec = { ...ROOT_TOKEN, ...(requested !== undefined && { text: requested }) };
   return (await createToken(tx, deps, spec)).text;
 }
 
-/** Also while the last token of this text is being cleaned: its children would come back to life. */
+/** An ID also counts as taken while the last token with it is being cleaned up: its children would become valid again. */
 async function isTaken(tx: ReadTx, id: string): Promise<boolean> {
   return (await tx.get(tokenKey(id))) !== undefined || (await tx.get(revokedKey(id))) !== undefined;
 }
@@ -203,7 +202,7 @@ function checkRequestedText(text: string): void {
   if (text.startsWith('s.')) throw badRequest("custom token ID cannot have the 's.' prefix");
   if (text.includes('.')) throw badRequest("custom token ID cannot have a '.' in the value");
   if (text === '' || text.length > 512) throw badRequest('custom token ID must have 1 to 512 characters');
-  // It has to fit a header field.
+  // It must be valid in an HTTP header.
   if (!/^[\x21-\x7e]+$/.test(text))
     throw badRequest('custom token ID must be printable ASCII without spaces');
 }

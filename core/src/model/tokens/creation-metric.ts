@@ -1,4 +1,4 @@
-/** Counts the tokens that are made, as Vault's `vault.token.creation` does. */
+/** Counts the tokens that are created, as Vault's `vault.token.creation` does. */
 
 import type { Metrics } from '../../base/env.ts';
 import { namespaceLabel, relativeTo } from '../../base/namespace.ts';

@@ -1,6 +1,6 @@
 /**
- * The window of grace after a crash failover: one row, whatever the number of leases. Tokens have a part in it only where the
- * configuration asks for that, because a token that had expired works again meanwhile (R26).
+ * The grace period after a crash failover: one row, whatever the number of leases. It covers tokens only if the configuration
+ * says so, because a token that had expired works again meanwhile (R26).
  */
 
 import { isFarFuture } from '../../base/steady-clock.ts';
@@ -54,7 +54,7 @@ export async function graceAt(tx: ReadTx, time: number, now: number = time): Pro
   return grace !== undefined && time < grace.until && !isFarFuture(grace.to, now) ? grace : undefined;
 }
 
-/** When the grace of a life ends; undefined when it has none any more. No renewal could have gone beyond `limit`. */
+/** When the grace period of a token or lease ends; undefined if it has none any more. No renewal could have gone beyond `limit`. */
 export function endWithin(
   grace: Grace,
   life: { readonly renewed: number; readonly expireTime: number; readonly limit: number },

@@ -1,18 +1,18 @@
 /**
- * Where tokens live. All of it is `local/`: DR followers hold it, performance secondaries never do.
+ * The storage keys of tokens and leases. All of it is `local/`: DR secondaries hold it, performance secondaries never do.
  *   local/token/salt                        key of the HMAC that makes storage ids
  *   local/token/id/<id>                     TokenEntry
  *   local/token/accessor/<accessor>         {id}
  *   local/token/ns-accessor/<ns>/<accessor> the same for a namespace, by its ID
  *   local/token/parent/<parent>/<child>     empty
  *   local/token/revoked/<id>                RevokedToken: what is left to clean after a revocation
- *   local/token/revoked-prefixes            lease prefixes under revocation: what is below is dead already
+ *   local/token/revoked-prefixes            lease prefixes under revocation: what is below is already invalid
  *   local/token/suspended/<path>/mounts     absent auth mounts, whose tokens are invalid meanwhile
  *   local/token/imported/...                keys for the tokens that Vault or OpenBao issued (imported/)
  *   local/token/on-call-expiry              {sealed, role}: when the last on-call token expires
  *   local/token/roles/<name>                TokenRole; below `shared/` in a performance replication set
  *   local/lease/id/<lease id>               the lease; of a token only {kind: "auth", tokenId}
- *   local/lease/token/<token id>/<lease id> leases that die with a token
+ *   local/lease/token/<token id>/<lease id> leases that are revoked with a token
  *   local/lease/left/<uuid>/<lease id>      secrets that a moved or disabled mount has still to revoke
  *   local/lease/tenant/<uuid>               the namespace that such a mount was moved into
  *   local/lease/expires/<ms>/<lease id>     the order in which leases end; read from its start, never scanned
@@ -105,5 +105,5 @@ export function authLeaseId(entry: TokenEntry): string {
   return withNamespaceSuffix(`${entry.path.replace(/\/+$/, '')}/h${entry.id}`, entry.namespace);
 }
 
-/** Finds the storage id in the lease ID of a token. That of a secret ends in random letters. */
+/** Finds the storage id in the lease ID of a token. That of a secret ends in random characters. */
 export const OF_TOKEN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5,6})?$/;

@@ -1,4 +1,4 @@
-/** Finding a token that is alive: known, not expired, in a namespace that exists, and with all its ancestors alive. */
+/** Looks up live tokens: known, not expired, in a namespace that exists, and with all ancestors live. */
 
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { isWithin } from '../../base/namespace.ts';
@@ -19,7 +19,7 @@ import { isBatchText, isJwt, tokenIdOf } from './token-text.ts';
 
 /** What a revocation left to clean, and what becomes of the children. */
 export type RevokedToken = {
-  /** `die`: children are dead already, by their missing parent. `orphan`: they live on without it. */
+  /** `die`: the children are already invalid, because their parent is missing. `orphan`: they stay valid without it. */
   readonly children: 'die' | 'orphan';
 };
 
@@ -89,7 +89,10 @@ export async function tokenIdOfAccessor(tx: ReadTx, accessor: string): Promise<s
   return (await getFrozenJson<{ readonly id: string }>(tx, accessorKey(accessor)))?.id;
 }
 
-/** Accessors of the stored tokens of the namespace, sorted. Some may belong to tokens that died and are not cleaned yet. */
+/**
+ * Accessors of the stored tokens of the namespace, sorted. Some may belong to expired or revoked tokens that are not cleaned up
+ * yet.
+ */
 export function listAccessors(
   tx: ReadTx,
   page?: { readonly after?: string; readonly limit?: number },
@@ -97,19 +100,19 @@ export function listAccessors(
   return tx.list(accessorPrefix(tx.namespace?.id), page);
 }
 
-/** The present, on the clock by which the token got its end. */
+/** The current time, on the clock by which the token's expiry was set. */
 export function tokenNow({ env }: ClockDeps, entry: TokenEntry | undefined): number {
   return nowFor(env.clock, entry?.lastRenewalTime ?? entry?.creationTime ?? 0);
 }
 
-/** Whether a token's time is over. A token is dead at its very expiry time. */
+/** Whether a token has expired, which it has at exactly its expiry time. */
 export function isExpired(entry: TokenEntry, now: number): boolean {
   return entry.expireTime !== undefined && entry.expireTime <= now;
 }
 
 /**
- * Walks up from a parent's storage id ('' for an orphan). `depth` counts the ancestors. Cleaning after a
- * revocation takes many steps; this walk makes the whole tree dead with the first.
+ * Walks up from a parent's storage id ('' for an orphan). `depth` counts the ancestors. The cleanup after a revocation takes many
+ * steps; this walk invalidates the whole tree from the first.
  */
 export async function ancestors(
   tx: ReadTx,

@@ -1,6 +1,6 @@
 /**
- * Whose a token or a lease is. They are stored by path, and one path may hold those of several mounts and namespaces: after a
- * move, a name used again, or a lost write. So a path only says where to look, and IDs decide.
+ * The owner of a token or a lease. They are stored by path, and one path may hold those of several mounts and namespaces: after a
+ * move, a reused name, or a lost write. So a path only says where to search, and IDs decide.
  */
 
 import { isWithin, type Namespace, namespaceId } from '../../base/namespace.ts';
@@ -15,21 +15,21 @@ import type { TokenEntry } from './token.ts';
 export type MountOwner = {
   readonly kind: 'mount';
   readonly uuid: string;
-  /** Where it has been. They decide for tokens that name no mount; undefined takes all of those. */
+  /** The namespaces that the mount has been in. They decide for tokens that name no mount; undefined matches all of those. */
   readonly namespaceIds: readonly string[] | undefined;
 };
 
-export type Owner = MountOwner | { readonly kind: 'namespace'; readonly id: string };
+export type LeaseOwner = MountOwner | { readonly kind: 'namespace'; readonly id: string };
 
 export function mountOwner({ uuid, namespace }: MountEntry): MountOwner {
   return { kind: 'mount', uuid, namespaceIds: [namespaceId(namespace)] };
 }
 
-export function namespaceOwner({ namespace }: ReadTx): Owner {
+export function namespaceOwner({ namespace }: ReadTx): LeaseOwner {
   return { kind: 'namespace', id: namespaceId(namespace) };
 }
 
-export function ownsToken(owner: Owner, { namespace, mountUuid }: TokenEntry): boolean {
+export function ownsToken(owner: LeaseOwner, { namespace, mountUuid }: TokenEntry): boolean {
   if (owner.kind === 'namespace') return owner.id === namespaceId(namespace);
   if (mountUuid !== undefined) return mountUuid === owner.uuid;
   return owner.namespaceIds?.includes(namespaceId(namespace)) ?? true;

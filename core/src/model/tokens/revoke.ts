@@ -1,7 +1,7 @@
 /**
- * Revocation. The first transaction removes the token's own rows: from then on it and all below it are dead,
- * because every lookup walks up its parents. What is left (children, leases of secrets, cubbyhole) may be
- * 100 000 rows: it is noted in `local/token/revoked/<id>` and cleaned in bounded steps by the expiry job.
+ * Revocation. The first transaction removes the token's own rows: from then on it and all its descendants are invalid, because
+ * every lookup walks up its parents. What is left (children, leases of secrets, cubbyhole) may be 100 000 rows: it is noted in
+ * `local/token/revoked/<id>` and cleaned in bounded steps by the expiry job.
  *
  * On a busy node each read waits behind all requests, so reads run concurrently. One transaction may also revoke many trees
  * concurrently: where they overlap, a token's rows are deleted twice.
@@ -30,10 +30,10 @@ import {
 import type { RevokedToken } from './lookup.ts';
 import { isWrappingToken, type TokenEntry } from './token.ts';
 
-/** Most rows that one token's own death touches: id, accessor, parent index, lease, expiry, revoked note. */
+/** The most rows that revoking one token touches: id, accessor, parent index, lease, expiry, revoked note. */
 const ROWS_OF_A_TOKEN = 6;
 
-export type Cleaned = { readonly rows: number; readonly done: boolean };
+export type CleanupResult = { readonly rows: number; readonly done: boolean };
 
 /**
  * Revokes the token and everything below it. False when there was no such token. At most about
@@ -71,7 +71,7 @@ export async function revokeOrphan(tx: Tx, deps: TokenDeps, id: string): Promise
   return true;
 }
 
-/** Revokes a token that its last use has spent, and leaves its cubbyhole for the request under way to read. */
+/** Revokes a token after its last use, and leaves its cubbyhole for the current request to read. */
 export async function revokeSpent(tx: Tx, entry: TokenEntry): Promise<void> {
   await end(tx, entry, 'die', 0);
 }
@@ -88,7 +88,7 @@ export async function cleanRevoked(
   id: string,
   note: RevokedToken,
   rowsMax: number,
-): Promise<Cleaned> {
+): Promise<CleanupResult> {
   const childrenMax = Math.max(1, Math.floor(rowsMax / ROWS_OF_A_TOKEN));
   const [children, cubbyhole] = await Promise.all([
     scanOnce(tx, childKey(id), childrenMax),

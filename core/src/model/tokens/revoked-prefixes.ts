@@ -1,6 +1,6 @@
 /**
- * Lease prefixes whose revocation takes more than one transaction. While a prefix is in this list every token
- * below it that was made before is dead for all lookups, whatever the cleaning has reached (R21).
+ * Lease prefixes whose revocation takes more than one transaction. While a prefix is in this list every token below it that was
+ * created before is invalid for all lookups, however far the cleanup has come (R21).
  */
 
 import { REVOKED_PREFIXES_MAX } from '../../base/limits.ts';
@@ -8,16 +8,16 @@ import { OverShare, ownerOfPath, Shares } from '../../base/shares.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { authLeaseId, REVOKED_PREFIXES_KEY } from './keys.ts';
-import { type Owner, ownsToken } from './owner.ts';
+import { type LeaseOwner, ownsToken } from './owner.ts';
 import type { TokenEntry } from './token.ts';
 
 export type RevokedPrefix = {
-  /** Beginning of lease ids, with a trailing slash. */
+  /** A prefix of lease IDs, with a trailing slash. */
   readonly prefix: string;
-  /** Made at this time or earlier, ms since 1970. */
+  /** Covers tokens created at this time or earlier, ms since 1970. */
   readonly before: number;
   /** Absent: whatever is below the prefix. */
-  readonly owner?: Owner | undefined;
+  readonly owner?: LeaseOwner | undefined;
 };
 
 /** A revocation replaces an earlier one of the same name. */
@@ -29,7 +29,7 @@ export async function revokedPrefixes(tx: ReadTx): Promise<readonly RevokedPrefi
   return (await getFrozenJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
 }
 
-/** Refusal 503 when too many of its tenant are under way. */
+/** Refusal 503 if its tenant has too many prefix revocations in progress. */
 export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<void> {
   const others = (await revokedPrefixes(tx)).filter((one) => revocationName(one) !== revocationName(added));
   const shares = new Shares(REVOKED_PREFIXES_MAX);
@@ -44,7 +44,7 @@ export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<vo
   putJson(tx, REVOKED_PREFIXES_KEY, [...others, added]);
 }
 
-export async function dropRevokedPrefix(tx: Tx, prefix: string, owner?: Owner): Promise<void> {
+export async function dropRevokedPrefix(tx: Tx, prefix: string, owner?: LeaseOwner): Promise<void> {
   const others = (await revokedPrefixes(tx)).filter(
     (one) => revocationName(one) !== revocationName({ prefix, owner }),
   );

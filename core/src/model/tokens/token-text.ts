@@ -15,13 +15,13 @@ import { SALT_KEY } from './keys.ts';
 
 export const SERVICE_PREFIX = 'hvs.';
 export const BATCH_PREFIX = 'hvb.';
-/** Letters of a random token or accessor: 24 of 62 are 142 bits. */
-export const RANDOM_LETTERS = 24;
+/** The length of a random token or accessor: 24 base62 characters are 142 bits. */
+export const RANDOM_LENGTH = 24;
 const SALT_BYTES = 32;
 
-/** A new service token: `hvs.` and 24 random letters. */
+/** A new service token: `hvs.` and 24 random characters. */
 export function newServiceText(deps: TokenDeps): string {
-  return SERVICE_PREFIX + base62(deps.env.entropy, RANDOM_LETTERS);
+  return SERVICE_PREFIX + base62(deps.env.entropy, RANDOM_LENGTH);
 }
 
 /** OpenBao, and Vault before 1.10, have the shorter prefix. */
@@ -29,7 +29,7 @@ export function isBatchText(text: string): boolean {
   return text.startsWith(BATCH_PREFIX) || text.startsWith('b.');
 }
 
-/** Whether a service token can have this text. A custom ID has no dot, and a namespace adds its ID behind one. */
+/** Whether a service token can have this text. A custom ID has no dot, and a namespace adds its ID after one. */
 export function isServiceText(text: string): boolean {
   return (
     !text.includes('.') ||
@@ -43,7 +43,7 @@ export function isJwt(text: string): boolean {
   return text.startsWith('eyJ') && text.split('.').length === 3;
 }
 
-/** The storage id of a token text (hex HMAC-SHA-256); undefined before the first token was made, and for a forged long token. */
+/** The storage id of a token text (hex HMAC-SHA-256); undefined before the first token was created, and for a forged long token. */
 export async function tokenIdOf(
   tx: ReadTx,
   deps: Pick<TokenDeps, 'env'>,
@@ -54,7 +54,7 @@ export async function tokenIdOf(
   return salt === undefined || token === undefined ? undefined : hash(deps, salt, token);
 }
 
-/** Like `tokenIdOf`, and makes the salt when there is none. */
+/** Like `tokenIdOf`, but creates the salt if there is none. */
 export async function ensureTokenId(tx: Tx, deps: Pick<TokenDeps, 'env'>, text: string): Promise<string> {
   return hash(deps, await ensureTokenSalt(tx, deps.env.entropy), text);
 }

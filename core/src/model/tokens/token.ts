@@ -12,7 +12,7 @@ export type TokenEntry = Migrated & {
   readonly policies: readonly string[];
   /** Where its policies and its entity are. Absent in the root namespace. */
   readonly namespace?: Namespace | undefined;
-  /** Request path that made it, from the root namespace: `auth/token/create`. */
+  /** Request path that created it, from the root namespace: `auth/token/create`. */
   readonly path: string;
   readonly displayName: string;
   readonly metadata: Readonly<Record<string, string>>;
@@ -23,15 +23,15 @@ export type TokenEntry = Migrated & {
   readonly creationTtlMs: number;
   readonly explicitMaxTtlMs: number;
   /**
-   * Of a token made under a role: the part of `explicitMaxTtlMs` that its maker asked for. The role's own part is the
-   * one that it has at each renewal. Absent in tokens without a role, and in those of older versions.
+   * For a token created under a role: the part of `explicitMaxTtlMs` that its creator requested. The role's own part is read
+   * again at each renewal. Absent in tokens without a role, and in those of older versions.
    */
   readonly askedExplicitMaxTtlMs?: number;
   readonly periodMs: number;
-  /** Of a token from Vault, whose lookups leave out what its role has set. */
+  /** For a token from Vault, whose lookups leave out what its role has set. */
   readonly shown?: { readonly explicitMaxTtlMs: number; readonly periodMs: number };
   readonly renewable: boolean;
-  /** Left uses; 0 = unlimited. */
+  /** Remaining uses; 0 = unlimited. */
   readonly numUses: number;
   readonly role: string;
   readonly entityId: string;
@@ -43,7 +43,7 @@ export type TokenEntry = Migrated & {
   readonly mountUuid?: string;
   /** ms since 1970 of the last renewal. */
   readonly lastRenewalTime: number | undefined;
-  /** ms; what the auth method allows at most in renewals. Absent: the mount's limit alone. */
+  /** The auth method's maximum TTL for renewals, ms. Absent: only the mount's limit applies. */
   readonly maxTtlMs?: number;
   /** External groups that the login brought, as the auth method calls them. A later login may have ended these memberships. */
   readonly groupAliases?: readonly string[];

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
-import { calculateTtl, durationText, type TtlWish } from './ttl.ts';
+import { calculateTtl, durationText, type TtlRequest } from './ttl.ts';
 
 const H = 3_600_000;
 const LIMITS = { defaultTtlMs: 2 * H, maxTtlMs: 32 * H };
 const NOW = 1_700_000_000_000;
-const NOTHING: TtlWish = {
+const NOTHING: TtlRequest = {
   incrementMs: 0,
   backendTtlMs: 0,
   backendMaxTtlMs: 0,
@@ -16,7 +16,7 @@ const NOTHING: TtlWish = {
 };
 
 test('what is granted for what is wished', () => {
-  const rows: [name: string, wish: Partial<TtlWish>, ttlMs: number, warning?: RegExp][] = [
+  const rows: [name: string, wish: Partial<TtlRequest>, ttlMs: number, warning?: RegExp][] = [
     ['nothing: the default', {}, 2 * H],
     ['the backend', { backendTtlMs: H }, H],
     ['an increment wins over the backend', { backendTtlMs: H, incrementMs: 3 * H }, 3 * H],

@@ -10,32 +10,33 @@ import { goDuration } from '../../base/time.ts';
 /** Default and maximum of the mount, or of the system where the mount sets none. */
 export type TtlLimits = { readonly defaultTtlMs: number; readonly maxTtlMs: number };
 
-export type TtlWish = {
+/** The inputs from which `calculateTtl` computes a TTL. */
+export type TtlRequest = {
   readonly incrementMs: number;
   readonly backendTtlMs: number;
   readonly backendMaxTtlMs: number;
   readonly explicitMaxTtlMs: number;
   readonly periodMs: number;
-  /** When the token or lease was made; equal to `now` at creation. */
+  /** When the token or lease was created; equal to `now` at creation. */
   readonly startTime: number;
 };
 
 export type GrantedTtl = {
   readonly ttlMs: number;
-  /** ms since 1970. Never behind `startTime` plus the cap, whatever the clock does (R26). */
+  /** ms since 1970. Never later than `startTime` plus the cap, whatever the clock does (R26). */
   readonly expireTime: number;
   readonly warnings: readonly string[];
 };
 
 /** Throws Refusal 400 when the limits allow no time at all or the maximum has passed. */
-export function calculateTtl(limits: TtlLimits, wish: TtlWish, now: number): GrantedTtl {
-  const maxMs = smallestPositive(limits.maxTtlMs, wish.backendMaxTtlMs, wish.explicitMaxTtlMs);
+export function calculateTtl(limits: TtlLimits, request: TtlRequest, now: number): GrantedTtl {
+  const maxMs = smallestPositive(limits.maxTtlMs, request.backendMaxTtlMs, request.explicitMaxTtlMs);
   if (maxMs <= 0) throw badRequest('max TTL must be greater than zero');
   const warnings: string[] = [];
   let ttlMs: number;
   let capMs: number;
-  if (wish.periodMs > 0) {
-    ttlMs = wish.periodMs;
+  if (request.periodMs > 0) {
+    ttlMs = request.periodMs;
     if (ttlMs > maxMs) {
       warnings.push(
         `period of "${durationText(ttlMs)}" exceeded the effective max_ttl of "${durationText(maxMs)}"; ` +
@@ -44,21 +45,21 @@ export function calculateTtl(limits: TtlLimits, wish: TtlWish, now: number): Gra
       ttlMs = maxMs;
     }
     // A periodic token lives as long as it is renewed, unless an explicit maximum was set.
-    capMs = wish.explicitMaxTtlMs > 0 ? wish.explicitMaxTtlMs : Number.POSITIVE_INFINITY;
+    capMs = request.explicitMaxTtlMs > 0 ? request.explicitMaxTtlMs : Number.POSITIVE_INFINITY;
   } else {
     ttlMs =
-      wish.incrementMs > 0
-        ? wish.incrementMs
-        : wish.backendTtlMs > 0
-          ? wish.backendTtlMs
+      request.incrementMs > 0
+        ? request.incrementMs
+        : request.backendTtlMs > 0
+          ? request.backendTtlMs
           : limits.defaultTtlMs;
     capMs = maxMs;
   }
   if (!(ttlMs > 0)) throw badRequest('TTL must be greater than zero');
 
   // Vault counts in whole seconds; the absolute cap below keeps the milliseconds.
-  const leftMs = capMs - (wholeSeconds(now) - wholeSeconds(wish.startTime));
-  if (leftMs <= 0 || wish.startTime + capMs <= now) throw badRequest('past the max TTL, cannot renew');
+  const leftMs = capMs - (wholeSeconds(now) - wholeSeconds(request.startTime));
+  if (leftMs <= 0 || request.startTime + capMs <= now) throw badRequest('past the max TTL, cannot renew');
   if (ttlMs > leftMs) {
     warnings.push(
       `TTL of "${durationText(ttlMs)}" exceeded the effective max_ttl of "${durationText(leftMs)}"; ` +
@@ -67,7 +68,7 @@ export function calculateTtl(limits: TtlLimits, wish: TtlWish, now: number): Gra
     ttlMs = leftMs;
   }
   ttlMs = Math.min(ttlMs, DURATION_MS_MAX);
-  return { ttlMs, expireTime: Math.min(now + ttlMs, wish.startTime + capMs), warnings };
+  return { ttlMs, expireTime: Math.min(now + ttlMs, request.startTime + capMs), warnings };
 }
 
 /** A duration as Go prints it, without zero parts at the end: "768h", "1h30m", "1.5s", "0s". */

@@ -9,9 +9,9 @@ import { revokeSpent } from './revoke.ts';
 import type { TokenEntry } from './token.ts';
 
 /**
- * Takes one use. `ok`: more are left, or uses are not counted. `last`: this was the last one, the token is
- * revoked by this very transaction (its cubbyhole stays readable within it). `exhausted`: somebody else took
- * the last. Exact under concurrency, because the count is read and written in one transaction.
+ * Consumes one use. `ok`: more are left, or uses are not counted. `last`: this was the last one, the token is revoked by this
+ * very transaction (its cubbyhole stays readable within it). `exhausted`: another request took the last. Exact under concurrency,
+ * because the count is read and written in one transaction.
  */
 export async function consumeUse(
   tx: Tx,

@@ -1,7 +1,7 @@
 /**
- * Wrapping tokens as signed JWTs: ES512 over P-521 with the cluster's own key, so that a token can carry the API
- * address of the cluster that made it. Signatures are raw R||S (RFC 7518); those of 2018, ASN.1 DER, are read too.
- * The key is `local/`: a DR follower holds it and honours tokens of its old primary.
+ * Wrapping tokens as signed JWTs: ES512 over P-521 with the cluster's own key, so that a token can carry the API address of the
+ * cluster that issued it. Signatures are raw R||S (RFC 7518); those of 2018, ASN.1 DER, are read too. The key is `local/`: a DR
+ * secondary holds it and honours tokens of its old primary.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -23,7 +23,7 @@ export type StoredKey = { readonly type: 'p521'; readonly d: string; readonly x:
 /** The claims of a wrapping JWT. `nbf` and `accessor` came later: JWTs of 2018 have only the other five. */
 export type WrappingClaims = {
   readonly accessor?: string;
-  /** API address of the cluster that made it, '' when it has none. */
+  /** API address of the cluster that issued it, '' when it has none. */
   readonly addr: string;
   /** Seconds since 1970. */
   readonly exp: number;
@@ -42,7 +42,7 @@ export type ParsedJwt = {
   readonly signature: Bytes;
 };
 
-/** Signs a JWT that stands for the token `jti`. Makes the cluster's key when there is none. */
+/** Signs a JWT that stands for the token `jti`. Generates the cluster's key if there is none. */
 export async function signWrappingJwt(
   tx: Tx,
   deps: TokenDeps,
@@ -93,7 +93,7 @@ export async function verifyWrappingJwt(
   return jti;
 }
 
-/** The point of the key that signs wrapping JWTs, base64url. Makes the cluster's key when there is none. */
+/** The point of the key that signs wrapping JWTs, base64url. Generates the cluster's key if there is none. */
 export async function wrappingPublicKey(
   tx: Tx,
   deps: TokenDeps,
@@ -115,7 +115,7 @@ export async function jwtTokenText(
   }
 }
 
-/** Splits and decodes a JWT without checking its signature; undefined when it is none. */
+/** Splits and decodes a JWT without checking its signature; undefined if it is not a JWT. */
 export function parseJwt(jwt: string, lengthMax: number = TOKEN_TEXT_BYTES_MAX): ParsedJwt | undefined {
   const parts = jwt.split('.');
   const [head, body, tail] = parts;

@@ -1,7 +1,7 @@
 /**
- * Response wrapping: an answer is put into the cubbyhole of a token of its own that has one use, and the
- * client gets the token. Unwrapping reads and revokes in one transaction, so that of a thousand callers
- * exactly one gets the answer, and only after the token's end is durable.
+ * Response wrapping: a response is stored in the cubbyhole of a new single-use token, and the client gets that token. Unwrapping
+ * reads and revokes in one transaction, so exactly one of any number of callers gets the response, and only after the revocation
+ * is durable.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -27,23 +27,23 @@ import { signWrappingJwt, verifyWrappingJwt } from './jwt.ts';
 const INVALID = 'wrapping token is not valid or does not exist';
 
 export type WrapOptions = {
-  /** The whole answer as it would have been sent. */
+  /** The whole response as it would have been sent. */
   readonly envelope: Json;
   readonly ttlMs: number;
   readonly format: 'token' | 'jwt';
-  /** Request path of the answer. */
+  /** The request path of the response. */
   readonly creationPath: string;
   /** For the JWT's `addr`; '' when the node has none. */
   readonly apiAddress: string;
-  /** Accessor of the token inside the answer, when it is a login. */
+  /** Accessor of the token inside the response, if it is a login. */
   readonly wrappedAccessor?: string;
   /** Display name of the login, when it is one. */
   readonly displayName?: string;
-  /** Is told of the wrapping token. */
+  /** Called with the new wrapping token. */
   readonly created?: (token: TokenEntry) => void;
 };
 
-/** What a wrapping token holds besides the answer. */
+/** What a wrapping token holds besides the response. */
 export type WrapRecord = {
   /** Seconds, as Vault's `sys/wrapping/lookup` shows it. */
   readonly creation_ttl: number;
@@ -51,7 +51,7 @@ export type WrapRecord = {
   readonly creation_path: string;
 };
 
-/** Stores the answer in a new wrapping token. Times in the result are seconds. */
+/** Stores the response in a new wrapping token. Times in the result are seconds. */
 export async function wrapResponse(tx: Tx, deps: TokenDeps, options: WrapOptions): Promise<WrapInfo> {
   const text = await runPaced(jsonText(options.envelope), paceOf(deps.env));
   return wrapText(tx, deps, text, options);
@@ -62,12 +62,12 @@ export async function unwrap(tx: Tx, deps: TokenDeps, text: string): Promise<Jso
   return envelopeOf(await take(tx, deps, await wrappingTokenOf(tx, deps, text)));
 }
 
-/** Moves the answer into a new wrapping token with the same TTL and creation path, and ends the old one. */
+/** Moves the response into a new wrapping token with the same TTL and creation path, and revokes the old one. */
 export async function rewrap(tx: Tx, deps: TokenDeps, text: string): Promise<WrapInfo> {
   const entry = await wrappingTokenOf(tx, deps, text);
   const record = await recordOf(tx, entry);
-  const answer = await take(tx, deps, entry);
-  return wrapText(tx, deps, answer, {
+  const responseJson = await take(tx, deps, entry);
+  return wrapText(tx, deps, responseJson, {
     ttlMs: record.creation_ttl * 1000,
     format: 'token',
     creationPath: record.creation_path,
@@ -84,7 +84,7 @@ export async function lookupWrapping(tx: ReadTx, deps: TokenDeps, text: string):
 async function wrapText(
   tx: Tx,
   deps: TokenDeps,
-  answer: string,
+  responseJson: string,
   options: Omit<WrapOptions, 'envelope'>,
 ): Promise<WrapInfo> {
   const ttlMs = Math.min(options.ttlMs, DURATION_MS_MAX);
@@ -114,7 +114,7 @@ async function wrapText(
     creation_path: options.creationPath,
   };
   // A text inside a document, as Vault keeps it: old clients read `cubbyhole/response` with the token itself.
-  putJson(tx, wrappedResponseKey(entry.id), { response: answer });
+  putJson(tx, wrappedResponseKey(entry.id), { response: responseJson });
   putJson(tx, wrapInfoKey(entry.id), record);
   const token =
     options.format === 'token'
@@ -142,7 +142,7 @@ async function wrappingTokenOf(tx: ReadTx, deps: TokenDeps, text: string): Promi
   return entry;
 }
 
-/** Vault's refusal 400 for a JWT that is not one of ours. A JWT inside of a JWT stands for nothing. */
+/** Finds the token. Throws Vault's Refusal 400 for a JWT that is not one of ours. A JWT nested in a JWT is invalid. */
 async function findToken(tx: ReadTx, deps: TokenDeps, text: string): Promise<TokenEntry | undefined> {
   const inner = isJwt(text) ? await verifyWrappingJwt(tx, deps, text) : text;
   return lookupToken(tx, { env: deps.env, cipher: deps.cipher }, inner);
@@ -162,9 +162,9 @@ async function recordOf(tx: ReadTx, entry: TokenEntry): Promise<WrapRecord> {
   return record;
 }
 
-/** Numbers come out as they went in, also those a double cannot hold. */
-function envelopeOf(answer: string): Json {
-  const envelope = parseJsonExact(answer);
+/** Parses a stored response. Numbers keep their exact value, even those that a double cannot hold. */
+function envelopeOf(responseJson: string): Json {
+  const envelope = parseJsonExact(responseJson);
   assert(typeof envelope === 'object' && envelope !== null, 'a wrapped answer is an object');
   return { ...envelope };
 }

@@ -2,7 +2,7 @@
 import { pastedText } from '@holdfast/api/text';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import type { Caller } from '../../model/logical/context.ts';
-import type { AccessQuestion } from '../../model/policy/acl.ts';
+import type { AccessRequest } from '../../model/policy/acl.ts';
 import type { DrContext } from './context.ts';
 import { authorizeDrOperation, WORKFLOW_GRANTS } from './operation-token.ts';
 import { TEXT } from './texts.ts';
@@ -16,7 +16,7 @@ export type DrRequest = {
   readonly path: string;
   readonly body: Readonly<Record<string, unknown>>;
   /** By default `update` on `path`. */
-  readonly question?: AccessQuestion;
+  readonly question?: AccessRequest;
   readonly sudo?: boolean;
   readonly remoteAddress?: string;
 };

@@ -12,7 +12,7 @@ import { Memory } from '../../base/memory.ts';
 import { badRequest, invalidToken, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
-import type { AccessQuestion, Acl } from '../../model/policy/acl.ts';
+import type { AccessRequest, Acl } from '../../model/policy/acl.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
 import { isBatchText } from '../../model/tokens/token-text.ts';
@@ -89,7 +89,7 @@ export async function authorizeDrOperation(
   env: Env,
   request: {
     readonly token: string | undefined;
-    readonly question: AccessQuestion;
+    readonly question: AccessRequest;
     readonly sudo: boolean;
     readonly serviceTokens: boolean;
     /** The request can change nothing, so a spent token is accepted. */
@@ -163,8 +163,8 @@ export async function mayReadStatus(
  * Whether `acl` grants the operation, directly or through `WORKFLOW_GRANTS`. A rule that names the workflow, or grants it under
  * constraints that this request breaks, takes precedence.
  */
-export function isGranted(acl: Acl, question: AccessQuestion, sudo: boolean): boolean {
-  const grants = (asked: AccessQuestion) => {
+export function isGranted(acl: Acl, question: AccessRequest, sudo: boolean): boolean {
+  const grants = (asked: AccessRequest) => {
     const answer = acl.decide(asked);
     return answer.allowed && (!sudo || answer.sudo);
   };

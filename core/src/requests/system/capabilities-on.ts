@@ -10,7 +10,7 @@ import type { Response } from '../../model/logical/request.ts';
 import { backendOf, findMount } from '../../model/mounts/table.ts';
 import { descend } from '../../model/namespaces/registry.ts';
 import type { AccessPath, Acl, Capability } from '../../model/policy/acl.ts';
-import { askedFromAbove } from '../../model/policy/acl-below.ts';
+import { inAncestorPaths } from '../../model/policy/acl-below.ts';
 import type { TokenEntry } from '../../model/tokens/token.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import { accessPath } from '../kernel/authorization/access-question.ts';
@@ -80,7 +80,7 @@ export async function policyPathOf(
   const below = chain.at(-1);
   if (below !== undefined) {
     const asked = await policyPathOf({ tx: inNamespace(tx, below), core }, rest);
-    return askedFromAbove(asked, path.slice(0, path.length - rest.length));
+    return inAncestorPaths(asked, path.slice(0, path.length - rest.length));
   }
   const match = await routeAt({ tx, core }, path);
   return match

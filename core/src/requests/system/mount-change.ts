@@ -8,7 +8,7 @@ import { pluginOfMount } from '../../model/mounts/external-plugins.ts';
 import { ineffectiveSettings } from '../../model/mounts/ineffective.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
-import { writingOf } from '../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../model/mounts/stored-table.ts';
 import { storeMount } from '../../model/mounts/table.ts';
 import { type SystemContext, withSystemExternalCall } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
@@ -39,7 +39,7 @@ export function changingMount<Call extends MountCall>(
   /** Applies the change. Returns undefined if it needs another trial than the one that has `passed`. */
   const change = async (call: Call, passed?: PluginTrial): Promise<Response | undefined> => {
     const { tx, core } = call;
-    const writing = writingOf(mountDeps(core));
+    const writing = tableWriteOptions(mountDeps(core));
     const planned = await admitted(call);
     const trial = await trialFor(call, planned);
     if (trial && !sameJson([trial.entry, trial.options], [passed?.entry, passed?.options])) return undefined;

@@ -6,7 +6,7 @@
 import type { Request } from '../../model/logical/request.ts';
 import { LOCAL_SUBJECT, type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
-import { findMount, type MountTable, mountAt, mountInTheWay } from '../../model/mounts/table.ts';
+import { conflictingMount, findMount, type MountTable, mountAt } from '../../model/mounts/table.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 
 type Enabling = {
@@ -25,7 +25,7 @@ export function subjectInTable(table: MountTable): (call: Enabling) => Promise<S
     if (request.operation !== 'update') return subjectOfMounts(await mountAt(tx, table, path));
     return fields.local
       ? LOCAL_SUBJECT
-      : subjectOfMounts(await mountInTheWay(tx, { table, local: false }, path));
+      : subjectOfMounts(await conflictingMount(tx, { table, local: false }, path));
   };
 }
 

@@ -15,7 +15,7 @@ import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
 import { deletedInside, noteDeleted } from '../../model/mounts/recently-deleted.ts';
 import { EVERY_MOUNT } from '../../model/mounts/sort-orders.ts';
-import { mountsBehind } from '../../model/mounts/table.ts';
+import { mountsAfter } from '../../model/mounts/table.ts';
 import { checkNamespaceName } from '../../model/namespaces/names.ts';
 import {
   childNames,
@@ -124,7 +124,7 @@ async function prepareDeletion(call: Call) {
   const secrets: SecretLease[] = [];
   if (entry === undefined) return { core, secrets, id: undefined };
   await mustBeLeaf(tx, entry);
-  for (const mount of await mountsBehind(
+  for (const mount of await mountsAfter(
     inNamespace(tx, entry),
     'mounts',
     EVERY_MOUNT,

@@ -16,7 +16,7 @@ import { builtinMount } from '../../model/mounts/builtin.ts';
 import { moveMount, planMove, resolveMountPath } from '../../model/mounts/lifecycle.ts';
 import { mountPrefix, mountRequestPath, splitTable } from '../../model/mounts/mount.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
-import { findMount, mountInTheWay } from '../../model/mounts/table.ts';
+import { conflictingMount, findMount } from '../../model/mounts/table.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -149,7 +149,7 @@ async function subject({ tx, fields }: Call): Promise<Subject> {
   const { table, path } = splitTable(to.path);
   return subjectOfMounts(
     (await findMount(from.tx, from.path))?.mount,
-    await mountInTheWay(to.tx, { table, local: false }, path),
+    await conflictingMount(to.tx, { table, local: false }, path),
     to.tx.namespace && builtinMount(to.tx.namespace, 'system'),
   );
 }

@@ -6,7 +6,7 @@
 import { mapPaced, type Pace, paceOf } from '../../../base/pace.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
-import { findMount, mountAt, mountsBehind } from '../../../model/mounts/table.ts';
+import { findMount, mountAt, mountsAfter } from '../../../model/mounts/table.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
@@ -108,9 +108,7 @@ async function* mountsOf({ below, after }: Search, { readAll }: ExternalContext)
   const first = around ?? (after && (await readAll((tx) => mountAt(tx, 'mounts', after.mount))));
   if (first?.type === 'kv') yield first;
   for (let path = after?.mount ?? below; around === undefined; ) {
-    const [mount] = await readAll((tx) =>
-      mountsBehind(tx, 'mounts', { order: 'type', value: 'kv' }, path, 1),
-    );
+    const [mount] = await readAll((tx) => mountsAfter(tx, 'mounts', { order: 'type', value: 'kv' }, path, 1));
     if (!mount?.path.startsWith(below)) return;
     yield mount;
     path = mount.path;

@@ -18,7 +18,7 @@ import { ZERO_TIME } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { innerToken } from '../../../model/tokens/imported/long-token.ts';
-import { RANDOM_LETTERS, tokenIdOf } from '../../../model/tokens/token-text.ts';
+import { RANDOM_LENGTH, tokenIdOf } from '../../../model/tokens/token-text.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { asDuration, fieldsOf, goTimeOf } from '../../contract/fields.ts';
@@ -143,7 +143,7 @@ function leasedLoans(item: ExportItem): Promise<ReadonlySet<unknown>> {
 /** It belongs to no token. Vault has no namespaces, so the key is that of the root namespace. */
 function putLease(item: ExportItem, set: string, name: string, expireTime: number): void {
   const path = `${mountRequestPath(item.mount.entry)}${SETS}${set}/check-out`;
-  const id = `${path}/${base62(item.env.entropy, RANDOM_LETTERS)}`;
+  const id = `${path}/${base62(item.env.entropy, RANDOM_LENGTH)}`;
   item.put(`/${LEASES}${id}`, {
     lease_id: id,
     client_token: '',

@@ -21,12 +21,12 @@ import {
   pathInNamespace,
 } from '../../../model/mounts/mount.ts';
 import { checkMountPath, quoted } from '../../../model/mounts/mount-path.ts';
-import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import {
+  conflictingMount,
   DEFAULT_CONFIG,
   mountByAccessorInCluster,
   mountByUuid,
-  mountInTheWay,
   storeMount,
 } from '../../../model/mounts/table.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -261,10 +261,10 @@ async function store({ tx, env }: TablesCall, entry: MountEntry): Promise<void> 
     (await mountByAccessorInCluster(tx, accessor)) ??
     (await mountByUuid(tx, { table, local: false }, uuid)) ??
     (await mountByUuid(tx, { table, local: true }, uuid)) ??
-    (await mountInTheWay(inNamespace(tx, namespace), entry, path));
+    (await conflictingMount(inNamespace(tx, namespace), entry, path));
   if (rival !== undefined)
     throw new Unconvertible(
       `its path, UUID or accessor conflicts with the mount ${quoted(mountRequestPath(rival))}`,
     );
-  await storeMount(tx, entry, writingOf({ env, isAlone: true }));
+  await storeMount(tx, entry, tableWriteOptions({ env, isAlone: true }));
 }

@@ -9,7 +9,7 @@ import { IMMUTABLE_POLICIES } from '../../../model/policy/names.ts';
 import {
   PASSWORD_POLICIES,
   parsePasswordPolicy,
-  type StoredPolicy,
+  type StoredPasswordPolicy,
 } from '../../../model/policy/password-policy.ts';
 import { expireTimeOf, POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.ts';
 import { isTemplated, type PathRule, readPolicy } from '../../../model/policy/policy.ts';
@@ -160,7 +160,7 @@ function namespacesFrom(item: ExportItem): readonly string[] {
 
 async function exportPasswordPolicy(item: ExportItem): Promise<void> {
   const path = `policies/password/${item.name}`;
-  const stored = item.json<StoredPolicy>();
+  const stored = item.json<StoredPasswordPolicy>();
   const { length, rules } = parsePasswordPolicy(stored.policy);
   if (new Set(rules.flatMap(({ charset }) => charset)).size > CHARSET_MAX)
     throw new Unconvertible(

@@ -16,7 +16,7 @@ import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { wrappedResponseKey } from '../../../model/tokens/keys.ts';
 import { lookupTokenById } from '../../../model/tokens/lookup.ts';
 import { isWrappingToken, type TokenEntry } from '../../../model/tokens/token.ts';
-import { isJwt, RANDOM_LETTERS, SERVICE_PREFIX, tokenIdOf } from '../../../model/tokens/token-text.ts';
+import { isJwt, RANDOM_LENGTH, SERVICE_PREFIX, tokenIdOf } from '../../../model/tokens/token-text.ts';
 import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ExportedMount, ExportedNamespace, ExportItem } from '../../contract/exporter.ts';
@@ -114,7 +114,7 @@ export class TargetTokens {
   /** Random letters that are the same for the same arguments. */
   lettersFor(purpose: 'token' | 'accessor' | 'cubbyhole', id: string): string {
     const mac = this.#root.env.crypto.macKey(this.#key).mac(utf8(`${purpose} ${id}`));
-    return toBase64(mac).replace(/[+/=]/g, '').slice(0, RANDOM_LETTERS);
+    return toBase64(mac).replace(/[+/=]/g, '').slice(0, RANDOM_LENGTH);
   }
 
   standIn(home: ExportedNamespace, id: string): TargetToken {

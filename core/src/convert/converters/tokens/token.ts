@@ -8,7 +8,7 @@ import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { putToken } from '../../../model/tokens/create.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
-import { ensureTokenId, RANDOM_LETTERS } from '../../../model/tokens/token-text.ts';
+import { ensureTokenId, RANDOM_LENGTH } from '../../../model/tokens/token-text.ts';
 import type { Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { indexCubbyhole } from './cubbyhole.ts';
@@ -54,7 +54,7 @@ async function entryOf(item: Item, token: LiveToken): Promise<TokenEntry> {
   return {
     type: 'service',
     id: await ensureTokenId(item.tx, item, token.text),
-    accessor: suffixed(stored.text('accessor') || base62(item.env.entropy, RANDOM_LETTERS)),
+    accessor: suffixed(stored.text('accessor') || base62(item.env.entropy, RANDOM_LENGTH)),
     parent: token.parent && (await ensureTokenId(item.tx, item, token.parent)),
     policies,
     ...(namespace && { namespace }),

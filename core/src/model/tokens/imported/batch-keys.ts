@@ -24,7 +24,7 @@ export type BatchKeys = {
 
 export const BATCH_KEYS_CHECK_MS = 600_000;
 
-/** Undefined from the end of the window, also before the job has deleted them. */
+/** Returns the keys. Undefined once the window has ended, even before the job has deleted them. */
 export async function batchKeys(tx: ReadTx, { clock }: Env): Promise<BatchKeys | undefined> {
   const stored = await getFrozenJson<BatchKeys>(tx, IMPORTED_BATCH_KEY);
   return stored?.window && stored.window.until <= nowFor(clock, stored.window.from) ? undefined : stored;
@@ -42,7 +42,7 @@ export async function deleteBatchKeys(tx: Tx, { log }: Env): Promise<void> {
   tx.afterCommit(() => log.named('token').write('info', 'deleted the keys of imported batch tokens'));
 }
 
-/** The job's step: begins the window, or ends it. The source's `max_lease_ttl` is not in its storage, so ours stands for it. */
+/** The job's step: begins the window, or ends it. The source's `max_lease_ttl` is not in its storage, so ours is used instead. */
 export async function expireBatchKeys(tx: Tx, env: Env, maxLeaseTtlMs: number): Promise<void> {
   const stored = await batchKeys(tx, env);
   if (stored === undefined) await deleteBatchKeys(tx, env);

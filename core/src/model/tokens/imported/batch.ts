@@ -16,7 +16,7 @@ import { batchKeys } from './batch-keys.ts';
 /** How far the clock of the source may have been ahead. */
 const CLOCK_SKEW_MS_MAX = 300_000;
 
-/** What the token says, with an expiry inside the window. The caller checks that expiry. */
+/** Decrypts the token, and limits its expiry to the window. The caller checks that expiry. */
 export async function readImportedBatch(
   tx: ReadTx,
   env: Env,
@@ -33,7 +33,7 @@ export async function readImportedBatch(
   return { ...batch, expireTime: Math.min(batch.expireTime, window?.until ?? batch.expireTime) };
 }
 
-/** The counterpart of `openBatch`. Says nothing of expiry or parent. */
+/** The counterpart of `openBatch`. It checks neither expiry nor parent. */
 export async function openImportedBatch(
   tx: ReadTx,
   deps: TokenDeps,

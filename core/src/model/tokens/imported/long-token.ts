@@ -1,6 +1,7 @@
 /**
- * Vault's server-side consistent tokens: `hvs.` and a signed message that holds the token itself (docs/formats/imported-tokens.md).
- * The inner token is the credential. So the key of the signature lets nobody forge one, and is kept for good.
+ * Vault's server-side consistent tokens: `hvs.` and a signed message that holds the token itself
+ * (docs/formats/imported-tokens.md). The inner token is the credential. So the key of the signature lets nobody forge one, and is
+ * kept permanently.
  */
 import { decode } from '@holdfast/api/protobuf';
 import { type Bytes, equalConstantTime, fromBase64 } from '../../../base/bytes.ts';
@@ -30,7 +31,7 @@ export async function verifyLongToken(tx: ReadTx, crypto: Crypto, text: string):
   return equalConstantTime(crypto.macKey(key).mac(parts.message), parts.hmac) ? parts.token : undefined;
 }
 
-/** The token that a long one claims to hold, unverified. Any other text is given back. */
+/** The token that a long one claims to hold, unverified. Any other text is returned unchanged. */
 export function innerToken(text: string): string {
   return (isLongToken(text) && partsOf(text)?.token) || text;
 }

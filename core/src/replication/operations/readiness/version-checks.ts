@@ -5,7 +5,7 @@
 
 import type { Check } from '@holdfast/api/failover';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
-import { itemsBehind, smallTable } from '../../../model/mounts/stored-table.ts';
+import { itemsAfter, smallTable } from '../../../model/mounts/stored-table.ts';
 import { type MountTable, mountByUuid } from '../../../model/mounts/table.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
@@ -131,7 +131,7 @@ async function inUse(tx: ReadTx): Promise<InUse> {
     pagedTable ||= (await smallTable(tx, table)) === undefined;
     for (const local of [false, true]) {
       for (let after = 'type:'; ; ) {
-        const [next] = await itemsBehind(tx, { table, local }, 'type', after);
+        const [next] = await itemsAfter(tx, { table, local }, 'type', after);
         const [order, type] = next?.[0].split(':') ?? [];
         if (order !== 'type' || type === undefined) break;
         // No version serves it, and the version gate covers it.

@@ -9,9 +9,9 @@ import { Refusal } from '../../../base/refusal.ts';
 import { isReset, resetValue } from '../../../model/logical/patch.ts';
 import type { Json, Request } from '../../../model/logical/request.ts';
 import { isScan } from '../../../model/logical/request.ts';
-import type { AccessPath, AccessQuestion } from '../../../model/policy/acl.ts';
+import type { AccessPath, AccessRequest } from '../../../model/policy/acl.ts';
 import { policyName } from '../../../model/policy/names.ts';
-import { type Parameter, type Reading, valueText } from '../../../model/policy/parameters.ts';
+import { type FieldReader, type Parameter, valueText } from '../../../model/policy/parameters.ts';
 import { fieldValue } from '../validation/fields.ts';
 import { equivalentPaths } from './equivalent-paths.ts';
 
@@ -23,8 +23,8 @@ export function accessQuestion(
   endpoint: Endpoint,
   inPath: PathParameters,
   request: CheckedRequest,
-  operation: AccessQuestion['operation'] = request.operation,
-): AccessQuestion {
+  operation: AccessRequest['operation'] = request.operation,
+): AccessRequest {
   const { body, wrapTtlMs } = request;
   const parameters = () => parametersOf(endpoint, inPath, request);
   const patchesPolicy =
@@ -103,7 +103,7 @@ function parametersOf(
   request: CheckedRequest,
 ): readonly Parameter[] {
   const { fields } = endpoint;
-  const readings = new Map<string, Reading | undefined>();
+  const readings = new Map<string, FieldReader | undefined>();
   const parameter = (name: string, value: unknown, isIndirect = false): Parameter => {
     if (!readings.has(name)) readings.set(name, readingOf(endpoint, name.toLowerCase()));
     return { name, value, isIndirect, reading: readings.get(name) };
@@ -162,7 +162,7 @@ function takesFromQuery(operation: OperationName, field: Field | undefined): boo
   return (operation !== 'update' && operation !== 'patch') || field?.in === 'query';
 }
 
-function readingOf({ backend, fields }: Endpoint, name: string): Reading | undefined {
+function readingOf({ backend, fields }: Endpoint, name: string): FieldReader | undefined {
   const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
   if (field === undefined) return undefined;
   const current = currentName(fields, name);

@@ -12,7 +12,7 @@ import { callerOf, identityOfLogin } from '../../../model/logical/caller.ts';
 import type { CatchUpKind } from '../../../model/logical/mount-events.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import { liveChain } from '../../../model/namespaces/registry.ts';
-import type { AccessQuestion, Acl } from '../../../model/policy/acl.ts';
+import type { AccessRequest, Acl } from '../../../model/policy/acl.ts';
 import { emptyAcl } from '../../../model/policy/compile.ts';
 import { lastExpiry } from '../../../model/policy/load.ts';
 import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
@@ -30,7 +30,7 @@ import { confirmNamespace } from '../namespaces/enter.ts';
 export type Interest = {
   readonly request: Request;
   /** The policy check of the subscribe request, which the token must continue to pass. */
-  readonly question: AccessQuestion;
+  readonly question: AccessRequest;
   readonly type: string;
   /** Patterns for descendants of the request's namespace, relative to it and without a trailing slash. */
   readonly namespaces: readonly string[];

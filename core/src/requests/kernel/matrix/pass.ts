@@ -12,7 +12,7 @@ import type { Delegate, Probe } from '../../../model/logical/delegate.ts';
 import type { AuthBlock, Json, Request, Response } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountConfig, MountEntry } from '../../../model/mounts/mount.ts';
-import type { AccessQuestion, Acl } from '../../../model/policy/acl.ts';
+import type { AccessRequest, Acl } from '../../../model/policy/acl.ts';
 import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { DurabilityDemand } from '../../../replication/dr/safety/write-guard.ts';
@@ -109,7 +109,7 @@ export type Pass = Site & {
   probe: Probe | undefined;
   /** The operation and input of the policy check, and its result. */
   operation: AuditRecord['operation'];
-  policyInput: AccessQuestion | undefined;
+  policyInput: AccessRequest | undefined;
   allowed: boolean | undefined;
   /** When the lookup of its token began, on the monotonic clock. */
   checkBegun: number | undefined;

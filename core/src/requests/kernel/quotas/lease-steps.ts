@@ -8,7 +8,7 @@ import { base62 } from '../../../base/ids.ts';
 import { namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { authLeaseId } from '../../../model/tokens/keys.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
-import { RANDOM_LETTERS } from '../../../model/tokens/token-text.ts';
+import { RANDOM_LENGTH } from '../../../model/tokens/token-text.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { contextOf, type Pass } from '../matrix/pass.ts';
 import { mayHaveQuotas } from './in-use.ts';
@@ -78,7 +78,7 @@ function leaseOfToken(pass: Pass, token: TokenEntry, role: string): NewLease {
 /** An ID that no stored lease has. `path` is relative to the root namespace. */
 function placeholder({ core, request }: Pass, path: string): string {
   return withNamespaceSuffix(
-    `${path.replace(/\/+$/, '')}/${base62(core.env.entropy, RANDOM_LETTERS)}`,
+    `${path.replace(/\/+$/, '')}/${base62(core.env.entropy, RANDOM_LENGTH)}`,
     request.namespace,
   );
 }

@@ -6,7 +6,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
-import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountByAccessorInCluster, storeMount } from '../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { serial } from '../../kernel/matrix/serial.ts';
@@ -23,7 +23,7 @@ async function update({ tx, core, fields }: SystemContext<typeof sysImportAccess
   const { mount } = await mountViewAt(tx, fields.mount);
   const accessor = idOf(fields.accessor);
   const owner = await mountByAccessorInCluster(tx, accessor);
-  if (owner === undefined) await storeMount(tx, { ...mount, accessor }, writingOf(mountDeps(core)));
+  if (owner === undefined) await storeMount(tx, { ...mount, accessor }, tableWriteOptions(mountDeps(core)));
   else if (owner.uuid !== mount.uuid)
     throw badRequest(
       `${sameNamespace(owner.namespace, tx.namespace) ? pathInNamespace(owner) : 'a mount in another namespace'} has the accessor ${accessor}`,

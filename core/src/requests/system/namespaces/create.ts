@@ -7,8 +7,8 @@ import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { builtinMount, createNamespaceMounts } from '../../../model/mounts/builtin.ts';
 import { isBeingDeleted } from '../../../model/mounts/deletions.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
-import { writingOf } from '../../../model/mounts/stored-table.ts';
-import { mountInTheWay } from '../../../model/mounts/table.ts';
+import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
+import { conflictingMount } from '../../../model/mounts/table.ts';
 import {
   type NamespaceEntry,
   nameOf,
@@ -60,12 +60,12 @@ export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry)
   await refuseMountAt(tx, nameOf(entry));
   await core.replication.versionGate.use(tx, 'namespaces');
   storeNamespace(tx, entry);
-  await createNamespaceMounts(tx, entry, writingOf(mountDeps(core)));
+  await createNamespaceMounts(tx, entry, tableWriteOptions(mountDeps(core)));
   await createDefaultPolicies(inNamespace(tx, entry));
 }
 
 export async function refuseMountAt(tx: ReadTx, name: string): Promise<void> {
-  const used = await mountInTheWay(tx, { table: 'mounts', local: false }, `${name}/`);
+  const used = await conflictingMount(tx, { table: 'mounts', local: false }, `${name}/`);
   if (used !== undefined)
     throw badRequest(`new namespace conflicts with existing mount ${quoted(used.path)}`);
 }

@@ -3,7 +3,7 @@
 import { namespacePath } from '../../../base/namespace.ts';
 import { SHARED_SUBJECT, type Subject, subjectOfMounts } from '../../../model/logical/subject.ts';
 import { builtinMount, holdsNamespace } from '../../../model/mounts/builtin.ts';
-import { mountInTheWay } from '../../../model/mounts/table.ts';
+import { conflictingMount } from '../../../model/mounts/table.ts';
 import { descend, type NamespaceEntry } from '../../../model/namespaces/registry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
@@ -41,5 +41,5 @@ export async function subjectOfNamespace({
   const path = folderOf(fields.path);
   return path === ''
     ? SHARED_SUBJECT
-    : subjectOfMounts(await mountInTheWay(tx, { table: 'mounts', local: false }, path));
+    : subjectOfMounts(await conflictingMount(tx, { table: 'mounts', local: false }, path));
 }

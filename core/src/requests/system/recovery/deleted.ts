@@ -7,7 +7,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { splitTable } from '../../../model/mounts/mount.ts';
 import {
-  type Deleted,
+  type DeletedItem,
   deletionId,
   existedAt,
   recentlyDeleted,
@@ -45,7 +45,7 @@ export const recoveryDeletedRoute = systemRoute(sysRecoveryDeleted, {
 async function deletionsIn(call: Call, top: ReadTx): Promise<Deletions> {
   const pace = paceOf(call.env);
   const permits = new Permits(call.core, jobOwnerOf(call).caller);
-  const newest: Deleted[] = [];
+  const newest: DeletedItem[] = [];
   const addListOf = async (namespace: Namespace | undefined) => {
     const prefix = relativeTo(top.namespace, namespacePath(namespace));
     for await (const row of recentlyDeleted(inNamespace(top, namespace), pace)) {
@@ -76,7 +76,7 @@ async function deletionsIn(call: Call, top: ReadTx): Promise<Deletions> {
 }
 
 /** Whether `one` was deleted after `other`. Timestamps decide only if neither list order nor WAL index does. */
-function isNewer(one: Deleted, other: Deleted): boolean {
+function isNewer(one: DeletedItem, other: DeletedItem): boolean {
   if (one.list === other.list) return one.number > other.number;
   if (one.afterIndex === undefined || other.afterIndex === undefined) return one.time > other.time;
   return one.afterIndex > other.afterIndex;
@@ -86,7 +86,7 @@ function isNewer(one: Deleted, other: Deleted): boolean {
  * Whether the caller may see a deletion. A caller who may recover a deleted namespace also sees the deletions in it, unless a
  * rule denies that path.
  */
-async function isShown(live: ReadTx, permits: Permits, deleted: Deleted): Promise<boolean> {
+async function isShown(live: ReadTx, permits: Permits, deleted: DeletedItem): Promise<boolean> {
   const { namespace, gone, own } = await locate(live, deleted);
   const { path } =
     deleted.type === 'namespace'
@@ -99,14 +99,14 @@ async function isShown(live: ReadTx, permits: Permits, deleted: Deleted): Promis
 }
 
 /** Splits the path into the innermost namespace that exists, the namespaces below it that are gone, and the rest. */
-async function locate(top: ReadTx, { path, within }: Deleted) {
+async function locate(top: ReadTx, { path, within }: DeletedItem) {
   const { chain } = await descend(top, top.namespace, within);
   const namespace = chain.findLast(({ isDeleting }) => !isDeleting) ?? top.namespace;
   const gone = relativeTo(namespace, namespacePath(top.namespace) + within);
   return { namespace, gone, own: path.slice(within.length) };
 }
 
-async function isInUse(top: ReadTx, deleted: Deleted): Promise<boolean> {
+async function isInUse(top: ReadTx, deleted: DeletedItem): Promise<boolean> {
   const { namespace, gone, own } = await locate(top, deleted);
   if (gone !== '') return false;
   const tx = inNamespace(top, namespace);

@@ -13,7 +13,7 @@ import {
 } from '../../../model/logical/recovery.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
-import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
 import { PASSWORD_POLICIES } from '../../../model/policy/password-policy.ts';
 import { getPolicy, putPolicy, sameSettings, settingsOf, versionOf } from '../../../model/policy/policies.ts';
@@ -83,7 +83,11 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
         isSame: sameJson(tunedOf(then), tunedOf(here)),
         remarks: keptRemarks(sameJson(fixedOf(then), fixedOf(here)), MOUNT_KEEPS),
         apply: () =>
-          storeMount(tx, { ...here, description: then.description, config }, writingOf(mountDeps(core))),
+          storeMount(
+            tx,
+            { ...here, description: then.description, config },
+            tableWriteOptions(mountDeps(core)),
+          ),
       };
     },
   };

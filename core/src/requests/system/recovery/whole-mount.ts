@@ -37,7 +37,7 @@ import {
 import { checkMountPath, PROTECTED_MOUNTS, quoted } from '../../../model/mounts/mount-path.ts';
 import { movesOf, recordMove } from '../../../model/mounts/moves.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
-import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import {
   backendOf,
   freeAccessor,
@@ -361,7 +361,7 @@ async function recoverMount(
       await check(run, tx, prepared);
       if (mounts.now.closed) await run.core.replication.versionGate.use(tx, 'closed-items');
       await passVersionGate(run, tx, mounts.past);
-      await storeMount(tx, mounts.now, writingOf(mountDeps(run.core)));
+      await storeMount(tx, mounts.now, tableWriteOptions(mountDeps(run.core)));
       if (original === undefined) await recordReturn(run, tx, mounts, later);
       const at = await placeIn(tx);
       // Later writes may have brought other plugins than the snapshot has.

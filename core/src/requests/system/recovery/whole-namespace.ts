@@ -18,7 +18,7 @@ import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { lockAtDeletion } from '../../../model/mounts/recently-deleted.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
-import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
 import {
   childNamespace,
@@ -194,7 +194,7 @@ async function recoverNamespace(
     await createNamespace(inNamespace(tx, parent), core, lock ? { ...now, lock } : now);
     for (const builtin of builtins) {
       const { config, description } = (await mountAt(past, builtin.table, builtin.path)) ?? builtin;
-      await storeMount(tx, { ...builtin, config, description }, writingOf(mountDeps(core)));
+      await storeMount(tx, { ...builtin, config, description }, tableWriteOptions(mountDeps(core)));
     }
     for (const id of await past.list(OPEN_GROUPS))
       indexForeignMembers(

@@ -18,7 +18,7 @@ import { type Json, NO_CONTENT, type Response } from '../../../../model/logical/
 import { SHARED_SUBJECT, unknownMount } from '../../../../model/logical/subject.ts';
 import { EXTERNAL } from '../../../../model/mounts/external-plugins.ts';
 import { publicType } from '../../../../model/mounts/mount.ts';
-import { mountByAccessor, mountsBehind } from '../../../../model/mounts/table.ts';
+import { mountByAccessor, mountsAfter } from '../../../../model/mounts/table.ts';
 import { eachMount } from '../../../../model/mounts/walk.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { namespaceFields } from './method.ts';
@@ -134,7 +134,7 @@ async function authMount(tx: ReadTx, accessor: string): Promise<unknown> {
 }
 
 async function mountOfType(tx: ReadTx, type: string, pace: Pace): Promise<unknown> {
-  const [mount] = await mountsBehind(tx, 'auth', { order: 'type', value: type }, '', 1);
+  const [mount] = await mountsAfter(tx, 'auth', { order: 'type', value: type }, '', 1);
   if (mount && publicType(mount) === type) return mount;
   const external = { order: 'type', value: EXTERNAL } as const;
   for await (const one of eachMount({ read: (work) => work(tx) }, pace, 'auth', external))

@@ -4,7 +4,7 @@ import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts'
 import { whyUnregistered } from '../../../../model/mounts/closed.ts';
 import { pluginOfMount } from '../../../../model/mounts/external-plugins.ts';
 import { quoted } from '../../../../model/mounts/mount-path.ts';
-import { writingOf } from '../../../../model/mounts/stored-table.ts';
+import { tableWriteOptions } from '../../../../model/mounts/stored-table.ts';
 import { mountByAccessorInCluster, storeMount } from '../../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import { serial } from '../../../kernel/matrix/serial.ts';
@@ -16,7 +16,7 @@ async function open({ tx, core, fields }: SystemContext<typeof sysClosedMountOpe
   const { closed, ...opened } = mount;
   const missing = await whyUnregistered(tx, pluginOfMount(mount));
   if (missing !== undefined) throw badRequest(`this mount cannot be opened: ${missing}`);
-  if (closed) await storeMount(tx, opened, writingOf(mountDeps(core)));
+  if (closed) await storeMount(tx, opened, tableWriteOptions(mountDeps(core)));
   tx.afterCommit(() => core.mounts.wakeJobs(opened));
   return NO_CONTENT;
 }

@@ -7,7 +7,7 @@ import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { withSubject } from '../../../../model/logical/context.ts';
 import { quoted } from '../../../../model/mounts/mount-path.ts';
 import { liveChain, type NamespaceEntry, storeNamespace } from '../../../../model/namespaces/registry.ts';
-import { RANDOM_LETTERS } from '../../../../model/tokens/token-text.ts';
+import { RANDOM_LENGTH } from '../../../../model/tokens/token-text.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { namespaceAt, subjectOfNamespace } from '../given.ts';
@@ -36,7 +36,7 @@ export const namespaceLockRoute = withSubject(
     async update({ tx, env, fields }) {
       const entry = await lockableAt(tx, fields.path);
       if (entry.lock !== undefined) throw badRequest(`the namespace ${quoted(entry.path)} is already locked`);
-      const key = base62(env.entropy, RANDOM_LETTERS);
+      const key = base62(env.entropy, RANDOM_LENGTH);
       storeNamespace(tx, { ...entry, lock: unlockKeyHash(env, key) });
       return { data: { unlock_key: key } };
     },

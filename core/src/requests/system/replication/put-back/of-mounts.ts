@@ -21,12 +21,12 @@ import {
 } from '../../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
-import { mountsIn, partOfKey, writingOf } from '../../../../model/mounts/stored-table.ts';
+import { mountsIn, partOfKey, tableWriteOptions } from '../../../../model/mounts/stored-table.ts';
 import {
   backendOf,
+  conflictingMount,
   mountByAccessorInCluster,
   mountByUuid,
-  mountInTheWay,
   storeMount,
 } from '../../../../model/mounts/table.ts';
 import { descend, liveChain } from '../../../../model/namespaces/registry.ts';
@@ -129,7 +129,7 @@ export function mountRules(core: Core): readonly LostRule[] {
             options,
             ...(versionedSince && { versionedSince }),
           };
-          return storeMount(tx, tuned, writingOf(mountDeps(core)));
+          return storeMount(tx, tuned, tableWriteOptions(mountDeps(core)));
         },
       },
     restricts: ({ lost, here }) => !sameJson(lost?.config, here?.config),
@@ -240,7 +240,7 @@ async function mustHaveNamespace(tx: ReadTx, { namespace }: MountEntry): Promise
 }
 
 async function obstacleTo(tx: ReadTx, mount: MountEntry): Promise<string | undefined> {
-  const inTheWay = await mountInTheWay(tx, mount, mount.path);
+  const inTheWay = await conflictingMount(tx, mount, mount.path);
   if (inTheWay !== undefined)
     return `this cluster has another mount at ${mountRequestPath(inTheWay)}: move that one away first`;
   const [namespace] = (await descend(tx, tx.namespace, pathInNamespace(mount))).chain;
