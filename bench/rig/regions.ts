@@ -29,7 +29,7 @@ export class Regions {
     const { client, node } = primary;
     const link = await Relay.open(new Random(1));
     run.cleanup.defer(() => link.close());
-    link.lead(node.clusterPort);
+    link.forwardTo(node.clusterPort);
     const policy = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
     await client.call('PUT', 'sys/policies/acl/all', { policy });
     await client.call('POST', 'sys/auth/approle', { type: 'approle' });

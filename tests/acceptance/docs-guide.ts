@@ -1,4 +1,4 @@
-/** Every command of docs/guide.md, run as it stands there, by command line and by cURL; the output is compared. */
+/** Runs every command of docs/guide.md verbatim, by command line and by cURL, and compares the output. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ type Block = {
   readonly output: { readonly form: 'text' | 'json'; readonly text: string } | undefined;
 };
 
-/** Blocks of the page: `sh` is run, and a `text` or `json` block behind it is its output. */
+/** Parses the blocks of the page: `sh` is run, and a `text` or `json` block after it is its output. */
 export function blocksOf(page: string, file = 'docs/guide.md'): readonly Block[] {
   const blocks: Block[] = [];
   let way: Block['way'] = 'both';
@@ -35,7 +35,7 @@ export function blocksOf(page: string, file = 'docs/guide.md'): readonly Block[]
       before = 'other';
     }
     if (!line.startsWith('```')) {
-      // An output stands directly behind its command.
+      // An output block directly follows its command.
       if (line !== '') before = 'other';
       continue;
     }
@@ -76,7 +76,7 @@ const MARK = '@@@@';
 /** Ports of the page; each run has its own. */
 const PORTS = ['8200', '8201', '8300', '8301'];
 
-/** An empty folder. The servers that the page starts there end with the test. */
+/** Creates an empty folder. The servers that the page starts there are stopped with the test. */
 function guideFolder(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-guide-'));
   t.after(() => {
@@ -93,7 +93,7 @@ function guideFolder(t: TestContext): string {
   return folder;
 }
 
-/** Runs all blocks in one shell; gives what each printed. */
+/** Runs all blocks in one shell; returns what each printed. */
 async function runBlocks(blocks: readonly Block[], folder: string): Promise<readonly string[]> {
   const real = await Promise.all(PORTS.map(async (shown) => [shown, String(await freePort())] as const));
   const script = ['set -euo pipefail', 'exec 2>&1'];
@@ -126,8 +126,8 @@ async function runBlocks(blocks: readonly Block[], folder: string): Promise<read
 export const PAGE = readFileSync(join(ROOT, 'docs', 'guide.md'), 'utf8');
 
 /**
- * Makes the certificate of the page, which is its own authority there, and names its file. The page takes openssl, as the
- * way by cURL does in its test; this one has to run where only Node.js and npm are.
+ * Generates the page's self-signed certificate, and names its file. The page uses openssl, as does the cURL variant of the test;
+ * this variant must run with only Node.js and npm installed.
  */
 async function certificateOf(folder: string): Promise<readonly string[]> {
   const { caFile, certFile } = await writeTlsFiles(folder);
@@ -150,7 +150,7 @@ export function afterSetUp(file: string): readonly Block[] {
   return [...setUp, ...tutorialOf(file)];
 }
 
-/** Runs a whole page in one of its two ways and compares what each command prints. Gives the folder that it ran in. */
+/** Runs a whole page in one of its two ways and compares what each command prints. Returns the folder that it ran in. */
 export async function followGuide(t: TestContext, way: Way, page = blocksOf(PAGE)): Promise<string> {
   const folder = guideFolder(t);
   const ready = way === 'cURL' ? [] : await certificateOf(folder);

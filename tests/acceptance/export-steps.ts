@@ -32,7 +32,7 @@ export class ExportSteps {
     this.#target = target;
   }
 
-  /** Up to the state `ready`. It accepts losses. */
+  /** Runs an export up to the state `ready`, accepting losses. */
   static async read(
     site: Site,
     token: string = site.rootToken,

@@ -1,4 +1,4 @@
-/** An AWS account in memory behind a socket, with planned faults. It takes every request for one of its root user. */
+/** An in-memory AWS account behind a socket, with scripted faults. It treats every request as coming from its root user. */
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';

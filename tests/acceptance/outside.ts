@@ -1,4 +1,4 @@
-/** Puts an issuer or an API server of the tests behind a socket with TLS or without, where a real server asks it. */
+/** Serves a mock issuer or API server on a socket, with or without TLS, so that a real server can call it. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer as createPlainServer, type RequestListener } from 'node:http';
 import { createServer } from 'node:https';
@@ -11,7 +11,7 @@ import type { Cleanup } from './site.ts';
 
 type Answering = { answer(question: OutboundRequest): Promise<HttpReply> };
 
-/** What `make` makes for the address, and the authority of its certificate. */
+/** Serves the mock that `make` creates for the address. Returns it with the CA of its certificate. */
 export async function serveOutside<T extends Answering>(
   t: Cleanup,
   make: (url: string) => T | Promise<T>,
@@ -30,7 +30,7 @@ export async function serveOutside<T extends Answering>(
     const reply = await made
       ?.answer({ method, url: url + request.url, headers, body })
       .catch(() => undefined);
-    // A stand-in that plays dead says nothing.
+    // A mock that simulates an outage does not respond.
     if (reply === undefined) return void request.socket.destroy();
     response.writeHead(reply.status, { 'content-type': 'application/json', ...reply.headers });
     response.end(reply.body);

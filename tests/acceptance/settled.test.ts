@@ -43,7 +43,7 @@ test('the barrier waits for a DR secondary and a performance secondary', async (
     startSite(t, 'b'),
     startSite(t, 'c'),
   ]);
-  link.lead(a.node.clusterPort);
+  link.forwardTo(a.node.clusterPort);
   await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   assert.deepEqual(await unsettled(a, b), ['b is not a secondary']);
   await follow(a, b);

@@ -12,7 +12,7 @@ import { Site } from '../../tools/cluster/site.ts';
 
 export { Site };
 
-/** Whoever removes a site when all is over: a test, or a chaos run. */
+/** The owner that removes a site at the end: a test, or a chaos run. */
 export type Cleanup = { readonly name?: string; after(end: () => Promise<void>): void };
 
 /** Vault's warnings, which clients compare word for word. */
@@ -81,7 +81,7 @@ export async function startSite(t: Cleanup, name: string, options: SiteOptions =
   return site;
 }
 
-/** Enables `a` as a DR primary unless it is one, and gives an activation token for `id`. */
+/** Enables `a` as a DR primary unless it is one, and returns an activation token for `id`. */
 export async function activationToken(a: Site, id: string, ttl?: string): Promise<string> {
   if ((await a.drStatus()).mode === 'disabled') await a.must('POST', 'sys/replication/dr/primary/enable', {});
   const answer = await a.must('POST', 'sys/replication/dr/primary/secondary-token', {
@@ -116,7 +116,7 @@ export async function startPair(
 
 const OPERATION = 'sys/replication/dr/secondary/generate-operation-token';
 
-/** XOR of the ASCII OTP with the unpadded base64 answer (the form since Vault 0.11.2). */
+/** XOR of the ASCII OTP with the unpadded base64 response (the form since Vault 0.11.2). */
 export function decodeModern(encoded: string, otp: string): string {
   const bytes = Buffer.from(encoded, 'base64');
   return Buffer.from(bytes.map((byte, i) => byte ^ otp.charCodeAt(i))).toString('latin1');
@@ -125,8 +125,8 @@ export function decodeModern(encoded: string, otp: string): string {
 let ceremonies = 0;
 
 /**
- * Linux takes every address of 127/8 for its own. Each ceremony comes from another of them, because the server
- * bounds the attempts of one address.
+ * Linux treats every address in 127/8 as local. Each key ceremony uses another one, because the server limits the attempts per
+ * address.
  */
 function ownAddress(site: Site): { readonly localAddress?: string } {
   if (process.platform !== 'linux' || !/^127\.(?:0\.0\.1$|10\.)/.test(site.node.host)) return {};

@@ -15,7 +15,7 @@ test('on-call stops the former primary without the link, and none of its writes 
   const start = async (name: string, relay: Relay | undefined) => {
     const listenerConfig = 'telemetry { unauthenticated_metrics_access = true }';
     const site = await startSite(t, name, { advertisedCluster: relay?.address ?? '', listenerConfig });
-    relay?.lead(site.node.clusterPort);
+    relay?.forwardTo(site.node.clusterPort);
     return site;
   };
   const [a, b] = await Promise.all([start('a', relays[0]), start('b', relays[1])]);

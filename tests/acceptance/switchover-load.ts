@@ -13,7 +13,7 @@ export const DR = 'sys/replication/dr';
 
 export type Send = (method: string, path: string, body?: unknown) => Promise<AnyJson>;
 
-/** Sends over connections that it keeps open. Rejects for every answer but a success. */
+/** Returns a client with keep-alive connections. It rejects every response except a success. */
 export function clientOf(
   t: Cleanup,
   address: string,
@@ -35,7 +35,7 @@ export function clientOf(
   };
 }
 
-export function authoritiesOf(sites: readonly Site[]): string {
+export function caBundleOf(sites: readonly Site[]): string {
   return sites.map(({ node }) => readFileSync(node.tls.caFile, 'utf8')).join('\n');
 }
 
@@ -67,7 +67,7 @@ export class Load {
     this.#loops.push(loop());
   }
 
-  /** Each write must make the next version: one that is lost or runs twice shows as a failure. */
+  /** Each write must create the next version: one that is lost or runs twice shows as a failure. */
   write(name: string, send: Send, { pauseMs = 100, bytes = 10 } = {}): void {
     let version = 0;
     this.repeat(name, pauseMs, async () => {
@@ -81,7 +81,7 @@ export class Load {
     if (this.#failures.length > 0) assert.fail([...this.#failures, context()].join('\n'));
   }
 
-  /** Ends the clients, fails when a request has, and sums them up. */
+  /** Stops the clients, throws if any request has failed, and returns a summary. */
   async verify(): Promise<string> {
     this.#isOver = true;
     await Promise.all(this.#loops);
@@ -90,7 +90,7 @@ export class Load {
   }
 }
 
-/** Gives a function that runs a workflow on a site, with a batch token that was made beforehand. */
+/** Returns a function that runs a workflow on a site, with a batch token created beforehand. */
 export async function operatorOf(primary: Site) {
   const policy = `path "${DR}/secondary/*" { capabilities = ["update"] }`;
   await primary.must('PUT', 'sys/policies/acl/dr', { policy });

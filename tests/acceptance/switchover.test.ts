@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { PATH_DISABLED, put, startPair } from './site.ts';
-import { authoritiesOf, clientOf, DR, Load, operatorOf } from './switchover-load.ts';
+import { caBundleOf, clientOf, DR, Load, operatorOf } from './switchover-load.ts';
 
 test('no request fails or runs twice while switchover and failback follow each other at once', async (t) => {
   const { a, b } = await startPair(t, { extraConfig: 'fence { stop_reads = true }' });
@@ -14,7 +14,7 @@ test('no request fails or runs twice while switchover and failback follow each o
   await settled(a, b);
   const load = new Load(t);
   const stayWith = ({ node }: typeof a) => {
-    const send = clientOf(t, node.address, { ca: authoritiesOf([a, b]), token: a.rootToken });
+    const send = clientOf(t, node.address, { ca: caBundleOf([a, b]), token: a.rootToken });
     load.write(`small-${node.name}`, send, { pauseMs: 5 });
     load.write(`large-${node.name}`, send, { pauseMs: 100, bytes: 400_000 });
     load.repeat('login', 50, () => send('POST', 'auth/userpass/login/ann', { password: 'secret' }));
@@ -34,7 +34,7 @@ test('forwarding leaves out operators, and ends but for connections that were op
   const { a, b } = await startPair(t, { extraConfig: 'replication { switchover_forwarding = "3s" }' });
   const order = await operatorOf(a);
   await settled(a, b);
-  const idle = clientOf(t, a.node.address, { ca: authoritiesOf([a]), token: a.rootToken });
+  const idle = clientOf(t, a.node.address, { ca: caBundleOf([a]), token: a.rootToken });
   await idle('GET', 'sys/mounts');
   await order(b, 'switchover');
   assert.equal((await a.call('POST', `${DR}/primary/demote`)).status, 400);

@@ -1,4 +1,4 @@
-/** Faults of the table in tests/chaos/README.md that no scenario here makes, each with the reason. */
+/** Faults of the table in tests/chaos/README.md that no scenario here injects, each with the reason. */
 export const ABSENT: readonly { readonly row: string; readonly why: string }[] = [
   {
     row: 'C18',

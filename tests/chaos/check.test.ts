@@ -7,7 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type TlsFiles, writeTlsFiles } from '../../tools/cluster/certificates.ts';
-import { type Asked, checkExactLoss, checkNothingLost, type Failover, type StrandedReport } from './check.ts';
+import {
+  checkExactLoss,
+  checkNothingLost,
+  type Failover,
+  type ReadTarget,
+  type StrandedReport,
+} from './check.ts';
 import { type Event, History } from './history.ts';
 import { Tally } from './tally.ts';
 
@@ -17,7 +23,7 @@ const values = new Map<string, string>();
 const tokens = new Set<string>();
 let tls: TlsFiles;
 let server: Server;
-let site: Asked;
+let site: ReadTarget;
 
 before(async () => {
   tls = await writeTlsFiles(folder);

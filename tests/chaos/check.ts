@@ -1,4 +1,7 @@
-/** Compares what clients were told with what clusters hold. Every complaint is a sentence; none means all is well. */
+/**
+ * Compares the responses that clients got with the data that clusters hold. A check returns complaints, one sentence each; none
+ * means that it passed.
+ */
 
 import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
@@ -11,13 +14,13 @@ import { type Wire, wireTo } from './wire.ts';
 const PARALLEL = 16;
 const SHOWN_MAX = 5;
 
-/** What is read back from: any site. */
-export type Asked = {
+/** A site to read back from. */
+export type ReadTarget = {
   readonly rootToken: string;
   readonly node: { readonly address: string; readonly tls: { readonly caFile: string } };
 };
 
-/** What a place holds of a history. */
+/** Which of a history's writes and tokens a site holds. */
 export type Holdings = {
   /** Paths of acknowledged puts that are not there. */
   readonly missing: readonly string[];
@@ -29,9 +32,10 @@ export type Holdings = {
   readonly revivedTokens: readonly string[];
 };
 
+/** The error of a failed check. */
 export class Broken extends Error {
   override readonly name = 'Broken';
-  /** How many things did not hold. */
+  /** The number of failed assertions. */
   readonly complaints: number;
 
   constructor(message: string, complaints = 1) {
@@ -40,8 +44,8 @@ export class Broken extends Error {
   }
 }
 
-/** Throws Broken with the first complaints. */
-export function demand(complaints: readonly string[]): void {
+/** Throws Broken with the first complaints, if there are any. */
+export function assertNoComplaints(complaints: readonly string[]): void {
   if (complaints.length === 0) return;
   const shown = complaints.slice(0, SHOWN_MAX).join('; ');
   throw new Broken(
@@ -58,7 +62,10 @@ async function each<T>(items: readonly T[], work: (item: T) => Promise<void>): P
   await Promise.all(Array.from({ length: PARALLEL }, worker));
 }
 
-/** A busy machine may cost a node its lease: its 503 then asks for another try, and tells nothing of the data. */
+/**
+ * Sends a request, and retries on 503. A node can lose its lease on a busy machine, and that response says nothing about the
+ * data.
+ */
 export function settledAnswer(wire: Wire, ...call: Parameters<Wire['call']>): Promise<Answer> {
   return until(`an answer to ${call[1]}`, async () => {
     const answer = await wire.call(...call);
@@ -70,7 +77,7 @@ export function settledAnswer(wire: Wire, ...call: Parameters<Wire['call']>): Pr
  * Reads back every event of `events` on `site`, which must be an active cluster. Throws Broken for a value that
  * nobody wrote.
  */
-export async function holdingsOf(site: Asked, events: readonly Event[]): Promise<Holdings> {
+export async function holdingsOf(site: ReadTarget, events: readonly Event[]): Promise<Holdings> {
   const wire = wireTo(site.node);
   const read = (path: string, token: string) => settledAnswer(wire, 'GET', path, token);
   const missing: string[] = [];
@@ -102,19 +109,19 @@ export async function holdingsOf(site: Asked, events: readonly Event[]): Promise
   } finally {
     wire.close();
   }
-  demand(wrong);
+  assertNoComplaints(wrong);
   return { missing, present, deadTokens, revivedTokens };
 }
 
-/** Everything acknowledged is on `site`, and nothing that was refused. Gives the number of acknowledgements. */
+/** Checks that every acknowledged write is on `site`, and no refused one is. Returns the number of acknowledgements. */
 export async function checkNothingLost(
   world: { readonly tally: Tally },
-  site: Asked,
+  site: ReadTarget,
   history: History,
 ): Promise<number> {
   const held = await holdingsOf(site, history.events);
   const refused = new Set(history.of('put', 'refused').map((event) => event.subject));
-  demand([
+  assertNoComplaints([
     ...held.missing.map((path) => `lost: ${path}`),
     ...held.present.filter((path) => refused.has(path)).map((path) => `refused and yet done: ${path}`),
     ...held.deadTokens.map(() => 'a token is lost'),
@@ -125,8 +132,8 @@ export async function checkNothingLost(
 }
 
 /**
- * Both clusters hold everything acknowledged: the primary, whose root its standby shows, and the standby once the
- * primary is gone and it was promoted. Ends the story of `primary`.
+ * Checks that both clusters hold every acknowledged write: first the primary, whose Merkle root must match its DR secondary's,
+ * then the secondary after the primary is stopped and it is promoted. `primary` is unusable afterwards.
  */
 export async function checkBoth(
   world: { readonly tally: Tally },
@@ -193,13 +200,13 @@ export function strandedPaths(set: StrandedReport, name: string): readonly strin
 export type Failover = {
   /** `last_promotion` of the new primary. */
   readonly promotion: AnyJson;
-  /** Head of the old primary's log when it was demoted, before it rejoined. */
+  /** Head of the old primary's WAL when it was demoted, before it rejoined. */
   readonly oldHead: number;
   /** The set that the old primary keeps up to that head. */
   readonly stranded: StrandedReport | undefined;
 };
 
-/** What is wrong with the set as such: it holds every record behind the fork, and nothing else. */
+/** Checks the bounds of the stranded set: it must hold every WAL entry after the fork, and nothing else. */
 function boundComplaints({ promotion, oldHead, stranded }: Failover): readonly string[] {
   const fork: number = promotion.last_index;
   const lostRecords = Math.max(0, oldHead - fork);
@@ -229,13 +236,13 @@ function boundComplaints({ promotion, oldHead, stranded }: Failover): readonly s
 }
 
 /**
- * The loss that a failover reports is the true one (R13): the stranded set holds the records behind the promotion
- * up to the old head, every acknowledgement that the new primary lacks is in it, and nothing is in it that the new
- * primary has. Gives the number of lost acknowledgements.
+ * Checks that a failover reports its loss exactly (R13). The stranded set must hold the WAL entries from the promotion point to
+ * the old head, every acknowledged write that the new primary lacks, and nothing that the new primary has. Returns the number of
+ * lost acknowledged writes.
  */
 export async function checkExactLoss(
   world: { readonly tally: Tally },
-  site: Asked,
+  site: ReadTarget,
   history: History,
   name: string,
   failover: Failover,
@@ -254,17 +261,17 @@ export async function checkExactLoss(
   for (const path of listed) if (!asked.has(path)) complaints.push(`listed, and nobody wrote it: ${path}`);
   complaints.push(...prefixComplaints(events, held, promotion.last_index));
   const lost = held.missing.length + held.deadTokens.length + held.revivedTokens.length;
-  // Each of them was a record of its own.
+  // Each of them was a separate WAL entry.
   const records = stranded?.records ?? 0;
   if (lost > records) complaints.push(`${lost} acknowledgements are lost, ${records} records are listed`);
-  demand(complaints);
+  assertNoComplaints(complaints);
   world.tally.looked(history, events.length);
   world.tally.lost += lost;
   world.tally.stranded += stranded?.changes.length ?? 0;
   return lost;
 }
 
-/** Where the index of an acknowledgement is known, it is there exactly when that index is (R3, R21). */
+/** Checks that an acknowledged write with a known index is present exactly if that index is (R3, R21). */
 function prefixComplaints(events: readonly Event[], held: Holdings, fork: number): readonly string[] {
   const gone = new Set([...held.missing, ...held.deadTokens]);
   const revived = new Set(held.revivedTokens);
@@ -280,7 +287,7 @@ function prefixComplaints(events: readonly Event[], held: Holdings, fork: number
   return complaints;
 }
 
-/** Both sides come to the same root, which each computes from what it holds. */
+/** Checks that both sides reach the same Merkle root, each computed from its own data. */
 export async function checkEqual(world: { readonly tally: Tally }, a: Site, b: Site): Promise<void> {
   await settled(a, b);
   world.tally.comparisons += 1;

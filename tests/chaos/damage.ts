@@ -28,7 +28,7 @@ const PATTERNS: Readonly<Record<FileKind, RegExp>> = {
   current: /^CURRENT$/,
 };
 
-/** Files of one kind with something in them. */
+/** Returns the non-empty files of one kind. */
 function filesOf(folder: string, kind: FileKind): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => PATTERNS[kind].test(basename(path)))
@@ -37,12 +37,12 @@ function filesOf(folder: string, kind: FileKind): readonly string[] {
     .sort();
 }
 
-/** Does it; says what was done, or undefined when there is no such file. */
+/** Damages a file. Returns a description, or undefined if there is no such file. */
 export function damage(folder: string, kind: FileKind, how: Damage, random: Random): string | undefined {
   const files = filesOf(folder, kind);
   if (files.length === 0) return undefined;
   const path = random.pick(files);
-  // A segment of the WAL ends with zeros that were written ahead.
+  // A WAL segment ends with preallocated zeros.
   const size = readFileSync(path).findLastIndex((byte) => byte !== 0) + 1;
   const at = random.between(0, Math.max(0, size - 1));
   if (how === 'delete') rmSync(path);

@@ -1,9 +1,9 @@
-/** What clients asked for and what they were told: the truth that a check compares clusters with. */
+/** The requests of clients and the responses that they got. The checks compare clusters against this history. */
 
 /**
  *   acknowledged  the server said it was done
  *   refused       the server said it was not done
- *   unknown       no answer, or one that says neither
+ *   unknown       no response, or one that says neither
  */
 export type Outcome = 'acknowledged' | 'refused' | 'unknown';
 
@@ -12,12 +12,12 @@ export type Event = {
   /** Path of a put; the token of the others, '' when its creation was not acknowledged. */
   readonly subject: string;
   readonly value: string;
-  /** Name of the place that was asked. */
+  /** The name of the cluster that got the request. */
   readonly place: string;
   readonly outcome: Outcome;
   /**
-   * Bounds of the index of its record: after the head seen before it was asked, up to the head seen after the
-   * answer. Undefined where nobody looked.
+   * Bounds on the index of its WAL entry: above the head seen before the request, and at most the head seen after the response.
+   * Undefined if the head was not read.
    */
   readonly after?: number | undefined;
   readonly upTo?: number | undefined;

@@ -1,12 +1,12 @@
 /** Runs the part of a scenario that belongs on a network of namespaces: see inside.ts. */
 import { writeFileSync } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
-import type { Order, Report } from './inside.ts';
+import type { InsideRequest, Report } from './inside.ts';
 import { Lan } from './namespaces.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { World } from './world.ts';
 
-const { scenario, seed, workers, prefix, hosts, words, reportFile }: Order = JSON.parse(
+const { scenario, seed, workers, prefix, hosts, words, reportFile }: InsideRequest = JSON.parse(
   process.argv[2] ?? '',
 );
 const inside = SCENARIOS.find(({ name }) => name === scenario)?.inside;

@@ -1,4 +1,4 @@
-/** Clients have to be on the network that a scenario is about, so its heart runs in a process inside of it. */
+/** Runs the main part of a scenario in a process inside its network of namespaces, because the clients must be on that network. */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { Lan } from './namespaces.ts';
 import type { World } from './world.ts';
 
 /** The one argument of inside-main.ts, as JSON. */
-export type Order = {
+export type InsideRequest = {
   readonly scenario: string;
   readonly seed: number;
   readonly workers: number;
@@ -30,7 +30,7 @@ export type Report = {
 export const CLIENTS = 'cli';
 const MAIN = fileURLToPath(new URL('inside-main.ts', import.meta.url));
 
-/** Makes a network of `servers` and a host for clients, and runs the `inside` of `scenario` on that host. */
+/** Creates a network of `servers` and a host for clients, and runs the `inside` of `scenario` on that host. */
 export async function runInside(
   world: World,
   scenario: string,
@@ -41,7 +41,7 @@ export async function runInside(
   const lan = Lan.make(world, hosts);
   const reportFile = join(world.folder('report'), 'report.json');
   const { seed, workers } = world;
-  const order: Order = { scenario, seed, workers, prefix: lan.prefix, hosts, words, reportFile };
+  const order: InsideRequest = { scenario, seed, workers, prefix: lan.prefix, hosts, words, reportFile };
   const [program = '', ...args] = lan.enter(CLIENTS);
   const child = spawn(program, [...args, process.execPath, MAIN, JSON.stringify(order)], {
     stdio: ['ignore', 'pipe', 'pipe'],

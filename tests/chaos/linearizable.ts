@@ -1,6 +1,7 @@
 /**
- * Histories of registers with versions, judged by Porcupine, a checker of others (docs/decisions/0033-porcupine.md): is
- * there one order of all operations that keeps to their times and to what clients were told?
+ * Checks histories of versioned registers with Porcupine, a third-party linearizability checker
+ * (docs/decisions/0033-porcupine.md). A history passes if one order of all operations is consistent with their times and
+ * responses.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -11,9 +12,9 @@ import { must, needPrograms } from '../../tools/need.ts';
 export type Operation = {
   readonly client: number;
   readonly key: string;
-  /** What was written, or what was read; '' where nothing is. */
+  /** The value that was written or read; '' if there is none. */
   readonly value: string;
-  /** The version that was written or read; 0 where nobody knows. */
+  /** The version that was written or read; 0 if unknown. */
   readonly version: number;
   /** Times of one clock, in whole microseconds. */
   readonly call: number;
@@ -22,23 +23,23 @@ export type Operation = {
   | { readonly kind: 'read'; readonly fate: 'done' }
   | {
       readonly kind: 'write';
-      /** "mismatch": the key had another version than `cas`. "unknown": it may have happened, or happen yet. */
+      /** "mismatch": the key had another version than `cas`. "unknown": it may have happened, or may still happen. */
       readonly fate: 'done' | 'mismatch' | 'unknown';
       /** The version that the key must have; any when absent. */
       readonly cas?: number;
     }
 );
 
-export type Verdict = 'linearizable' | 'not linearizable' | 'undecided';
+export type Linearizability = 'linearizable' | 'not linearizable' | 'undecided';
 
 const SOURCE = fileURLToPath(new URL('linearizable', import.meta.url));
-const VERDICTS: Readonly<Record<number, Verdict>> = {
+const VERDICTS: Readonly<Record<number, Linearizability>> = {
   0: 'linearizable',
   3: 'not linearizable',
   4: 'undecided',
 };
 
-/** Builds the checker into `folder` and gives its path. Go fetches Porcupine. */
+/** Builds the checker into `folder` and returns its path. Go fetches Porcupine. */
 export function buildChecker(folder: string): string {
   needPrograms('go');
   const program = join(folder, 'linearizable');
@@ -46,7 +47,10 @@ export function buildChecker(folder: string): string {
   return program;
 }
 
-export async function judge(checker: string, history: readonly Operation[]): Promise<Verdict> {
+export async function checkLinearizable(
+  checker: string,
+  history: readonly Operation[],
+): Promise<Linearizability> {
   const child = spawn(checker, [], { stdio: ['pipe', 'ignore', 'inherit'] });
   const ended = new Promise<number | null>((resolve, reject) => {
     child.once('error', reject);

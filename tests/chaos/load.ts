@@ -1,4 +1,7 @@
-/** Clients under which faults happen: closed loop (next after the answer) and open loop (at a rate, whatever comes back). */
+/**
+ * Client load for fault scenarios: closed loop (the next request follows the response) and open loop (at a fixed rate, regardless
+ * of responses).
+ */
 
 import type { Answer } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
@@ -7,7 +10,7 @@ import type { History, Outcome } from './history.ts';
 import { Random } from './random.ts';
 import { Wire } from './wire.ts';
 
-/** Where clients go: a place, or any site with an address of its own. */
+/** The cluster that clients send to, and its client address. */
 export type Target = {
   readonly name: string;
   readonly site: Site;
@@ -21,20 +24,20 @@ export type LoadOptions = {
   readonly clients?: number;
   /** Requests per second of one open-loop client besides; 0 is none. */
   readonly rate?: number;
-  /** Most requests of that client that wait for an answer. */
+  /** The maximum number of that client's requests in flight. */
   readonly waitingMax?: number;
-  /** Share of tokens made and revoked among all requests. */
+  /** Share of tokens created and revoked among all requests. */
   readonly tokens?: number;
-  /** Looks at the head of the log before and after each request, so that its index is known. */
+  /** Reads the head of the WAL before and after each request, so that its index is known. */
   readonly indexed?: boolean;
 };
 
-/** Most requests of an open-loop client that wait for an answer. */
+/** The maximum number of an open-loop client's requests in flight. */
 const OPEN_LOOP_WAITING_MAX = 64;
 
 /**
- * What an answer says about the effect. Refusals come before a commit; 500 and 502 say that something broke,
- * which may be the answer's way back.
+ * Returns what a response says about the request's effect. Refusals come before a commit. 500 and 502 mean that something failed,
+ * possibly only the delivery of the response.
  */
 export function outcomeOf(answer: Answer): Outcome {
   if (answer.status >= 200 && answer.status < 300) return 'acknowledged';
@@ -72,12 +75,12 @@ export class Load {
     return this.#acknowledged;
   }
 
-  /** Requests that were refused or had no answer. */
+  /** Requests that were refused or had no response. */
   get failed(): number {
     return this.#failed;
   }
 
-  /** Requests that were sent and have no answer yet. */
+  /** Requests that were sent and have no response yet. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -98,7 +101,7 @@ export class Load {
     );
   }
 
-  /** Waits for `more` further requests that are refused or have no answer. */
+  /** Waits for `more` further requests that are refused or have no response. */
   async reachFailures(more: number): Promise<void> {
     const wanted = this.#failed + more;
     await until(
@@ -108,7 +111,7 @@ export class Load {
     );
   }
 
-  /** Ends when every client has its last answer. */
+  /** Stops the clients, and waits for their last responses. */
   async stop(): Promise<void> {
     this.#stopping = true;
     this.#wake?.();
@@ -116,7 +119,7 @@ export class Load {
     this.#wire.close();
   }
 
-  /** Ends without waiting for answers: the server may stand still, or nothing may get through. */
+  /** Stops without waiting for responses: the server may be paused or unreachable. */
   async #abandon(): Promise<void> {
     this.#stopping = true;
     this.#wake?.();
@@ -126,7 +129,7 @@ export class Load {
 
   async #closedLoop(): Promise<void> {
     while (!this.#stopping) {
-      // A server that is away is asked again a little later.
+      // Retry an unreachable server after a short pause.
       if (!(await this.#once())) await this.#pause(20);
     }
   }

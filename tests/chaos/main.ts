@@ -1,4 +1,4 @@
-/** `npm run chaos`: faults on real processes, one line for each run. Ends with 1 when something did not hold. */
+/** `npm run chaos`: injects faults into real processes, and prints one line for each run. Exits with 1 if a check failed. */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { argumentsOf, type Command, wholeNumber, wrongArgument } from '../../tools/arguments.ts';

@@ -1,11 +1,11 @@
 /**
- * Hosts of our own: network namespaces around a bridge that stands in a namespace itself, so that nothing of it
- * is seen from the machine. Faults are packet filters (nft) and shapers (tc) inside of them.
+ * Virtual hosts: network namespaces around a bridge that is itself in a namespace, so that nothing is visible from the machine.
+ * Faults are packet filters (nft) and shapers (tc) inside them.
  */
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
 import type { Cleanup } from '../acceptance/site.ts';
 
-/** Only inside of the namespaces made here. */
+/** Used only inside the namespaces created here. */
 const NETWORK = '10.213.77';
 
 export type Host = { readonly name: string; readonly address: string };
@@ -27,14 +27,14 @@ export class Lan {
     this.prefix = prefix;
   }
 
-  /** The hosts that `make` made in another process. */
+  /** Attaches to the hosts that `make` created in another process. */
   static known(prefix: string, names: readonly string[]): Lan {
     const lan = new Lan(prefix);
     for (const [i, name] of names.entries()) lan.#hosts.set(name, hostAt(name, i));
     return lan;
   }
 
-  /** Hosts with these names on one network, removed at the end of `world`. */
+  /** Creates hosts with these names on one network. They are removed at the end of `world`. */
   static make(world: Cleanup, names: readonly string[]): Lan {
     needRoot('network namespaces are made');
     needPrograms('ip', 'nft', 'tc');
@@ -79,7 +79,10 @@ export class Lan {
     this.#nft(to, `add rule inet chaos in ip saddr ${this.address(from)} drop`);
   }
 
-  /** Host `name` drops the packets from and to `others`, or those of one direction, from one moment on. Gives the end of that. */
+  /**
+   * Host `name` drops the packets from and to `others`, or those of one direction, all at once. The returned function ends the
+   * partition.
+   */
   part(name: string, others: readonly string[], drops: 'inbound' | 'outbound' | 'all' = 'all'): () => void {
     const far = others.filter((other) => other !== name).map((other) => this.address(other));
     const chain = (hook: string, side: string) =>
@@ -110,7 +113,7 @@ export class Lan {
     }
   }
 
-  /** Host `name` sends at most this much. */
+  /** Limits the sending rate of host `name`. */
   shape(name: string, rate: string): void {
     const { name: host } = this.#host(name);
     must('tc', [
@@ -131,7 +134,7 @@ export class Lan {
     ]);
   }
 
-  /** No fault is left on host `name`. */
+  /** Removes all faults from host `name`. */
   heal(name: string): void {
     this.#nft(name, 'flush chain inet chaos in');
     const { name: host } = this.#host(name);

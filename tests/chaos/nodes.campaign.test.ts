@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SEED, sized } from '../../tools/campaign.ts';
-import { buildChecker, judge, type Operation } from './linearizable.ts';
+import { buildChecker, checkLinearizable, type Operation } from './linearizable.ts';
 import type { Run } from './nodes/in-memory-main.ts';
 
 const RUNS = sized({ gate: 2, proof: 6 });
@@ -58,9 +58,9 @@ test('the checker tells histories apart', async (t) => {
     'a check-and-set that fits is refused': [...history(written), cas(1, 'mismatch', 0)],
   };
   for (const [name, some] of Object.entries(right))
-    assert.equal(await judge(checker, some), 'linearizable', name);
+    assert.equal(await checkLinearizable(checker, some), 'linearizable', name);
   for (const [name, some] of Object.entries(wrong)) {
-    assert.equal(await judge(checker, some), 'not linearizable', name);
+    assert.equal(await checkLinearizable(checker, some), 'not linearizable', name);
   }
 });
 
@@ -68,7 +68,7 @@ test('whatever happens to the nodes and their store, clients see one history', a
   const checker = checkerFor(t);
   for (const { seed, history, faults } of simulate(Array.from({ length: RUNS }, (_, at) => SEED + at))) {
     const told = `seed ${seed}: ${faults.join(', ')}`;
-    assert.equal(await judge(checker, history), 'linearizable', told);
+    assert.equal(await checkLinearizable(checker, history), 'linearizable', told);
     t.diagnostic(`${told}: ${history.length} operations`);
   }
 });

@@ -5,7 +5,7 @@ import { ROOT } from '../../tools/layers.ts';
 import { must, needPrograms } from '../../tools/need.ts';
 import type { World } from './world.ts';
 
-/** Folder of the workspaces below node_modules: they have to lead to the other build. */
+/** The scope of the workspaces below node_modules. They must resolve to the other build. */
 const OWN_SCOPE = '@holdfast';
 
 export type Build = { readonly name: string; readonly root: string; readonly program: string };

@@ -7,7 +7,7 @@ export class Random {
     this.#state = seed >>> 0 || 1;
   }
 
-  /** A number from 0 (with) to 1 (without), by mulberry32. */
+  /** Returns a number in [0, 1), by mulberry32. */
   next(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), this.#state | 1);
@@ -15,12 +15,12 @@ export class Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
   }
 
-  /** A whole number from `low` to `high`, both with. */
+  /** Returns an integer from `low` to `high`, inclusive. */
   between(low: number, high: number): number {
     return low + Math.floor(this.next() * (high - low + 1));
   }
 
-  /** A source of its own for concurrent work, whose timing then changes no decision. */
+  /** Returns a separate generator for concurrent work, so that its timing changes no decision. */
   fork(): Random {
     return new Random(this.between(1, 0xffffffff));
   }

@@ -23,7 +23,7 @@ async function stand(t: TestContext) {
   const address = server.address();
   assert.ok(address !== null && typeof address === 'object');
   const relay = await Relay.open(new Random(1));
-  relay.lead(address.port);
+  relay.forwardTo(address.port);
   t.after(async () => {
     await relay.close();
     for (const socket of received) socket.destroy();

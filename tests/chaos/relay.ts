@@ -1,19 +1,19 @@
 /**
- * A TCP relay for one link. It stands where clients are told the server is, and does to the bytes what a bad
- * network does: delays, jitters, throttles, stalls, corrupts, cuts short, resets, half-opens. Both directions
- * have their own faults, and all may change while connections live.
+ * A TCP proxy for one network link. Clients connect to it in place of the server, and it injects faults: delay, jitter,
+ * throttling, stalls, corruption, truncation, resets and half-open connections. Each direction has its own faults, which can
+ * change while connections are open.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Random } from './random.ts';
 
 /** What happens to the bytes of one direction. */
 export type Faults = {
-  /** Time each chunk spends on the way, ms, and how much more at most by chance. */
+  /** The delay of each chunk in ms, and the maximum random jitter on top. */
   delayMs: number;
   jitterMs: number;
   /** 0 is unlimited. */
   bytesPerSecond: number;
-  /** Nothing gets through; what comes waits, as behind a link that drops packets. */
+  /** Nothing gets through. Incoming data is held, as behind a link that drops packets. */
   stalled: boolean;
   /** Probability that one bit of a chunk is flipped. */
   corrupt: number;
@@ -25,8 +25,8 @@ export function noFaults(): Faults {
   return { delayMs: 0, jitterMs: 0, bytesPerSecond: 0, stalled: false, corrupt: 0, cutAfterBytes: 0 };
 }
 
-/** What has happened to bytes so far. */
-export type Happened = {
+/** Counters of the traffic and the faults so far. */
+export type RelayStats = {
   /** Chunks that passed with a flipped bit, and connections that were cut short. */
   corrupted: number;
   cut: number;
@@ -46,7 +46,7 @@ class Lane {
   readonly #to: Socket;
   readonly #faults: Faults;
   readonly #random: Random;
-  readonly #happened: Happened;
+  readonly #happened: RelayStats;
   readonly #cut: () => void;
   readonly #parcels: Parcel[] = [];
   #held = 0;
@@ -54,7 +54,14 @@ class Lane {
   #free = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(from: Socket, to: Socket, faults: Faults, random: Random, happened: Happened, cut: () => void) {
+  constructor(
+    from: Socket,
+    to: Socket,
+    faults: Faults,
+    random: Random,
+    happened: RelayStats,
+    cut: () => void,
+  ) {
     this.#from = from;
     this.#to = to;
     this.#faults = faults;
@@ -149,16 +156,16 @@ function resetNow(socket: Socket): void {
 type Pair = { readonly near: Socket; readonly far: Socket; readonly lanes: readonly Lane[] };
 
 export class Relay {
-  /** From those who connect to the server behind, and back. */
+  /** The faults from the client to the server, and back. */
   readonly there: Faults = noFaults();
   readonly back: Faults = noFaults();
-  readonly happened: Happened = { corrupted: 0, cut: 0, bytes: 0 };
+  readonly happened: RelayStats = { corrupted: 0, cut: 0, bytes: 0 };
   /** New connections are reset. */
   refusing = false;
   readonly #random: Random;
   readonly #server: Server;
   readonly #pairs = new Set<Pair>();
-  /** Of live pairs, and of those that still send their last bytes. */
+  /** The sockets of open connections, and of those that are still sending their last bytes. */
   readonly #sockets = new Set<Socket>();
   #port = 0;
   #target: { readonly host: string; readonly port: number } | undefined;
@@ -169,7 +176,7 @@ export class Relay {
     this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near));
   }
 
-  /** A relay on a port of 127.0.0.1. It leads nowhere until `lead` is called. */
+  /** Opens a relay on a port of 127.0.0.1. It has no target until `forwardTo` is called. */
   static async open(random: Random): Promise<Relay> {
     const relay = new Relay(random);
     await new Promise<void>((resolve, reject) => {
@@ -196,7 +203,7 @@ export class Relay {
   }
 
   /** New connections go to `port` of `host`; live ones stay. */
-  lead(port: number, host = '127.0.0.1'): void {
+  forwardTo(port: number, host = '127.0.0.1'): void {
     this.#target = { host, port };
   }
 
@@ -212,7 +219,7 @@ export class Relay {
     for (const pair of this.#pairs) for (const lane of pair.lanes) lane.wake();
   }
 
-  /** No fault is left; what was held goes on its way. */
+  /** Removes all faults, and delivers the held data. */
   heal(): void {
     this.refusing = false;
     this.both(noFaults());
@@ -228,7 +235,7 @@ export class Relay {
     for (const pair of [...this.#pairs]) this.#drop(pair, () => resetNow(pair.near));
   }
 
-  /** Those who connected are left believing in connections of which the server behind knows nothing any more. */
+  /** Closes the server's side of every connection, and leaves the client's side open. */
   halfOpen(): void {
     for (const pair of [...this.#pairs]) {
       for (const lane of pair.lanes) lane.close();

@@ -12,18 +12,18 @@ export type Result = {
   readonly world: World;
 };
 
-/** In one run of so many, every connection goes to a request worker. */
+/** In one run of this many, every connection goes to a request worker. */
 const RUNS_PER_WORKERS = 4;
 const WORKERS = 2;
 
 const live = new Set<World>();
 
-/** Ends all worlds that are on stage, as when somebody interrupts a run. */
+/** Tears down all running scenarios, as on an interrupt. */
 export async function endAll(): Promise<void> {
   await Promise.allSettled([...live].map((world) => world.end()));
 }
 
-/** Never rejects: what did not hold is in the line, with the seed that shows it again. */
+/** Runs a scenario. Never rejects: a failure is reported in the result line, with the seed that reproduces it. */
 export async function runScenario(
   scenario: Scenario,
   seed: number,

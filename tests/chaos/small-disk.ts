@@ -28,12 +28,12 @@ export function fill(site: Site, leave: number): void {
   appendUntilFull(ballast(site), Math.max(0, bavail * bsize - leave));
 }
 
-/** The same by a change of the disk's size. It writes nothing, and so does not stall the relays of this process. */
+/** Like `fill`, but by resizing the disk. It writes nothing, and so does not stall the relays of this process. */
 export function resize(site: Site, leave: number): void {
   shrink(join(site.node.dataFolder, '..'), leave);
 }
 
-/** Leaves no room on the disk that is mounted at `path`, until the returned function is called. */
+/** Leaves no free space on the disk that is mounted at `path`, until the returned function is called. */
 export function exhaust(path: string): () => void {
   const { blocks, bsize } = statfsSync(path);
   const file = join(path, 'exhausted');

@@ -1,4 +1,4 @@
-/** Little memory and little processor for a server, by control groups (version 1 or 2). */
+/** Limits a server's memory and CPU with control groups (version 1 or 2). */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Launch } from '../../tools/cluster/node.ts';

@@ -6,15 +6,15 @@ export class Tally {
   cycles = 0;
   /** Acknowledgements that were looked up, each counted once. */
   acknowledged = 0;
-  /** Answers of clusters that were compared with what clients had been told. */
+  /** Responses of clusters that were compared with the clients' history. */
   lookups = 0;
-  /** Acknowledged, and not on the primary of the end. A scenario that allows it checks that all are listed. */
+  /** Acknowledged writes that the final primary lacks. A scenario that allows loss checks that all of them are reported. */
   lost = 0;
   /** Changes in stranded sets that were compared with what is lost. */
   stranded = 0;
-  /** Pairs of clusters whose roots were compared. */
+  /** Pairs of clusters whose Merkle roots were compared. */
   comparisons = 0;
-  /** What did not hold. */
+  /** Failed assertions. */
   differences = 0;
   /** What each round has measured, for a benchmark. */
   samples: Readonly<Record<string, number>>[] = [];

@@ -1,4 +1,4 @@
-/** Ways to start a server under tools that make its world worse. */
+/** Ways to start a server under tools that inject faults. */
 import type { Launch } from '../../tools/cluster/node.ts';
 import { needFaketime, needPrograms } from '../../tools/need.ts';
 
@@ -9,8 +9,8 @@ export function withFewFiles(files: number): Launch {
 }
 
 /**
- * Faults in the calls that make data durable, in strace's words: `delay_enter=50000`, `error=EIO:when=20`.
- * The server stays our child: strace watches from aside.
+ * Injects faults into the sync calls, in strace's syntax: `delay_enter=50000`, `error=EIO:when=20`. The server stays our child
+ * process, and strace runs detached.
  */
 export function withSyncFaults(inject: string, logFile: string): Launch {
   needPrograms('strace');

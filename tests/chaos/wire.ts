@@ -1,4 +1,4 @@
-/** HTTPS calls over connections that are kept, for clients that ask much. */
+/** An HTTPS client with keep-alive connections, for high request rates. */
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import type { Answer } from '../../tools/cluster/api.ts';
@@ -7,7 +7,7 @@ export type WireOptions = {
   /** `host:port`. */
   readonly address: string;
   readonly caFile: string;
-  /** Time for an answer, ms; by default longer than any machine takes. */
+  /** The request timeout in ms. The default is longer than any machine needs. */
   readonly timeoutMs?: number;
   /** Further calls wait for a connection; 32 by default. */
   readonly socketsMax?: number;
@@ -30,7 +30,7 @@ export class Wire {
     });
   }
 
-  /** Rejects when there is no answer within the time. */
+  /** Sends a request. Rejects on a timeout. */
   call(method: string, path: string, token: string, body?: unknown): Promise<Answer> {
     const payload = body === undefined ? undefined : JSON.stringify(body);
     return new Promise((resolve, reject) => {

@@ -111,8 +111,8 @@ export class World implements Cleanup {
       ...options,
       extraConfig: [this.settings.extraConfig, options.extraConfig].join('\n'),
     });
-    clients.lead(site.node.apiPort, site.node.host);
-    links.lead(site.node.clusterPort, site.node.host);
+    clients.forwardTo(site.node.apiPort, site.node.host);
+    links.forwardTo(site.node.clusterPort, site.node.host);
     return { name, site, clients, links };
   }
 
@@ -136,8 +136,8 @@ export class World implements Cleanup {
       ...options,
     });
     this.after(() => node.retire());
-    clients.lead(node.apiPort);
-    links.lead(node.clusterPort);
+    clients.forwardTo(node.apiPort);
+    links.forwardTo(node.clusterPort);
     return { name: node.name, site: new Site(node).useKeysOf(like.site), clients, links };
   }
 }

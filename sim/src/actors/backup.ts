@@ -64,7 +64,7 @@ export async function restoreElsewhere(world: World, machine: Machine, backup: B
   const { vault } = machine;
   if (vault === undefined) return;
   const { core } = vault;
-  const order = world.order('restore', machine);
+  const order = world.recordCommand('restore', machine);
   const seal = (behind: () => Promise<void>) => core.seal.seal(behind);
   await bounded(world, core.replication.restore({ file: backup.file, force: true, seal }));
   machine.crash(false);
@@ -80,7 +80,7 @@ export async function restoreElsewhere(world: World, machine: Machine, backup: B
 export async function restoreInPlace(world: World, machine: Machine, { file, hash }: Backup): Promise<void> {
   const core = machine.vault?.core;
   if (core === undefined) return;
-  const order = world.order('restore', machine);
+  const order = world.recordCommand('restore', machine);
   world.rolledBack.add(machine.name);
   world.history.restores(machine.name, hash);
   await bounded(

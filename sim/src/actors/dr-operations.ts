@@ -95,7 +95,7 @@ export async function brokenSwitchover(world: World, random: Random): Promise<vo
   world.watch([{ watch: () => ({ logged }) }]);
   crashAt(world, random, { event: moment, nth: 1 }, [lost]);
   await world.scheduler.sleep(random.between(1500, 3000));
-  world.order('demote', a).ended = world.now;
+  world.recordCommand('demote', a).ended = world.now;
   await sendDrCommand(world, 'switchover', b, 'sys/replication/dr/switchover');
   await retryOperation(world, 'failover', survivor);
   cut(world, a, b, true);
@@ -155,7 +155,7 @@ export async function retryOperation(
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
     await until(world, 10_000, () => self.serving && other?.serving !== false);
     world.links.delete(self.name);
-    if (other !== undefined && verb !== 'follow') world.order('demote', other).ended = world.now;
+    if (other !== undefined && verb !== 'follow') world.recordCommand('demote', other).ended = world.now;
     const body = STEPS_OF[verb].includes('join') ? { primary_token: other?.rootTokens[0] } : {};
     const { reply = { kind: 'lost' } } = await sendDrCommand(
       world,

@@ -71,7 +71,7 @@ const TROUBLES = {
   /** The replica that takes over lacks some commits. It does so before or after the lease ends. */
   async 'lossy-fail-over'(cluster, random, world) {
     if (cluster.database.kind !== 'postgresql' || !cluster.database.up) return;
-    const order = world.order('lossy-fail-over', cluster);
+    const order = world.recordCommand('lossy-fail-over', cluster);
     order.reply = { kind: 'lost' };
     order.ended = world.now;
     world.rolledBack.add(cluster.name);

@@ -119,8 +119,8 @@ export class FailoverBook {
     }
     world.count('automatic failover');
     // The checkers derive each cluster's possible roles from the commands.
-    Object.assign(world.order('auto-failover', to), { ended: world.now, acknowledged: true });
-    Object.assign(world.order('follow', from), { ended: world.now, reply: { kind: 'lost' } });
+    Object.assign(world.recordCommand('auto-failover', to), { ended: world.now, acknowledged: true });
+    Object.assign(world.recordCommand('follow', from), { ended: world.now, reply: { kind: 'lost' } });
     for (const { name } of world.machines) world.links.delete(name);
   }
 }

@@ -1,4 +1,4 @@
-/** The clusters of one DR replication set, what really happened to them, and who watches over it. */
+/** A simulated world: the clusters of one DR replication set, the ground truth of what happened to them, and their checkers. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { PERFORMANCE_ALPN } from '@holdfast/core/replication/link/network';
 import type { Loan } from '../actors/borrower.ts';
@@ -27,7 +27,7 @@ import { SimWitness } from './witness.ts';
 
 const STACK_FRAMES = /(?:\n +at [^\n]*)+/g;
 
-/** Something an operator has ordered. */
+/** A command that an operator has sent. */
 export type Command = {
   readonly kind: string;
   readonly machine: Machine;
@@ -37,14 +37,14 @@ export type Command = {
   readonly body: Json;
   ended: number | undefined;
   reply: Reply | undefined;
-  /** Where the machine stood when it was ordered and when it answered. */
+  /** The machine's ledger state when the command was sent, and when it responded. */
   readonly before: LedgerState | undefined;
   answered: LedgerState | undefined;
-  /** The success has left the process, whoever heard of it. */
+  /** A success response has left the process, whether or not the operator received it. */
   acknowledged: boolean;
 };
 
-/** A call that reads one secret, or writes it, mostly over version `cas` alone. */
+/** A call that reads or writes one secret, usually with check-and-set on version `cas`. */
 export type RegisterCall = {
   readonly invoked: number;
   readonly value: string | undefined;
@@ -62,31 +62,31 @@ export class World {
   readonly commands: Command[] = [];
   readonly violations: readonly Violation[];
   readonly injected: ReadonlyMap<string, number>;
-  /** Of each machine that follows: whom, and under which id there. */
+  /** For each secondary: its primary, and its ID there. */
   readonly links: Map<string, { readonly primary: Machine; readonly id: string; readonly since: number }> =
     new Map();
   readonly rolledBack: Set<string>;
-  /** Machines on whose disks bits have rotten. */
+  /** Machines whose disks have bit rot. */
   readonly damaged: Set<string> = new Set();
-  /** Machines whose disks are of a format that does not exist yet. */
+  /** Machines whose disks have the format of a future release. */
   readonly fromTheFuture: Set<string> = new Set();
-  /** Activation tokens that have done their work. */
+  /** Activation tokens that have been used. */
   readonly spentTokens: string[] = [];
   /** The operation token that each machine knows, and those that it knew before. */
   readonly operationTokens: Map<string, { current: string | undefined; readonly old: string[] }> = new Map();
   /** What all tenants wrote to one secret of theirs, with the version that each got. */
   readonly common: { readonly fact: Fact; readonly version: number; readonly value: string }[] = [];
-  /** Calls of those who write one secret by check-and-set, by the request's id. */
+  /** Check-and-set calls on one secret, by request ID. */
   readonly register: Map<string, RegisterCall> = new Map();
-  /** The server on which engines make accounts, and the accounts that a client has borrowed. */
+  /** The external service in which engines create accounts, and the accounts that a client has leased. */
   readonly accounts: AccountServer;
   readonly loans: Loan[] = [];
   readonly passwords: PasswordService;
-  /** Machines whose data was exchanged as a whole. */
+  /** Machines whose data was replaced as a whole. */
   readonly switches: Set<string> = new Set();
   /** Machines whose cluster has an audit device. */
   readonly audited: Set<string> = new Set();
-  /** What waits for the moment at which the answer to a request leaves its process, by the request's id. */
+  /** Callbacks that run when the response to a request leaves its process, by request ID. */
   readonly answers: Map<string, (reply: Reply) => void> = new Map();
   /** Nodes reach these two only in a scenario with `witness`. */
   readonly witness: SimWitness;
@@ -95,7 +95,7 @@ export class World {
   readonly #names: readonly string[];
   readonly #streams: string;
   readonly #checkers: Checker[] = [];
-  /** The checkers that also look at the end of a phase. */
+  /** The checkers that also run at the end of a phase. */
   readonly #judges: Checker[] = [];
 
   /** `names` are those of its clusters. `streams` prefixes its random streams, where an environment has several worlds. */
@@ -188,12 +188,12 @@ export class World {
     this.#checkers.push(checker);
   }
 
-  /** An invariant does not hold: the world ends here. */
+  /** Records a violated invariant, which ends the world. */
   violate(invariant: string, text: string): void {
     this.environment.violate(invariant, text);
   }
 
-  /** Machines with freshly initialised clusters, all running. */
+  /** Creates and starts the machines, each with a freshly initialised cluster. */
   async build(): Promise<void> {
     const { scenario } = this;
     for (const name of this.#names) {
@@ -215,7 +215,7 @@ export class World {
         broke: (at, text) => this.violate('R1', `${at.name}: ${text}`),
         failed: (at, process, why) => {
           this.note(at.name, `disk: ${why}`);
-          // As the server does: what is on the disk is known only to a new start.
+          // Exit as the server does: only a restart can tell what is on the disk.
           process.after(5, () => {
             if (this.machine(at.name).process === process) this.machine(at.name).crash(false);
           });
@@ -280,7 +280,7 @@ export class World {
     return true;
   }
 
-  /** The driver of a database takes time to load: only worlds that need it do. */
+  /** Creates a cluster. A database driver is slow to load, so it is imported only by the worlds that need it. */
   async #cluster(options: MachineOptions): Promise<Machine> {
     const { nodes = 1, store, ledgersOnly } = this.scenario;
     if (nodes === 1) return new Machine(options);
@@ -292,7 +292,7 @@ export class World {
     return cluster;
   }
 
-  /** Orders `kind` of `machine` and remembers it. */
+  /** Sends the command `kind` to `machine` and records it. */
   async command(
     kind: string,
     machine: Machine,
@@ -333,8 +333,8 @@ export class World {
     return command;
   }
 
-  /** Remembers an order that is given to `machine` by another way than a call of its API. Whoever gave it says when it ends. */
-  order(kind: string, machine: Machine): Command {
+  /** Records a command that reaches `machine` other than through its API. The caller marks when it ends. */
+  recordCommand(kind: string, machine: Machine): Command {
     const before = this.history.standing(machine.name);
     const command: Command = {
       kind,
@@ -353,7 +353,7 @@ export class World {
     return command;
   }
 
-  /** `machine` is another one from now on, with a disk of its own. */
+  /** Records that `machine` was replaced by a new one with its own disk. */
   renewed(machine: Machine): void {
     this.links.delete(machine.name);
     this.operationTokens.delete(machine.name);
@@ -363,7 +363,7 @@ export class World {
     this.#each((checker) => checker.renewed?.(machine));
   }
 
-  /** Whether a machine stood at `hash` with a mixture that its operator declared to be the data, with force. */
+  /** Whether a machine was at `hash` when its operator forced a mixture of two states to be accepted as the data. */
   forcedAt(machine: string, hash: string): boolean {
     if (this.damaged.size === 0) return false;
     return this.commands.some(
@@ -372,7 +372,10 @@ export class World {
     );
   }
 
-  /** Whether some operator has declared a mixture to be the data, which only damage can cause (R57). The WAL then does not describe it. */
+  /**
+   * Whether any operator has forced a mixture of two states to be accepted as the data, which only damage can cause (R57). The
+   * WAL then does not describe it.
+   */
   mixed(): boolean {
     if (this.damaged.size === 0) return false;
     return this.commands.some(
@@ -380,7 +383,7 @@ export class World {
     );
   }
 
-  /** Commands that `machine`'s present process may still be carrying out, or has. */
+  /** Returns the commands that the current process of `machine` has executed, or may still be executing. */
   possible(machine: Machine, kinds: readonly string[]): readonly Command[] {
     return this.commands.filter(
       (command) =>
@@ -388,7 +391,7 @@ export class World {
     );
   }
 
-  /** Whether an order to `machine` that may change its role is under way or was within the last `ms`. */
+  /** Whether a command to `machine` that may change its role is under way or was within the last `ms`. */
   changesRole(machine: Machine, ms: number): boolean {
     return this.commands.some(
       (command) => command.machine === machine && (command.ended ?? this.now) + ms >= this.now,
@@ -481,7 +484,7 @@ export class World {
     try {
       for (const checker of this.#checkers) tell(checker);
     } catch (error) {
-      // The product, from within which a checker is called, would take this for a fault of its disk or network.
+      // The product code that called the checker would mistake an exception for a disk or network fault.
       this.violate('sim', `a checker failed: ${error instanceof Error ? error.stack : error}`);
     }
   }

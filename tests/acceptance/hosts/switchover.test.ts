@@ -17,7 +17,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms, needVault } from '../../../tools/need.ts';
 import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
 import { activate, activationToken, type Site, startPair } from '../site.ts';
-import { authoritiesOf, clientOf, Load, operatorOf } from '../switchover-load.ts';
+import { caBundleOf, clientOf, Load, operatorOf } from '../switchover-load.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const CLIENT = '127.0.0.9';
@@ -172,7 +172,7 @@ async function switchUnderLoad(
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-switchover-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const sites = [...first, ...second];
-  const ca = authoritiesOf(sites);
+  const ca = caBundleOf(sites);
   writeFileSync(join(folder, 'ca.pem'), ca);
   const order = await operatorOf(a);
   await prepare(a, database, folder);

@@ -10,7 +10,7 @@ import { type Cleanup, type Site, startUninitialized } from '../site.ts';
 
 export { insist };
 
-/** Nodes of one cluster: the keys and the root token of each are those of all. */
+/** The nodes of one cluster. They share their keys and root token. */
 export type Nodes = {
   readonly database: PostgresqlServer;
   readonly sites: readonly Site[];
@@ -68,29 +68,29 @@ export async function becomesStandby(site: Site): Promise<void> {
   await until(`${site.node.name} stands by`, async () => (await healthOf(site.node)) === 429);
 }
 
-/** What became of a write, as far as its client was told. */
-type Fate = 'acknowledged' | 'did nothing' | 'unknown';
+/** The outcome of a write, as reported to its client. */
+type WriteOutcome = 'acknowledged' | 'did nothing' | 'unknown';
 
 export type Writers = {
   /** Writes that were acknowledged so far. */
   count(): number;
-  /** Ends them, and compares what they were told with what the cluster has. Gives the longest time without a write, ms. */
+  /** Stops the writers, and compares their responses with the cluster's data. Returns the longest time without a write, in ms. */
   verify(
     reader: Site,
   ): Promise<{ readonly writes: number; readonly unknown: number; readonly longestMs: number }>;
 };
 
-/** How long a client waits for a node that may stand still, ms. */
+/** How long a client waits for a node that may be paused, in ms. */
 const ANSWER_MS_MAX = 2_500;
 
-/** Clients that write below `folder` all the time, to all nodes but those that gave no answer a moment ago. */
+/** Starts clients that continuously write below `folder`, to all nodes except those that recently failed to respond. */
 export function startWriters(
   t: Cleanup,
   { sites }: Pick<Nodes, 'sites'>,
   many: number,
   folder: string,
 ): Writers {
-  const fates = new Map<string, Fate>();
+  const fates = new Map<string, WriteOutcome>();
   const silent = new Set<Site>();
   let over = false;
   // After a failure they would keep the process alive.
@@ -100,7 +100,7 @@ export function startWriters(
   let written = 0;
   let last = performance.now();
   let longestMs = 0;
-  /** What a balancer does: it asks a node that failed until it is well. */
+  /** Polls a failed node until it is healthy, as a load balancer does. */
   const listen = async (site: Site): Promise<void> => {
     silent.add(site);
     while (!over && ![200, 429].includes((await healthOf(site.node)) ?? 0)) await pause(50);
@@ -115,7 +115,7 @@ export function startWriters(
         continue;
       }
       const path = `${folder}/${writer}/${turn}`;
-      const fate = await fateOf(
+      const fate = await outcomeOf(
         site.call('POST', `secret/data/${path}`, { data: { turn } }, { timeoutMs: ANSWER_MS_MAX }),
       );
       fates.set(path, fate);
@@ -154,7 +154,7 @@ export function startWriters(
   };
 }
 
-async function fateOf(call: Promise<Answer>): Promise<Fate> {
+async function outcomeOf(call: Promise<Answer>): Promise<WriteOutcome> {
   try {
     const { status, text } = await call;
     if (status === 200) return 'acknowledged';
@@ -167,7 +167,7 @@ async function fateOf(call: Promise<Answer>): Promise<Fate> {
 }
 
 /** Waits until `writers` have written more. */
-export async function goOn(writers: Writers, more = 40): Promise<void> {
+export async function waitForWrites(writers: Writers, more = 40): Promise<void> {
   const enough = writers.count() + more;
   await until('clients write again', async () => writers.count() >= enough);
 }

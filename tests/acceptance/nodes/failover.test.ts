@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
-import { becomesStandby, goOn, startNodes, startWriters } from './cluster.ts';
+import { becomesStandby, startNodes, startWriters, waitForWrites } from './cluster.ts';
 import { assertIntact } from './handover.ts';
 
 const NODES = 3;
@@ -44,30 +44,30 @@ test('a lost active node is replaced, and no write is lost or done twice', async
   for (const [how, lose] of Object.entries(LOSSES)) {
     await t.test(`the active node ${how}`, async (step) => {
       const writers = startWriters(step, nodes, WRITERS, how.replaceAll(' ', '-'));
-      await goOn(writers);
+      await waitForWrites(writers);
       const old = await nodes.active();
       const back = await lose(old);
       await until('another node is active', async () => (await nodes.active()) !== old);
-      await goOn(writers);
+      await waitForWrites(writers);
       await back();
       await becomesStandby(old);
-      await goOn(writers);
+      await waitForWrites(writers);
       const { writes, unknown, longestMs } = await writers.verify(old);
       step.diagnostic(`${writes} writes, ${unknown} of unknown fate, longest pause ${longestMs} ms`);
     });
   }
   await t.test('all nodes are started again, one of them unsealed late', async (step) => {
     const writers = startWriters(step, nodes, WRITERS, 'all');
-    await goOn(writers);
+    await waitForWrites(writers);
     await Promise.all(nodes.sites.map(({ node }) => node.stop('SIGKILL')));
     await Promise.all(nodes.sites.map(({ node }) => node.start()));
     const [late, ...others] = nodes.sites;
     assert.ok(late !== undefined);
     for (const site of others) await site.unseal();
-    await goOn(writers);
+    await waitForWrites(writers);
     await late.unseal();
     await becomesStandby(late);
-    await goOn(writers);
+    await waitForWrites(writers);
     await writers.verify(late);
     await assertIntact(nodes);
   });

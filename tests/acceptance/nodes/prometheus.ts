@@ -129,7 +129,7 @@ export class Prometheus {
     );
   }
 
-  /** Waits until no alert has been pending or firing for `polls` looks in a row. */
+  /** Waits until no alert has been pending or firing for `polls` polls in a row. */
   async isQuiet(polls = 1): Promise<void> {
     let last = '';
     let quiet = 0;

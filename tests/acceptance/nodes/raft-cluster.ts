@@ -19,7 +19,7 @@ export type RaftSites = {
 export type RaftSiteOptions = Pick<RaftOptions, 'retryJoin' | 'authority' | 'node'> & {
   /** The etcd that the nodes run; Debian's by default. */
   readonly etcd?: string;
-  /** Told of each node before any is started. */
+  /** Called for each node before any is started. */
   readonly created?: (node: ClusterNode, at: number) => void;
 };
 

@@ -1,4 +1,4 @@
-/** Preloaded into a server: other processes seem to take all cores. Each look at them is logged. */
+/** Preloaded into a server: other processes seem to take all cores. Each check of them is logged. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 

@@ -7,7 +7,7 @@ import { Load } from '../load.ts';
 import { Random } from '../random.ts';
 import { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
-import { type Door, Registers } from './registers.ts';
+import { Registers, type SendToNode } from './registers.ts';
 
 /** Writes a second to each node. A slow machine gets fewer: each waits for the one before. */
 const RATE = 20;
@@ -53,7 +53,7 @@ export class Clients {
     );
   }
 
-  /** Waits for the last answers, then reads the registers through every node. */
+  /** Waits for the last responses, then reads the registers through every node. */
   async end(): Promise<void> {
     await Promise.all([this.registers, ...this.#loads].map((clients) => clients.stop()));
     await until('every node reads', () => this.registers.readAll());
@@ -64,7 +64,7 @@ export class Clients {
     for (const wire of this.#wires) wire.close();
   }
 
-  #doorTo({ node, rootToken }: Site, address: string, folder: string): Door {
+  #doorTo({ node, rootToken }: Site, address: string, folder: string): SendToNode {
     const wire = new Wire({ address, caFile: node.tls.caFile });
     this.#wires.push(wire);
     return async (key, body) => {

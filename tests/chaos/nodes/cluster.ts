@@ -22,7 +22,7 @@ export class Cluster {
   readonly sites: readonly Site[];
   protected readonly world: World;
   protected readonly lan: Lan;
-  /** One to each node. A handshake for each look would keep a slow machine from its work. */
+  /** One connection to each node. A handshake for each poll would overload a slow machine. */
   readonly #wires: readonly Wire[];
 
   constructor(world: World, lan: Lan, sites: readonly Site[]) {

@@ -7,9 +7,9 @@ type Repair = () => Promise<void> | void;
 
 export type Fault<C extends Cluster> = {
   readonly name: string;
-  /** Before the clients begin. */
+  /** Runs before the clients start. */
   prepare?(cluster: C): Promise<void>;
-  /** `serving` names the nodes that have to take writes while the fault lasts. */
+  /** Injects the fault. `serving` names the nodes that must accept writes while it lasts. */
   make(cluster: C): Promise<{ readonly serving: readonly string[]; readonly repair: Repair }>;
 };
 

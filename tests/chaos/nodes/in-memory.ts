@@ -1,11 +1,11 @@
-/** Clients of a cluster of three nodes in one process, on a pretended clock, while nodes and store fail. */
+/** Clients of a cluster of three nodes in one process, on a simulated clock, while nodes and store fail. */
 
 import { Refusal } from '../../../core/src/base/refusal.ts';
 import { untilIdle } from '../../../core/src/base/testing/env.ts';
 import { type Node, SeveralNodes } from '../../../core/src/testing/several-nodes.ts';
 import type { Operation } from '../linearizable.ts';
 import { Random } from '../random.ts';
-import { type Door, Registers } from './registers.ts';
+import { Registers, type SendToNode } from './registers.ts';
 
 const FAULTS_A_RUN = 3;
 
@@ -37,13 +37,13 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** A node refuses a request that it can place nowhere. Its listener turns the refusal into this answer. */
-function answerTo(error: unknown): Awaited<ReturnType<Door>> {
+/** A node refuses a request that it can neither run nor forward. Its listener turns the refusal into this response. */
+function answerTo(error: unknown): Awaited<ReturnType<SendToNode>> {
   if (!(error instanceof Refusal)) throw error;
   return { status: error.status, json: { errors: error.errors } };
 }
 
-/** What clients were told in the run `seed`, and which faults there were. */
+/** Returns the client history and the faults of the run `seed`. */
 export async function historyOfNodes(
   seed: number,
 ): Promise<{ readonly history: readonly Operation[]; readonly faults: readonly string[] }> {
@@ -56,7 +56,7 @@ export async function historyOfNodes(
   const mount = { type: 'kv', options: { version: '2' } };
   await nodes.settle(nodes.call(first, 'update', 'sys/mounts/secret', mount));
   const doors = nodes.nodes.map(
-    (node): Door =>
+    (node): SendToNode =>
       (key, body) =>
         nodes.call(node, body === undefined ? 'read' : 'update', `secret/data/${key}`, body).catch(answerTo),
   );

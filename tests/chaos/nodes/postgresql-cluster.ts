@@ -15,7 +15,7 @@ type Database = Machine & { readonly server: PostgresqlServer };
 
 const SETTINGS = [
   'max_connections=100',
-  // A replica that was away finds what it missed, and asks for it soon.
+  // Lets a replica that was down fetch what it missed, and retry soon.
   'wal_keep_size=64MB',
   'wal_retrieve_retry_interval=100ms',
   // In the data folder: a killed server leaves nothing in /dev/shm.
@@ -63,7 +63,7 @@ export class PostgresqlCluster extends Cluster {
     await this.database.server.setSynchronous(false);
   }
 
-  /** A new copy of the database takes the place of the server that it replaced. */
+  /** Creates a new replica in place of the former primary server. */
   async renewReplica(): Promise<void> {
     await this.replica.server[Symbol.asyncDispose]();
     this.replica = await replicaOf(this.world, this.lan, this.replica.host, this.database.server);
@@ -89,7 +89,7 @@ async function synchronous(primary: PostgresqlServer): Promise<void> {
 
 function databaseOf(world: World, host: string, server: PostgresqlServer): Database {
   const kill = () => server.stop('killed');
-  // Only a kill ends a server that stands still.
+  // Only a kill ends a paused server.
   world.after(() => kill().then(() => server[Symbol.asyncDispose]()));
   return { host, server, kill, start: () => server.start(), signal: (signal) => server.signal(signal) };
 }

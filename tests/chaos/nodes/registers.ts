@@ -1,33 +1,33 @@
-/** Clients that read, write and check-and-set the same few keys through all nodes, and keep what they were told. */
+/** Clients that read, write and check-and-set the same few keys through all nodes, and record the responses. */
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Operation } from '../linearizable.ts';
 import type { Random } from '../random.ts';
 
 type Written = { readonly data: { readonly value: string }; readonly options: { readonly cas?: number } };
 
-/** Asks one node for a versioned secret: a read, or with `body` a write. Undefined when no answer came. */
-export type Door = (
+/** Sends one node a request for a versioned secret: a read, or with `body` a write. Returns undefined if there was no response. */
+export type SendToNode = (
   key: string,
   body?: Written,
 ) => Promise<{ readonly status: number; readonly json: AnyJson } | undefined>;
 
-/** Each client keeps to one node, so that a node that stands still holds up only its own. */
+/** Each client sticks to one node, so that a paused node blocks only its own clients. */
 const CLIENTS_A_NODE = 2;
 const KEYS: readonly string[] = ['x', 'y'];
 const PAUSE_MS_MAX = 50;
 
 export class Registers {
   readonly history: Operation[] = [];
-  readonly #doors: readonly Door[];
+  readonly #doors: readonly SendToNode[];
   readonly #random: Random;
   readonly #sleep: (ms: number) => Promise<void>;
   readonly #running: Promise<void>[] = [];
-  /** Each call and each answer has a moment of its own. */
+  /** A logical clock: each call and each response gets its own tick. */
   #moment = 0;
   #clients = 0;
   #over = false;
 
-  constructor(doors: readonly Door[], random: Random, sleep: (ms: number) => Promise<void>) {
+  constructor(doors: readonly SendToNode[], random: Random, sleep: (ms: number) => Promise<void>) {
     this.#doors = doors;
     this.#random = random;
     this.#sleep = sleep;
@@ -36,21 +36,21 @@ export class Registers {
     }
   }
 
-  /** Ends when every client has its last answer. */
+  /** Stops the clients, and waits for their last responses. */
   async stop(): Promise<void> {
     this.#over = true;
     await Promise.all(this.#running);
   }
 
-  /** Reads every key through every node at once. Tells whether all answered. */
+  /** Reads every key through every node at once. Returns whether all responded. */
   async readAll(): Promise<boolean> {
     const reads = this.#doors.flatMap((door) => KEYS.map((key) => this.#read(door, this.#clients++, key)));
     return !(await Promise.all(reads)).includes(undefined);
   }
 
-  async #run(door: Door, client: number): Promise<void> {
+  async #run(door: SendToNode, client: number): Promise<void> {
     const random = this.#random;
-    /** The last version of each key that this client heard of. */
+    /** The last version of each key that this client has seen. */
     const heard = new Map<string, number>();
     for (let at = 0; !this.#over; at++) {
       const key = random.pick(KEYS);
@@ -63,8 +63,8 @@ export class Registers {
     }
   }
 
-  /** Gives the version, unless the answer tells none. */
-  async #read(door: Door, client: number, key: string): Promise<number | undefined> {
+  /** Reads a key, and returns its version if the response has one. */
+  async #read(door: SendToNode, client: number, key: string): Promise<number | undefined> {
     const call = ++this.#moment;
     const answer = await door(key);
     if (answer?.status !== 200 && answer?.status !== 404) return undefined;
@@ -76,7 +76,7 @@ export class Registers {
   }
 
   async #write(
-    door: Door,
+    door: SendToNode,
     client: number,
     key: string,
     value: string,
@@ -85,7 +85,7 @@ export class Registers {
     const options = cas === undefined ? {} : { cas };
     const call = ++this.#moment;
     const { status, json } = (await door(key, { data: { value }, options })) ?? {};
-    // What did nothing is left out: a read that finds its value then fits no order.
+    // A request that had no effect is left out, so a read that finds its value fails the check.
     if (status === 503 || status === 307) return undefined;
     const version: number | undefined = status === 200 ? json.data.version : undefined;
     const fate = status === 200 ? 'done' : status === 400 ? 'mismatch' : 'unknown';

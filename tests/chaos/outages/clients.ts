@@ -1,5 +1,5 @@
-/** The clients of one run on the production deployment, and the checker's verdict on what they saw. */
-import { demand } from '../check.ts';
+/** The clients of one run on the production deployment, and the check of what they saw. */
+import { assertNoComplaints } from '../check.ts';
 import type { History } from '../history.ts';
 import { complaintsOf, type Ending, lostOf, type Request } from '../witness/judge.ts';
 import { eventsOf, readBack } from '../witness/read-back.ts';
@@ -11,7 +11,7 @@ import { type ProductionPair, SETTINGS } from './production-pair.ts';
 export type Stage = { readonly world: World; readonly pair: ProductionPair; readonly history: History };
 
 export class Clients {
-  /** Through HAProxy. */
+  /** The traffic through HAProxy. */
   readonly balanced: Traffic;
   /** The primary and the DR secondary at the start. */
   readonly a: string;
@@ -51,7 +51,7 @@ export class Clients {
     const { a, b, requests } = this;
     const found = await readBack(pair, requests);
     const evidence = { a, b, ending, maxLossMs: SETTINGS.max_loss * 1000, periods: [], requests, ...found };
-    demand([...complaintsOf(evidence), ...(await this.#fleet.complaints())]);
+    assertNoComplaints([...complaintsOf(evidence), ...(await this.#fleet.complaints())]);
     world.tally.lost += lostOf(evidence).length;
     for (const event of eventsOf(requests)) history.add(event);
     pair.rotateAuditLogs();

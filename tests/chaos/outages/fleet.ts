@@ -1,4 +1,7 @@
-/** Clients of the first primary that no failover may disappoint: a fleet that renews its tokens, and a writer of a synchronous mount. */
+/**
+ * Clients of the first primary that must lose nothing in a failover: a fleet that renews its tokens, and a writer of a
+ * synchronous mount.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { settledAnswer } from '../check.ts';
 import type { World } from '../world.ts';

@@ -53,7 +53,7 @@ export class Host {
   }
 }
 
-/** To the server and its etcd member. */
+/** Sends a signal to the server and its etcd member. */
 export function signalAll(server: Site, signal: NodeJS.Signals): void {
   for (const pid of server.node.running ? processesOf(server).toReversed() : []) {
     try {

@@ -42,7 +42,7 @@ export class Injector {
     return new Injector(pair, servers.flat(), (await pair.witness.tenure()).holder, lateExits);
   }
 
-  /** They name the logs. */
+  /** The addresses of the nodes, by which their logs are named. */
   get addresses(): Readonly<Record<string, string>> {
     return Object.fromEntries([...A, ...B].map((name) => [name, this.#serverOf(name).node.host]));
   }

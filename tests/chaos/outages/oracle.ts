@@ -107,7 +107,7 @@ class Nodes {
     return this.working(site).some((node) => !has(this.#faults, node, OF_WITNESS));
   }
 
-  /** A full disk may still have room for what a grant needs. */
+  /** A full disk may still have space for what a grant needs. */
   getsGrants(site: readonly NodeName[], other: readonly NodeName[]): boolean {
     const grantors = this.#electable(other, this.#isLucky ? FATAL : [...FATAL, 'disk-full']);
     return [this.working(site), grantors].every((nodes) =>

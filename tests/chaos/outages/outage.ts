@@ -1,4 +1,4 @@
-/** One compound outage: its faults, the wait for service or for an explanation, the repair, and the checker's verdict. */
+/** One compound outage: its faults, the wait for service or for an explanation, the repair, and the final check. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { isStored } from '../witness/judge.ts';
@@ -22,7 +22,7 @@ const SETTLE_MS = SETTINGS.delay * 1000;
 const BOUND_MS = SETTLE_MS + 15_000;
 /** By then a wrong promotion would show. */
 const PROMOTION_MS = SETTLE_MS + 5000;
-/** A late recovery is another fault than none. */
+/** Waits beyond the bound, to tell a late recovery from none. */
 const PATIENCE_MS = 2 * BOUND_MS;
 const POLL_MS = 500;
 

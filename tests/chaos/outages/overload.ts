@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
-import { Broken, demand } from '../check.ts';
+import { assertNoComplaints, Broken } from '../check.ts';
 import { READ_PATH } from '../witness/traffic.ts';
 import { Clients, type Stage } from './clients.ts';
 import { APP } from './production-pair.ts';
@@ -57,14 +57,14 @@ export async function runOverload(stage: Stage, minutes: number): Promise<string
     const stepDowns = logs.flatMap((linesWith) => linesWith(STEPPED_DOWN));
     for (const line of stepDowns) world.say(line);
     await clients.finish('no failover');
-    demand(stepDowns.filter((line) => line.includes(FOR_FITNESS)));
+    assertNoComplaints(stepDowns.filter((line) => line.includes(FOR_FITNESS)));
   } catch (error) {
     throw new Broken(`${messageOf(error)}; see ${pair.keepEvidence({ requests: clients.requests })}`);
   }
   return `no failover in ${minutes} min: ${summary()}`;
 }
 
-/** The result searches what the site's nodes log from now on. Polling overloaded nodes would miss short terms. */
+/** Returns a function that searches what the site's nodes log from now on. Polling overloaded nodes would miss short terms. */
 function followLogs({ servers }: Cluster): (text: string) => readonly string[] {
   const logs = servers.map(({ node }) => ({ node, start: readFileSync(node.logFile, 'utf8').length }));
   if (!logs.some(({ node }) => readFileSync(node.logFile).includes(TOOK_OVER)))

@@ -80,7 +80,7 @@ export function formatPlan({ faults, hasKeys }: Plan): string {
   return `${steps.join(', ')}${hasKeys ? ', with keys' : ''}`;
 }
 
-/** Mostly at the primary: an outage that destroys both sites tests little. */
+/** Picks the nodes to fail, mostly at the primary: an outage that destroys both sites tests little. */
 function victimsOf(random: Random): readonly NodeName[] {
   const [site, wholeChance] = random.chance(0.7) ? [A, 0.45] : [B, 0.3];
   if (random.chance(wholeChance)) return site;

@@ -44,7 +44,7 @@ export function prepareProduction(): readonly string[] {
 export class ProductionPair {
   readonly lan: Lan;
   readonly witness: EtcdWitness;
-  /** As `arm` saw them last. */
+  /** The roles as `arm` last saw them. */
   primary: Cluster;
   secondary: Cluster;
   appToken = '';
@@ -66,7 +66,7 @@ export class ProductionPair {
     [this.primary, this.secondary] = deployment.sites;
   }
 
-  /** Returns it armed. */
+  /** Starts the deployment, and returns it armed. */
   static async start(world: World, lan: Lan): Promise<ProductionPair> {
     const { witness, seal } = await startThirdSite(world, lan);
     const names = SITES.map((site) => hostsOf(site, NODES));

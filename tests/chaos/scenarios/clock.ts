@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, put } from '../../acceptance/site.ts';
-import { checkNothingLost, demand } from '../check.ts';
+import { assertNoComplaints, checkNothingLost } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { withClockOf } from '../tool-launch.ts';
@@ -52,26 +52,27 @@ export const clockScenario: Scenario = {
       world.tally.comparisons += 1;
     }
     if (!(await valid(a, short)) || !(await valid(a, long)))
-      demand(['a jump of 15 minutes ended a token of 30']);
+      assertNoComplaints(['a jump of 15 minutes ended a token of 30']);
     setA(HOUR);
     await until('the short token ends', async () => !(await valid(a, short)));
-    if (!(await valid(a, long))) demand(['a jump of an hour ended a token of six']);
+    if (!(await valid(a, long))) assertNoComplaints(['a jump of an hour ended a token of six']);
     setA(0);
-    if (await valid(a, short)) demand(['a token that had expired is valid again after the clock went back']);
+    if (await valid(a, short))
+      assertNoComplaints(['a token that had expired is valid again after the clock went back']);
     setA(-HOUR);
     await put(a.site, `back-${world.seed}`, 1);
     const { ttl } = (await a.site.must('GET', 'auth/token/lookup-self', undefined, { token: long })).data;
-    if (ttl > 7 * HOUR) demand([`a clock that went back made a token of 6 h live for ${ttl} s`]);
+    if (ttl > 7 * HOUR) assertNoComplaints([`a clock that went back made a token of 6 h live for ${ttl} s`]);
     await load.stop();
     await checkNothingLost(world, a.site, history);
-    if (load.failed > 0) demand([`${load.failed} requests failed`]);
+    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed`]);
     await settled(a.site, b.site);
     setB(HOUR);
     await a.site.node.stop('SIGKILL');
     await promote(b.site);
     const after = (await b.site.must('GET', 'auth/token/lookup-self', undefined, { token: long })).data.ttl;
-    if (after > 7 * HOUR) demand([`after the promotion the token of 6 h lives for ${after} s`]);
-    if (await valid(b, short)) demand(['an expired token is valid on the promoted side']);
+    if (after > 7 * HOUR) assertNoComplaints([`after the promotion the token of 6 h lives for ${after} s`]);
+    if (await valid(b, short)) assertNoComplaints(['an expired token is valid on the promoted side']);
     await checkNothingLost(world, b.site, history);
     return `token of 6 h has ${ttl} s on a clock an hour back, ${after} s on the promoted side`;
   },

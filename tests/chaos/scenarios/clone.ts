@@ -1,4 +1,4 @@
-/** C17: a data folder that went back in time, and one that runs twice. */
+/** C17: a data folder that was rolled back, and one that runs twice. */
 
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,10 +6,10 @@ import { LAST_RUN_FILE } from '../../../server/src/raft/last-run.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, put } from '../../acceptance/site.ts';
-import { checkBoth, checkNothingLost, demand } from '../check.ts';
+import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
+import { fenced } from '../failover-steps.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
-import { fenced } from '../orders.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Place, World } from '../world.ts';
 
@@ -47,7 +47,7 @@ export const rollbackPrimaryScenario: Scenario = {
     await settled(a.site, b.site);
     await a.site.node.stop('SIGKILL');
     putBack(a, saved);
-    // Sometimes it writes alone before it meets the standby, even past the standby's head.
+    // Sometimes it writes before it reconnects to the DR secondary, even past the secondary's head.
     const alone = world.random.pick([0, 5, 60]);
     a.links.refusing = true;
     a.links.reset();
@@ -57,7 +57,7 @@ export const rollbackPrimaryScenario: Scenario = {
     a.links.heal();
     await fenced(a);
     const late = await put(a.site, 'late', 1);
-    if (late.status !== 503) demand([`a fenced primary answered ${late.status}`]);
+    if (late.status !== 503) assertNoComplaints([`a fenced primary answered ${late.status}`]);
     await promote(b.site);
     await checkNothingLost(world, b.site, history);
     world.tally.cycles += 1;
@@ -90,7 +90,10 @@ export const rollbackSecondaryScenario: Scenario = {
   },
 };
 
-/** A second process on a copy of the folder of `original`, with ports of its own. It does not find its original, so only the link guards. */
+/**
+ * Starts a second process on a copy of the folder of `original`, with its own ports. It cannot reach the original, so only the
+ * replication link can detect it.
+ */
 async function clone(world: World, original: Place): Promise<Place> {
   const twin = await world.twin(original);
   cpSync(original.site.node.dataFolder, twin.site.node.dataFolder, { recursive: true });
@@ -117,7 +120,8 @@ export const cloneSecondaryScenario: Scenario = {
     await load.reach(30);
     await until('the twin is refused', async () => (await twin.site.drStatus()).last_error !== undefined);
     await load.stop();
-    if (load.failed > 0) demand([`${load.failed} writes failed because the secondary runs twice`]);
+    if (load.failed > 0)
+      assertNoComplaints([`${load.failed} writes failed because the secondary runs twice`]);
     await settled(a.site, b.site);
     // When the first is gone the twin may take its place.
     await b.site.node.stop('SIGKILL');
@@ -154,10 +158,10 @@ export const clonePrimaryScenario: Scenario = {
     await load.reach(5 + more);
     await load.stop();
     // The route to the primary now ends at the twin.
-    a.links.lead(twin.site.node.clusterPort);
+    a.links.forwardTo(twin.site.node.clusterPort);
     a.links.reset();
     await fenced(twin);
-    a.links.lead(a.site.node.clusterPort);
+    a.links.forwardTo(a.site.node.clusterPort);
     a.links.reset();
     await settled(a.site, b.site);
     await checkBoth(world, a.site, b.site, history);

@@ -1,4 +1,4 @@
-/** C16: the folders of each release are converted, with too little space and with kills; and the way back (R27). */
+/** C16: the folders of each release are converted, with too little space and with kills; and then downgraded (R27). */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -147,7 +147,7 @@ async function backByDatabase(world: World, from: Site, old: Launch, history: Hi
   await checkAs(world, site, from, history);
 }
 
-/** Unseals `site` with the keys of `like`, asks it for everything, and stops it. */
+/** Unseals `site` with the keys of `like`, reads everything back, and stops it. */
 async function checkAs(world: World, site: Site, like: Site, history: History): Promise<void> {
   Object.assign(site, { keys: like.keys, rootToken: like.rootToken });
   await site.unseal();

@@ -1,10 +1,10 @@
-/** C8: bits that rot, files that are cut or gone, on either side, while it runs or stands still (R6). */
+/** C8: bit rot and truncated or missing files, on either side, while the server is running or stopped (R6). */
 import { cpSync, rmSync } from 'node:fs';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, type Site } from '../../acceptance/site.ts';
-import { Broken, checkBoth, checkNothingLost, demand } from '../check.ts';
+import { assertNoComplaints, Broken, checkBoth, checkNothingLost } from '../check.ts';
 import { type Damage, damage, type FileKind } from '../damage.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -32,10 +32,10 @@ const WAYS: readonly Damage[] = ['flip', 'flip', 'zero', 'truncate', 'delete'];
  *   fenced    it starts, and stops writing because the other side holds more
  *   whole     everything is there: what was damaged was not in use, or was repaired
  */
-type Verdict = 'halted' | 'refused' | 'fenced' | 'whole';
+type DamageOutcome = 'halted' | 'refused' | 'fenced' | 'whole';
 
-/** Starts a damaged server and asks for everything. Throws Broken for an answer that is wrong. */
-async function verdictOf(place: Place, history: History): Promise<Verdict> {
+/** Starts a damaged server and reads everything back. Throws Broken for a wrong response. */
+async function outcomeOf(place: Place, history: History): Promise<DamageOutcome> {
   const { site } = place;
   try {
     await site.node.start();
@@ -43,7 +43,7 @@ async function verdictOf(place: Place, history: History): Promise<Verdict> {
   } catch {
     return 'halted';
   }
-  // What is cut off at the end shows by contact alone: the standby has more.
+  // Only contact with the DR secondary, which has more, reveals a truncated tail.
   await until(`${place.name} met its standby`, async () => {
     const status = await site.drStatus();
     return status.fenced ?? status.secondaries.some((row: AnyJson) => row.connection_status === 'connected');
@@ -52,8 +52,8 @@ async function verdictOf(place: Place, history: History): Promise<Verdict> {
   return readBack(site, history);
 }
 
-/** Asks for everything. Throws Broken for an answer that is wrong; an error is an answer that is not. */
-async function readBack(site: Site, history: History): Promise<Verdict> {
+/** Reads everything back. Throws Broken for a wrong response; an error response does not count as wrong. */
+async function readBack(site: Site, history: History): Promise<DamageOutcome> {
   const wire = new Wire({ address: new URL(site.node.address).host, caFile: site.node.tls.caFile });
   let refused = 0;
   try {
@@ -75,7 +75,7 @@ async function readBack(site: Site, history: History): Promise<Verdict> {
   return refused > 0 ? 'refused' : 'whole';
 }
 
-/** Damages a file of some kind in some way; says what was done. */
+/** Damages a random file in a random way, and returns a description. */
 function damageSome(world: World, folder: string): string {
   for (;;) {
     const done = damage(folder, world.random.pick(KINDS), world.random.pick(WAYS), world.random);
@@ -121,7 +121,7 @@ export const rotPrimaryScenario: Scenario = {
     const complaints: string[] = [];
     for (let round = 0; round < rounds; round++) {
       const done = damageSome(world, dataFolder);
-      const verdict = await verdictOf(a, history).catch((error: unknown) => {
+      const verdict = await outcomeOf(a, history).catch((error: unknown) => {
         if (!(error instanceof Broken)) throw error;
         complaints.push(`${done}: ${error.message}`);
         return 'broken';
@@ -132,7 +132,7 @@ export const rotPrimaryScenario: Scenario = {
       rmSync(dataFolder, { recursive: true });
       cpSync(clean, dataFolder, { recursive: true });
     }
-    demand(complaints);
+    assertNoComplaints(complaints);
     await promote(b.site);
     await checkNothingLost(world, b.site, history);
     return `${JSON.stringify(seen)}; the standby has everything`;
@@ -165,7 +165,7 @@ export const rotSecondaryScenario: Scenario = {
         await b.site.unseal();
       }
       const done = damageSome(world, dataFolder);
-      const word = await secondaryVerdict(a, b, running, history).catch((error: unknown) => {
+      const word = await secondaryOutcome(a, b, running, history).catch((error: unknown) => {
         if (!(error instanceof Broken)) throw error;
         complaints.push(`${running ? 'running, ' : ''}${done}: ${error.message}`);
         return 'broken';
@@ -177,7 +177,7 @@ export const rotSecondaryScenario: Scenario = {
       rmSync(dataFolder, { recursive: true });
       cpSync(clean, dataFolder, { recursive: true });
     }
-    demand(complaints);
+    assertNoComplaints(complaints);
     b.site.node.mayExit = false;
     await b.site.node.start();
     await b.site.unseal();
@@ -187,10 +187,10 @@ export const rotSecondaryScenario: Scenario = {
 };
 
 /**
- * What becomes of a damaged secondary: it halts, or it comes to the root of its primary. Then it is promoted, out of
- * reach of its primary, and asked for everything.
+ * Returns the outcome for a damaged secondary: it halts, or it reaches its primary's Merkle root. In that case it is promoted
+ * while cut off from its primary, and everything is read back.
  */
-async function secondaryVerdict(a: Place, b: Place, running: boolean, history: History): Promise<string> {
+async function secondaryOutcome(a: Place, b: Place, running: boolean, history: History): Promise<string> {
   if (running) await b.site.node.stop('SIGTERM');
   try {
     await b.site.node.start();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled, unsettled } from '../../../tools/cluster/settled.ts';
 import { activate, activationToken, operationToken, put, rejoin } from '../../acceptance/site.ts';
-import { checkBoth, checkNothingLost, demand } from '../check.ts';
+import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -12,8 +12,8 @@ import { empty, fill, smallDisk } from '../small-disk.ts';
 import { withSyncFaults } from '../tool-launch.ts';
 import type { Place, World } from '../world.ts';
 
-/** Starts again what ended for its disk, now or later: a server may fail at work that was begun before. */
-class Keeper {
+/** Restarts servers that exited because of their disk, now or later: a server may fail at work that it began earlier. */
+class Supervisor {
   readonly #keys: readonly (readonly string[])[];
   restarts = 0;
 
@@ -22,7 +22,7 @@ class Keeper {
     this.#keys = keys;
   }
 
-  /** Whether it had ended. */
+  /** Restarts the server if it has exited, and returns whether it had. */
   async raise(place: Place): Promise<boolean> {
     if (place.site.node.running) return false;
     this.restarts += 1;
@@ -34,7 +34,7 @@ class Keeper {
     return true;
   }
 
-  /** Waits for `condition` on servers that are started again when they end; an answer that fails is asked again. */
+  /** Waits for `condition`, restarting servers that exit and retrying failed requests. */
   async until(what: string, places: readonly Place[], condition: () => Promise<boolean>): Promise<void> {
     await until(what, async () => {
       try {
@@ -63,7 +63,7 @@ async function placesOnSmallDisks(world: World): Promise<{ readonly a: Place; re
   return { a, b };
 }
 
-/** Writes large values until the disk has no room for them; every answer must be clean. */
+/** Writes large values until the disk is full. Every response must be a clean success or refusal. */
 async function writeUntilRefused(place: Place, name: string, history: History): Promise<number> {
   const blob = 'x'.repeat(200_000);
   for (let i = 0; i < 400; i++) {
@@ -79,7 +79,7 @@ async function writeUntilRefused(place: Place, name: string, history: History): 
     });
     if (answer === undefined) return 0;
     if (answer.status !== 200) {
-      if (answer.status < 500) demand([`a full disk was answered with ${answer.status}`]);
+      if (answer.status < 500) assertNoComplaints([`a full disk was answered with ${answer.status}`]);
       return answer.status;
     }
   }
@@ -101,10 +101,10 @@ export const diskFullScenario: Scenario = {
         token: '',
       });
     // The second has its own keys until it has the data of the first.
-    const keeper = new Keeper([b.site.keys, a.site.keys]);
+    const keeper = new Supervisor([b.site.keys, a.site.keys]);
     const story: string[] = [];
 
-    /** Gives an order to `place` without space, then with space until it has come to `mode`. */
+    /** Sends a command to `place` while its disk is full, then with free space until it reaches `mode`. */
     const bring = async (what: string, place: Place, mode: string, order: () => Promise<unknown>) => {
       const modeNow = async (): Promise<string> => (await place.site.drStatus()).mode;
       const before = await modeNow();
@@ -125,7 +125,7 @@ export const diskFullScenario: Scenario = {
         if (now === before) await order();
         return false;
       });
-      if (strange !== undefined) demand([`${what}: ${place.name} became ${strange}`]);
+      if (strange !== undefined) assertNoComplaints([`${what}: ${place.name} became ${strange}`]);
       story.push(`${what}: ${first}${keeper.restarts > restarts ? ', restarted' : ''}`);
     };
 
@@ -141,7 +141,7 @@ export const diskFullScenario: Scenario = {
     // Steady state: the primary runs out of space under a writer.
     fill(a.site, 20_000_000);
     const status = await writeUntilRefused(a, `full-${world.seed}`, history);
-    if (status !== 500 || !a.site.node.running) demand(['a full disk ended the server']);
+    if (status !== 500 || !a.site.node.running) assertNoComplaints(['a full disk ended the server']);
     await checkNothingLost(world, a.site, history);
     // Others take the rest of the disk, and the server has to start there.
     for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
@@ -151,7 +151,8 @@ export const diskFullScenario: Scenario = {
       await a.site.unseal();
       await checkNothingLost(world, a.site, history);
       const late = await put(a.site, 'late', 1);
-      if (late.status !== 500) demand([`a write to a full disk was answered with ${late.status}`]);
+      if (late.status !== 500)
+        assertNoComplaints([`a write to a full disk was answered with ${late.status}`]);
     }
     empty(a.site);
     await until('writes resume', async () => (await put(a.site, 'late', 2)).status === 200);
@@ -166,7 +167,8 @@ export const diskFullScenario: Scenario = {
     await load.reach(30);
     for (let i = 0; i < 10; i++) await put(a.site, `blob-${world.seed}/${i}`, 'y'.repeat(200_000));
     await load.stop();
-    if (load.failed > 0) demand([`a full secondary made ${load.failed} writes fail on the primary`]);
+    if (load.failed > 0)
+      assertNoComplaints([`a full secondary made ${load.failed} writes fail on the primary`]);
     empty(b.site);
     await keeper.settle(a, b);
     world.tally.cycles += 1;
@@ -194,7 +196,7 @@ export const diskFullScenario: Scenario = {
     });
     await keeper.settle(b, a);
     await checkBoth(world, b.site, a.site, history);
-    if (keeper.restarts > 0) demand([`a full disk ended a server ${keeper.restarts} times`]);
+    if (keeper.restarts > 0) assertNoComplaints([`a full disk ended a server ${keeper.restarts} times`]);
     return story.join('; ');
   },
 };
@@ -220,11 +222,11 @@ export const slowDiskScenario: Scenario = {
     const load = new Load(world, a, history, world.seed, { name: `slow-${world.seed}`, clients: 8 }).start();
     await load.reach(60);
     await load.stop();
-    if (load.failed > 0) demand([`${load.failed} requests failed on a slow disk`]);
+    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed on a slow disk`]);
     await settled(a.site, b.site);
     const syncs =
       readFileSync(join(a.site.node.folder, 'strace.log'), 'utf8').match(/INJECTED|DELAYED/g) ?? [];
-    if (syncs.length === 0) demand(['no sync was slowed: the fault did not happen']);
+    if (syncs.length === 0) assertNoComplaints(['no sync was slowed: the fault did not happen']);
     world.tally.cycles += syncs.length;
     await checkBoth(world, a.site, b.site, history);
     return `${syncs.length} syncs slowed`;
@@ -253,7 +255,7 @@ export const syncErrorScenario: Scenario = {
         clients: 2,
       }).start();
       const code = await node.ended();
-      if (code !== 1) demand([`it ended with ${code} after a failed sync`]);
+      if (code !== 1) assertNoComplaints([`it ended with ${code} after a failed sync`]);
       await load.stop();
       world.tally.cycles += 1;
       node.launch = {};

@@ -1,8 +1,8 @@
-/** Enabling a standby while somebody watches: every question is answered, and the answers make sense (R9). */
+/** Enables a DR secondary while its status is polled: every request gets a response, and the responses are consistent (R9). */
 
 import { settled } from '../../../tools/cluster/settled.ts';
 import { activate, activationToken } from '../../acceptance/site.ts';
-import { checkEqual, demand } from '../check.ts';
+import { assertNoComplaints, checkEqual } from '../check.ts';
 import type { Scenario } from '../scenario.ts';
 import { Wire } from '../wire.ts';
 
@@ -43,7 +43,7 @@ export const watchedEnableScenario: Scenario = {
       world.tally.cycles += 1;
       await b.site.node.stop('SIGKILL');
     }
-    demand(complaints);
+    assertNoComplaints(complaints);
     return `${answers} answers while standbys were enabled, none of them out of place`;
   },
 };

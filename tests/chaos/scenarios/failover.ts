@@ -1,8 +1,8 @@
-/** Crash failovers: the primary dies with records that never left it, and comes back later (R8, R13, R14). */
+/** Crash failovers: the primary dies with unreplicated WAL entries, and comes back later (R8, R13, R14). */
 import { promote, rejoin } from '../../acceptance/site.ts';
 import { checkEqual, checkExactLoss, strandedSetsOf } from '../check.ts';
+import { demoteFenced, fenced } from '../failover-steps.ts';
 import { Load } from '../load.ts';
-import { demoteFenced, fenced } from '../orders.ts';
 import type { Scenario } from '../scenario.ts';
 
 export const failoverScenario: Scenario = {
@@ -27,7 +27,7 @@ export const failoverScenario: Scenario = {
         indexed: alone,
       }).start();
       await load.reach(world.random.between(5, 20));
-      // Records that never leave: the link stands still in one of three ways, or is only narrow or slow.
+      // Keep WAL entries from replicating: the link is blocked in one of three ways, or is only narrow or slow.
       const way = world.random.pick(['stalled', 'halved', 'reset', 'narrow', 'slow'] as const);
       if (way === 'stalled') primary.links.partition();
       else if (way === 'halved') primary.links.back.stalled = true;

@@ -9,7 +9,7 @@ import type { Scenario } from '../scenario.ts';
 import { withFewFiles } from '../tool-launch.ts';
 import type { World } from '../world.ts';
 
-/** Opens `count` connections that say nothing; they are closed at the end of the world at the latest. */
+/** Opens `count` connections that send nothing. They are closed at the end of the scenario at the latest. */
 export async function idleConnections(world: World, port: number, count: number): Promise<readonly Socket[]> {
   const sockets: Socket[] = [];
   world.after(async () => {
@@ -51,7 +51,7 @@ export const fewFilesScenario: Scenario = {
     const load = new Load(world, a, history, world.seed, { name: `files-${world.seed}`, clients: 2 }).start();
     await load.reach(20);
     const idle = await idleConnections(world, a.site.node.apiPort, 3 * FILES);
-    // Clients whose connections live go on, and so does the link: what they write arrives.
+    // Clients with open connections keep working, and so does replication.
     await load.reach(50);
     const known = (await b.site.drStatus()).last_wal;
     await load.reach(10);
@@ -61,7 +61,7 @@ export const fewFilesScenario: Scenario = {
       const answer = await put(a.site, `after/${world.seed}`, 1).catch(() => undefined);
       return answer?.status === 200;
     });
-    // A standby that has to come again finds a descriptor, too.
+    // A DR secondary that must reconnect also gets a descriptor.
     const more = await idleConnections(world, a.site.node.apiPort, 3 * FILES);
     const before = a.links.connections;
     a.links.reset();

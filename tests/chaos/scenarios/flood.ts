@@ -1,11 +1,11 @@
-/** C10, C11, C12: clients that take connections, time and memory. */
+/** C10, C11, C12: clients that exhaust connections, time and memory. */
 import { readFileSync } from 'node:fs';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needDescriptors } from '../../../tools/need.ts';
 import { put } from '../../acceptance/site.ts';
-import { checkBoth, checkEqual, demand } from '../check.ts';
+import { assertNoComplaints, checkBoth, checkEqual } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { squeezed } from '../squeeze.ts';
@@ -13,13 +13,13 @@ import { Wire } from '../wire.ts';
 import type { Place, World } from '../world.ts';
 import { idleConnections } from './files.ts';
 
-type Beats = { readonly p99: number; readonly max: number; readonly failed: number };
+type Latencies = { readonly p99: number; readonly max: number; readonly failed: number };
 
 /**
- * Asks for the health of `place` again and again; the slowest answers are what other clients feel. The function that
- * comes back ends it and gives 99th percentile and longest time, ms, and the number of failures.
+ * Polls the health of `place`, to measure the latency that other clients see. The returned function stops polling, and returns
+ * the 99th percentile and maximum in ms, and the number of failures.
  */
-function pulse(world: World, place: Place): () => Promise<Beats> {
+function pollHealth(world: World, place: Place): () => Promise<Latencies> {
   const wire = new Wire({ address: place.clients.address, caFile: place.site.node.tls.caFile });
   const times: number[] = [];
   let failed = 0;
@@ -39,10 +39,10 @@ function pulse(world: World, place: Place): () => Promise<Beats> {
   };
 }
 
-type Spoken = { readonly socket: TLSSocket; readonly end: Promise<string> };
+type RawExchange = { readonly socket: TLSSocket; readonly end: Promise<string> };
 
-/** Sends `text` as soon as there is a connection; `end` gives what came until that ended, at whatever moment. */
-function spoken(world: World, place: Place, ca: Buffer, text: string): Promise<Spoken> {
+/** Sends `text` as soon as the connection is open. `end` resolves to what was received until the connection closed. */
+function sendRaw(world: World, place: Place, ca: Buffer, text: string): Promise<RawExchange> {
   return new Promise((resolve, reject) => {
     const socket = connectTls({ host: '127.0.0.1', port: place.site.node.apiPort, ca });
     world.after(async () => {
@@ -77,7 +77,7 @@ export const idleConnectionsScenario: Scenario = {
     const history = world.history();
     const load = new Load(world, a, history, world.seed, { name: `idle-${world.seed}`, clients: 2 }).start();
     await load.reach(20);
-    const beating = pulse(world, a);
+    const beating = pollHealth(world, a);
     const begun = performance.now();
     const sockets = await idleConnections(world, a.site.node.apiPort, IDLE);
     await load.reach(50);
@@ -85,14 +85,14 @@ export const idleConnectionsScenario: Scenario = {
     const known = (await b.site.drStatus()).last_wal;
     await load.reach(10);
     await until('records arrive at the standby', async () => (await b.site.drStatus()).last_wal > known);
-    // Nobody closed them on our side: the server must get rid of them by itself.
+    // The clients never close them, so the server must.
     await until(
       'a new client is served',
       async () => (await put(a.site, `new-${world.seed}`, 1).catch(() => undefined))?.status === 200,
     );
     const served = Math.round(performance.now() - begun);
     for (const socket of sockets) socket.destroy();
-    // What still waits to be accepted comes in first, and takes places for a moment.
+    // Connections in the accept queue come in first, and briefly occupy slots.
     let rounds = 0;
     await until('new clients are served, many at a time', async () => {
       const answers = await Promise.all(
@@ -102,7 +102,8 @@ export const idleConnectionsScenario: Scenario = {
       return rounds === 5;
     });
     await load.stop();
-    if (load.failed + beats.failed > 0) demand([`${load.failed + beats.failed} requests of others failed`]);
+    if (load.failed + beats.failed > 0)
+      assertNoComplaints([`${load.failed + beats.failed} requests of others failed`]);
     world.tally.cycles += IDLE;
     await checkBoth(world, a.site, b.site, history);
     return `others: p99 ${beats.p99} ms, longest ${beats.max} ms, 0 failed; a new client was served after ${served} ms`;
@@ -122,13 +123,13 @@ export const slowClientsScenario: Scenario = {
       listenerConfig: '  http_read_header_timeout = "2s"\n  http_read_timeout = "4s"',
     });
     await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-    const beating = pulse(world, a);
+    const beating = pollHealth(world, a);
     const ca = readFileSync(a.site.node.tls.caFile);
-    // Each speaks at once: the time for its head runs from its own connection, and the others are still coming.
+    // Each client sends immediately: its header timeout starts with its own connection, while the others are still connecting.
     const slow = await Promise.all(
       Array.from({ length: 200 }, async (_, i) => {
         const begin = i % 2 === 0 ? HEAD_BEGINS : BODY_BEGINS;
-        const { socket, end } = await spoken(world, a, ca, begin);
+        const { socket, end } = await sendRaw(world, a, ca, begin);
         const drip = setInterval(() => {
           if (socket.writable) socket.write(i % 2 === 0 ? 'X' : ' ');
         }, 200);
@@ -137,16 +138,16 @@ export const slowClientsScenario: Scenario = {
       }),
     );
     const beats = await beating();
-    if (beats.failed > 0) demand([`${beats.failed} requests of others failed`]);
+    if (beats.failed > 0) assertNoComplaints([`${beats.failed} requests of others failed`]);
     world.tally.cycles += slow.length;
     return `200 slow clients cut off; others: p99 ${beats.p99} ms, longest ${beats.max} ms, 0 failed`;
   },
 };
 
-/** Answers to what is too large; 0 when the connection ends while the client still sends. */
+/** The statuses for an oversized request; 0 if the connection closes while the client is still sending. */
 const TOO_LARGE = [0, 400, 413, 414, 431];
 
-/** Bodies and heads that cost more than they say. */
+/** Requests whose bodies or headers cost more to process than their size suggests. */
 function hostileRequests(): readonly {
   readonly what: string;
   readonly head: string;
@@ -195,17 +196,17 @@ export const hostileBodiesScenario: Scenario = {
     const { a, b } = await world.pair();
     const requests = hostileRequests();
     const ca = readFileSync(a.site.node.tls.caFile);
-    const beating = pulse(world, a);
+    const beating = pollHealth(world, a);
     const complaints: string[] = [];
     for (const { what, head, body, statuses } of requests) {
       const withToken = head.replace('Host: x', `Host: x\r\nX-Vault-Token: ${a.site.rootToken}`);
-      const { end } = await spoken(world, a, ca, withToken + body);
+      const { end } = await sendRaw(world, a, ca, withToken + body);
       const status = Number(/^HTTP\/1\.1 (\d+)/.exec(await end)?.[1] ?? 0);
       if (!statuses.includes(status)) complaints.push(`${what}: ${status}`);
     }
     const beats = await beating();
     if (beats.failed > 0) complaints.push(`${beats.failed} requests of others failed`);
-    demand(complaints);
+    assertNoComplaints(complaints);
     await checkEqual(world, a.site, b.site);
     world.tally.cycles += requests.length;
     return `${requests.length} kinds refused; others: p99 ${beats.p99} ms, longest ${beats.max} ms, 0 failed`;
@@ -246,7 +247,7 @@ export const memoryScenario: Scenario = {
     await load.reach(20);
     await load.stop();
     const odd = answers.filter((status) => status !== 200 && status !== 503);
-    if (odd.length > 0) demand([`${odd.length} of 60 large writes were answered with ${odd[0]}`]);
+    if (odd.length > 0) assertNoComplaints([`${odd.length} of 60 large writes were answered with ${odd[0]}`]);
     world.tally.cycles += answers.length;
     await checkBoth(world, a.site, b.site, history);
     return `60 writes of 900 kB, ${answers.filter((status) => status === 200).length} taken`;
@@ -267,7 +268,7 @@ export const processorScenario: Scenario = {
     const load = new Load(world, a, history, world.seed, { name: `weak-${world.seed}`, clients: 4 }).start();
     await load.reach(300);
     await load.stop();
-    if (load.failed > 0) demand([`${load.failed} requests failed because the secondary is slow`]);
+    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed because the secondary is slow`]);
     world.tally.cycles += 1;
     await checkBoth(world, a.site, b.site, history);
     return 'it caught up and was promoted';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { follow, promote, rejoin, type Site, startSite } from '../../acceptance/site.ts';
-import { checkBoth, demand } from '../check.ts';
+import { assertNoComplaints, checkBoth } from '../check.ts';
 import { runInside } from '../inside.ts';
 import { Load, type Target } from '../load.ts';
 import type { Lan } from '../namespaces.ts';
@@ -69,7 +69,7 @@ async function story(world: World, lan: Lan): Promise<string> {
     await load.reach(50);
     await sleep(1000);
     await load.stop();
-    if (load.failed > 0) demand([`${load.failed} writes failed (${fault.name})`]);
+    if (load.failed > 0) assertNoComplaints([`${load.failed} writes failed (${fault.name})`]);
     lan.heal('a');
     lan.heal('b');
     const begun = performance.now();
@@ -90,7 +90,10 @@ async function story(world: World, lan: Lan): Promise<string> {
 
 const DEMOTIONS_MAX = 5;
 
-/** A demotion waits a bounded time for its secondary. If the link was slower, the operator takes it back. Gives how often. */
+/**
+ * A demotion waits a bounded time for its secondary. If the link was slower, the operator reverts it. Returns how often that
+ * happened.
+ */
 async function demoteOverLossyLink(primary: Site, standby: Site): Promise<number> {
   for (let back = 0; back < DEMOTIONS_MAX; back++) {
     await primary.must('POST', 'sys/replication/dr/primary/demote', {});

@@ -1,5 +1,5 @@
 /** C1: kill -9 at random moments of either side or both, under writers. */
-import { checkBoth, demand, holdingsOf } from '../check.ts';
+import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Place } from '../world.ts';
@@ -45,7 +45,7 @@ export const killScenario: Scenario = {
       const fresh = history.events.slice(checked);
       checked = history.events.length;
       const held = await holdingsOf(a.site, fresh);
-      demand(held.missing.map((path) => `round ${round} (${whom}): lost ${path}`));
+      assertNoComplaints(held.missing.map((path) => `round ${round} (${whom}): lost ${path}`));
     }
     await checkBoth(world, a.site, b.site, history);
     return `${kills.primary} of the primary, ${kills.secondary} of the secondary, ${kills.both} of both`;

@@ -1,6 +1,6 @@
 /**
- * C15: nodes, their etcd members and database servers fail under clients of all nodes. A round is one run: new keys, one fault, and a verdict of
- * Porcupine. The rounds go through all faults before one comes again.
+ * C15: nodes, their etcd members and database servers fail under clients of all nodes. A round is one run: new keys, one fault,
+ * and a Porcupine check. The rounds go through all faults before one comes again.
  */
 import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { needBundledEtcd, needEtcd, needPostgresql, needPrograms } from '../../.
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
-import { buildChecker, judge } from '../linearizable.ts';
+import { buildChecker, checkLinearizable } from '../linearizable.ts';
 import { Clients } from '../nodes/clients.ts';
 import { type Cluster, NODE_HOSTS } from '../nodes/cluster.ts';
 import type { Fault } from '../nodes/faults.ts';
@@ -97,7 +97,7 @@ async function story<C extends Cluster>(
     const clients = new Clients(world, cluster.sites, history, `run-${round}`);
     try {
       await suffer(world, cluster, clients, fault);
-      const verdict = await judge(checker, clients.registers.history);
+      const verdict = await checkLinearizable(checker, clients.registers.history);
       if (verdict !== 'linearizable') throw new Broken(`the history is ${verdict}`);
     } catch (error) {
       throw new Broken(`run ${round}, ${fault.name}: ${error}; see ${keepEvidence(cluster, clients)}`);
@@ -137,7 +137,7 @@ async function suffer<C extends Cluster>(
   await clients.end();
 }
 
-/** Gives a folder that outlasts the run, with the history and all logs. */
+/** Saves the history and all logs in a folder that outlasts the run, and returns its path. */
 function keepEvidence(cluster: Cluster, { registers }: Clients): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-broken-'));
   writeFileSync(join(folder, 'history.json'), JSON.stringify(registers.history));

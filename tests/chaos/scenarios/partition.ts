@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { checkBoth, demand } from '../check.ts';
+import { assertNoComplaints, checkBoth } from '../check.ts';
 import { Load } from '../load.ts';
 import { atDistance } from '../relay.ts';
 import type { Scenario } from '../scenario.ts';
@@ -11,20 +11,20 @@ import type { Place, World } from '../world.ts';
 
 type Stage = { readonly a: Place; readonly b: Place; readonly load: Load };
 
-/** Makes a fault on the link and waits until it has happened. */
+/** Injects a fault into the link, and waits until it has taken effect. */
 type Cut = { readonly name: string; readonly make: (stage: Stage, world: World) => Promise<void> };
 
 const head = async (place: Place): Promise<number> => (await place.site.drStatus()).last_wal;
 
-/** What is acknowledged from now on does not reach the standby. */
+/** Checks that writes acknowledged from now on do not reach the DR secondary. */
 async function nothingArrives({ a, b, load }: Stage): Promise<void> {
   const known = await head(a);
   await load.reach(20);
   const there = await head(b);
-  if (there > known) demand([`a standby that nothing reaches after ${known} has ${there}`]);
+  if (there > known) assertNoComplaints([`a standby that nothing reaches after ${known} has ${there}`]);
 }
 
-/** Both sides have given the link up. */
+/** Waits until both sides have dropped the link. */
 async function linkIsDead({ a, b }: Stage): Promise<void> {
   await until('the standby gives the link up', async () => {
     return (await b.site.drStatus()).connection_state !== 'ready';
@@ -83,7 +83,7 @@ const CUTS: readonly Cut[] = [
     async make({ a, b }) {
       const before = a.links.connections;
       a.links.halfOpen();
-      // The standby believes in a connection of which the primary knows nothing, until the silence is too long.
+      // The DR secondary keeps a connection that the primary has lost, until it times out.
       await until('the standby comes again', async () => a.links.connections > before);
       await until('the link is back', async () => (await b.site.drStatus()).connection_state === 'ready');
     },
@@ -131,7 +131,7 @@ function partition(cuts: readonly Cut[], name: string, about: string): Scenario 
           a.links.heal();
           await load.stop();
           if (load.failed > 0)
-            demand([`${load.failed} requests failed while the link was cut (${cut.name})`]);
+            assertNoComplaints([`${load.failed} requests failed while the link was cut (${cut.name})`]);
           const begun = performance.now();
           await settled(a.site, b.site);
           world.tally.cycles += 1;
@@ -145,7 +145,7 @@ function partition(cuts: readonly Cut[], name: string, about: string): Scenario 
   };
 }
 
-/** Those that are noticed by silence alone. */
+/** The cuts that only a timeout detects. */
 const SILENT: readonly string[] = ['full until the link is dead', 'half-open'];
 
 export const partitionScenario = partition(
@@ -176,7 +176,7 @@ export const clientPartitionScenario: Scenario = {
     }).start();
     for (let round = 0; round < rounds; round++) {
       await load.reach(20);
-      // The answers of what is on its way get lost in any case.
+      // The responses to requests in flight are lost in any case.
       a.clients.back.stalled = true;
       await until('every client waits', async () => load.waiting === CLIENTS);
       a.clients.partition();
@@ -214,9 +214,11 @@ export const slowLinkScenario: Scenario = {
       const [one, two] = [await a.site.drStatus(), await b.site.drStatus()];
       const shown: number = two.lag_records;
       const truth: number = one.last_wal - two.last_wal;
-      // The primary was asked first, so the truth is a lower bound of what the standby lacks at that moment.
+      // The primary was queried first, so the computed lag is a lower bound on what the DR secondary lacks at that moment.
       if (two.primary_announced_index < two.last_wal || shown < 0) {
-        demand([`lag ${shown} shown, announced ${two.primary_announced_index}, own ${two.last_wal}`]);
+        assertNoComplaints([
+          `lag ${shown} shown, announced ${two.primary_announced_index}, own ${two.last_wal}`,
+        ]);
       }
       await load.stop();
       const begun = performance.now();

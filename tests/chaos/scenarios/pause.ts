@@ -1,11 +1,11 @@
-/** C2: a process that stands still and goes on as if nothing had happened. */
+/** C2: a process that is paused, and resumes as if nothing had happened. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PROCESS_PAUSE_MS } from '@holdfast/core/base/limits';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, put, rejoin } from '../../acceptance/site.ts';
-import { checkBoth, checkEqual, checkExactLoss, demand, strandedSetsOf } from '../check.ts';
+import { assertNoComplaints, checkBoth, checkEqual, checkExactLoss, strandedSetsOf } from '../check.ts';
+import { demoteFenced, fenced } from '../failover-steps.ts';
 import { Load } from '../load.ts';
-import { demoteFenced, fenced } from '../orders.ts';
 import type { Scenario } from '../scenario.ts';
 
 export const zombieScenario: Scenario = {
@@ -32,9 +32,9 @@ export const zombieScenario: Scenario = {
       }
       primary.site.node.signal('SIGSTOP');
       const begun = performance.now();
-      // The first one at least is so long that it must ask before it goes on.
+      // At least the first pause is so long that the primary must check with its peers before it serves again.
       const pause = round === 0 ? 1.5 * PROCESS_PAUSE_MS : world.random.between(1000, 5000);
-      // They come while it is stopped, unlike those of the load, whose answers may be half out of it.
+      // These requests arrive while it is stopped, unlike those of the load, whose responses may be half sent.
       const asked = pause > 1.1 * PROCESS_PAUSE_MS ? [0, 1, 2] : [];
       const answers = asked.map((i) => put(primary.site, `stopped/${name}/${i}`, i));
       await promote(standby.site);
@@ -45,18 +45,21 @@ export const zombieScenario: Scenario = {
       primary.site.node.signal('SIGCONT');
       await fenced(primary);
       for (const { status } of await Promise.all(answers)) {
-        if (status !== 503) demand([`a primary that stood still answered a write with ${status}`]);
+        if (status !== 503)
+          assertNoComplaints([`a primary that stood still answered a write with ${status}`]);
       }
-      // Requests that were inside when the news came may end as they would have; none that comes later gets in.
+      // Requests that were in progress when it learned of the promotion may complete. No later one is admitted.
       for (let i = 0; i < 3; i++) {
         const answer = await put(primary.site, `late/${name}/${i}`, i);
-        if (answer.status !== 503) demand([`a fenced primary answered a write with ${answer.status}`]);
+        if (answer.status !== 503)
+          assertNoComplaints([`a fenced primary answered a write with ${answer.status}`]);
       }
       await load.reachFailures(10);
       await load.stop();
       const last = (await primary.site.drStatus()).last_wal;
       const oldHead = await demoteFenced(primary);
-      if (oldHead !== last) demand([`a fenced primary without clients wrote from ${last} to ${oldHead}`]);
+      if (oldHead !== last)
+        assertNoComplaints([`a fenced primary without clients wrote from ${last} to ${oldHead}`]);
       await rejoin(primary.site, standby.site, `round-${round}`);
       const [stranded] = await strandedSetsOf(primary.site, oldHead);
       await checkExactLoss(world, standby.site, history, name, { promotion, oldHead, stranded });
@@ -84,7 +87,7 @@ export const pauseScenario: Scenario = {
       }).start();
       await load.reach(10);
       const victim = round % 2 === 0 ? a : b;
-      // Once longer than a silent link lives.
+      // One pause outlasts the link's timeout.
       const ms = round === 1 ? 12_000 : world.random.between(500, 2000);
       victim.site.node.signal('SIGSTOP');
       if (victim === b) await load.reach(20);
@@ -94,7 +97,8 @@ export const pauseScenario: Scenario = {
       await load.stop();
       stood += ms;
       world.tally.cycles += 1;
-      if (load.failed > 0) demand([`${load.failed} requests failed although the primary was only slow`]);
+      if (load.failed > 0)
+        assertNoComplaints([`${load.failed} requests failed although the primary was only slow`]);
       await settled(a.site, b.site);
     }
     await checkBoth(world, a.site, b.site, history);

@@ -1,9 +1,12 @@
-/** The new primary is lost while the former one rejoins over a slow link, which must then serve one whole state (R57). */
+/**
+ * The new primary is lost while the former one rejoins over a slow link, and the former one must then serve one consistent state
+ * (R57).
+ */
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { activationToken, get, operationToken, promote, rejoin } from '../../acceptance/site.ts';
-import { checkEqual, demand } from '../check.ts';
-import { demoteFenced, fenced } from '../orders.ts';
+import { assertNoComplaints, checkEqual } from '../check.ts';
+import { demoteFenced, fenced } from '../failover-steps.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Place } from '../world.ts';
 
@@ -47,7 +50,7 @@ export const secondDisasterScenario: Scenario = {
 
       const values = await Promise.all(NAMES.map((name) => get(a.site, name)));
       const states = [...new Set(values.map((value) => String(value).trim()))].join(' and ');
-      demand([`old ${round}`, `new ${round}`].includes(states) ? [] : [`a serves ${states}`]);
+      assertNoComplaints([`old ${round}`, `new ${round}`].includes(states) ? [] : [`a serves ${states}`]);
       if (states.startsWith('old')) interrupted += 1;
       await restartFenced(b);
       await rejoin(b.site, a.site, `b-${round}`);

@@ -1,16 +1,19 @@
-/** C14: three operators who order role changes at once, without asking each other (R7, R9, R14). */
+/** C14: three operators who change roles concurrently, without coordination (R7, R9, R14). */
 
 import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
 import { activationToken, follow, operationToken, promote, put } from '../../acceptance/site.ts';
-import { checkEqual, demand, holdingsOf, strandedPaths, strandedSetsOf } from '../check.ts';
+import { assertNoComplaints, checkEqual, holdingsOf, strandedPaths, strandedSetsOf } from '../check.ts';
 import { Random } from '../random.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Place, World } from '../world.ts';
 
 const OPERATORS = 3;
-const ORDERS = 25;
+const COMMANDS = 25;
 
-type Order = { readonly name: string; readonly give: (here: Place, there: Place) => Promise<Answer> };
+type OperatorCommand = {
+  readonly name: string;
+  readonly give: (here: Place, there: Place) => Promise<Answer>;
+};
 
 const NOBODY = { token: '' };
 
@@ -21,7 +24,7 @@ async function activation(there: Place, id: string): Promise<string> {
 
 const operation = (here: Place): Promise<string> => operationToken(here.site).catch(() => 'none');
 
-const ORDERS_KNOWN: readonly Order[] = [
+const KNOWN_COMMANDS: readonly OperatorCommand[] = [
   {
     name: 'enable primary',
     give: (here) => here.site.call('POST', 'sys/replication/dr/primary/enable', {}),
@@ -60,7 +63,7 @@ const ORDERS_KNOWN: readonly Order[] = [
   },
 ];
 
-/** Which cluster wrote in which epoch; two in one are a complaint (R7). */
+/** Tracks which cluster wrote in which epoch. Two writers in one epoch violate R7. */
 class Epochs {
   readonly #writers = new Map<string, string>();
   readonly complaints: string[] = [];
@@ -80,27 +83,27 @@ class Epochs {
 }
 
 /**
- * Makes `first` the primary, which all others join. One of them may know of an epoch that the primary does not know, and
- * fence it so: then that one knows more and is the primary in its place. Gives the primary in the end.
+ * Makes `first` the primary, and joins all others to it. One of them may know a newer epoch and fence it; that one then becomes
+ * the primary instead. Returns the final primary.
  */
 async function gather(world: World, places: readonly Place[], first: Place): Promise<Place> {
-  let king = first;
+  let primary = first;
   for (let successions = 0; ; successions += 1) {
-    const newer = await join(world, places, king);
-    if (newer === undefined) return king;
-    demand(successions < places.length ? [] : ['the clusters fence each other without end']);
-    king = newer;
+    const newer = await join(world, places, primary);
+    if (newer === undefined) return primary;
+    assertNoComplaints(successions < places.length ? [] : ['the clusters fence each other without end']);
+    primary = newer;
   }
 }
 
-/** Undefined when all follow `king`, else the one that fenced it. */
-async function join(world: World, places: readonly Place[], king: Place): Promise<Place | undefined> {
-  await demoteIfPrimary(king, (status) => status.fenced !== null);
-  const { mode, role } = await king.site.drStatus();
+/** Joins all clusters to `primary`. Returns the cluster that fenced it, or undefined if all follow it. */
+async function join(world: World, places: readonly Place[], primary: Place): Promise<Place | undefined> {
+  await demoteIfPrimary(primary, (status) => status.fenced !== null);
+  const { mode, role } = await primary.site.drStatus();
   if (mode === 'secondary') {
     // Force where it knows of a successor: the operators have agreed on this one.
     const extra = { force: role === 'replaced' };
-    const problem = await promote(king.site, undefined, extra).then(
+    const problem = await promote(primary.site, undefined, extra).then(
       () => undefined,
       (error: unknown) => String(error),
     );
@@ -111,24 +114,26 @@ async function join(world: World, places: readonly Place[], king: Place): Promis
         reigning ??= await firstOf(places, (status) =>
           ['idle', 'secondary', 'replaced', 'fenced'].includes(status.role),
         );
-      demand(reigning === undefined ? [`${king.name} is not promoted: ${problem}`] : []);
+      assertNoComplaints(reigning === undefined ? [`${primary.name} is not promoted: ${problem}`] : []);
       return reigning;
     }
   }
-  for (const other of places.filter((place) => place !== king)) {
+  for (const other of places.filter((place) => place !== primary)) {
     await demoteIfPrimary(other, () => true);
     const body = {
       dr_operation_token: await operationToken(other.site),
-      token: await activationToken(king.site, `end-${other.name}-${performance.now()}`),
-      ca_file: king.site.node.tls.caFile,
+      token: await activationToken(primary.site, `end-${other.name}-${performance.now()}`),
+      ca_file: primary.site.node.tls.caFile,
     };
     const answer = await other.site.call('POST', 'sys/replication/dr/secondary/update-primary', body, NOBODY);
     if (answer.status !== 200) {
-      const { fenced } = await king.site.drStatus();
-      demand(fenced ? [] : [`${other.name} does not join ${king.name}: ${answer.text.slice(0, 200)}`]);
+      const { fenced } = await primary.site.drStatus();
+      assertNoComplaints(
+        fenced ? [] : [`${other.name} does not join ${primary.name}: ${answer.text.slice(0, 200)}`],
+      );
       return other;
     }
-    await checkEqual(world, king.site, other.site);
+    await checkEqual(world, primary.site, other.site);
   }
   return undefined;
 }
@@ -150,7 +155,7 @@ async function demoteIfPrimary(place: Place, when: (status: AnyJson) => boolean)
 export const stormScenario: Scenario = {
   name: 'role-storm',
   covers: 'C14 R7 R9 R14',
-  about: `${OPERATORS} operators give ${ORDERS} random orders each to three clusters at once`,
+  about: `${OPERATORS} operators give ${COMMANDS} random orders each to three clusters at once`,
   rounds: 1,
   async run(world) {
     const { a, b } = await world.pair();
@@ -177,10 +182,10 @@ export const stormScenario: Scenario = {
     });
     const operators = Array.from({ length: OPERATORS }, async (_, number) => {
       const random = new Random(world.seed * 31 + number);
-      for (let i = 0; i < ORDERS; i++) {
+      for (let i = 0; i < COMMANDS; i++) {
         const here = random.pick(places);
         const there = random.pick(places.filter((place) => place !== here));
-        const order = random.pick(ORDERS_KNOWN);
+        const order = random.pick(KNOWN_COMMANDS);
         const answer = await order.give(here, there);
         world.tally.cycles += 1;
         if (answer.status < 300) done.set(order.name, (done.get(order.name) ?? 0) + 1);
@@ -191,25 +196,25 @@ export const stormScenario: Scenario = {
     });
     await Promise.all(operators);
     await Promise.all(writers.map((stop) => stop()));
-    demand([...complaints, ...epochs.complaints]);
+    assertNoComplaints([...complaints, ...epochs.complaints]);
 
     // One of them is made the primary, the others join it; whatever they wrote alone is kept.
     const counters = await Promise.all(
       places.map(async (place) => (await place.site.drStatus()).epoch?.counter ?? 0),
     );
     const highest = Math.max(...counters);
-    let king = places[counters.indexOf(highest)] ?? a;
+    let primary = places[counters.indexOf(highest)] ?? a;
     for (const place of places) {
-      // An attempt that an operator left half-way is in nobody's way.
+      // An attempt that an operator abandoned must not block the next one.
       const attempt = 'sys/replication/dr/secondary/generate-operation-token/attempt';
       await place.site.call('DELETE', attempt, undefined, NOBODY);
     }
-    king = await gather(world, places, king);
+    primary = await gather(world, places, primary);
     // A cluster may have rejoined more than once: what it wrote alone is in a set of its own, wherever it is by now.
     const sets = (await Promise.all(places.map(({ site }) => strandedSetsOf(site)))).flat();
     const listed = new Set(sets.flatMap((set) => strandedPaths(set, `storm-${world.seed}`)));
-    const held = await holdingsOf(king.site, history.events);
-    demand(
+    const held = await holdingsOf(primary.site, history.events);
+    assertNoComplaints(
       held.missing
         .filter((path) => !listed.has(path))
         .map((path) => `neither on the primary nor in a stranded set: ${path}`),

@@ -1,6 +1,6 @@
 /** Planned switchovers under load: demote, promote, rejoin. Nothing acknowledged may be lost (R11). */
 import { demoteDrained, promote, rejoin } from '../../acceptance/site.ts';
-import { checkBoth, demand, holdingsOf } from '../check.ts';
+import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 
@@ -30,17 +30,18 @@ export const switchoverScenario: Scenario = {
       await load.stop();
       const { last_promotion: promotion } = await standby.site.drStatus();
       if (promotion.planned !== true || promotion.known_lost_records !== 0) {
-        demand([`round ${round}: not a planned promotion: ${JSON.stringify(promotion)}`]);
+        assertNoComplaints([`round ${round}: not a planned promotion: ${JSON.stringify(promotion)}`]);
       }
       await rejoin(primary.site, standby.site, `round-${round}`);
       const status = await primary.site.drStatus();
-      if (status.stranded_sets !== 0) demand([`round ${round}: ${status.stranded_sets} stranded sets`]);
+      if (status.stranded_sets !== 0)
+        assertNoComplaints([`round ${round}: ${status.stranded_sets} stranded sets`]);
       [primary, standby] = [standby, primary];
       world.tally.cycles += 1;
       world.tally.comparisons += 1;
       const held = await holdingsOf(primary.site, history.events.slice(checked));
       checked = history.events.length;
-      demand(held.missing.map((path) => `round ${round}: lost ${path}`));
+      assertNoComplaints(held.missing.map((path) => `round ${round}: lost ${path}`));
     }
     await checkBoth(world, primary.site, standby.site, history);
     return `mean write gap ${Math.round(gaps / rounds)} ms`;

@@ -6,14 +6,14 @@ import { type TlsOptions, writeTlsFiles } from '../../../tools/cluster/certifica
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { activationToken, operationToken, put } from '../../acceptance/site.ts';
-import { checkBoth, checkNothingLost, demand } from '../check.ts';
+import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Place, World } from '../world.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Gives `place` another certificate of the same authority and tells it by SIGHUP. */
+/** Gives `place` another certificate from the same CA, and reloads it with SIGHUP. */
 async function renew(place: Place, options: TlsOptions = {}): Promise<void> {
   await writeTlsFiles(place.site.node.folder, { authority: place.site.node.tls.authority, ...options });
   place.site.node.signal('SIGHUP');
@@ -46,7 +46,7 @@ export const tlsRotationScenario: Scenario = {
       const before = await servedSerial(a.site.node.apiPort);
       await renew(a);
       await until('the new certificate is served', async () => {
-        // Each call is a connection of its own, checked against the authority.
+        // Each call is a connection of its own, checked against the CA.
         await a.site.must('GET', 'sys/health');
         handshakes += 1;
         return (await servedSerial(a.site.node.apiPort)) !== before;
@@ -61,9 +61,9 @@ export const tlsRotationScenario: Scenario = {
       const answer = await a.site.call('GET', 'sys/health').catch((error: Error) => error);
       return answer instanceof Error ? answer : undefined;
     });
-    // Clients that were connected and the standby need no new handshake there.
+    // Connected clients and the DR secondary need no new handshake there.
     await load.reach(10);
-    if (!/expired/i.test(refused.message)) demand([`clients were told: ${refused.message}`]);
+    if (!/expired/i.test(refused.message)) assertNoComplaints([`clients were told: ${refused.message}`]);
     await renew(a);
     await until(
       'a good certificate is served',
@@ -74,13 +74,13 @@ export const tlsRotationScenario: Scenario = {
       return answer?.status === 200;
     });
     await load.stop();
-    if (load.failed > 0) demand([`${load.failed} requests failed during rotations`]);
+    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed during rotations`]);
     await checkBoth(world, a.site, b.site, history);
     return `${handshakes} handshakes without a failure; an expired certificate was refused by new clients alone`;
   },
 };
 
-/** What a stranger gets from the cluster port. */
+/** Returns what an unauthenticated peer gets from the cluster port. */
 function knock(world: World, place: Place, options: object): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({
@@ -116,9 +116,9 @@ export const tlsStrangersScenario: Scenario = {
       token,
       ca_file: b.site.node.tls.caFile,
     });
-    if (wrong.status !== 400) demand([`a wrong authority was answered with ${wrong.status}`]);
+    if (wrong.status !== 400) assertNoComplaints([`a wrong authority was answered with ${wrong.status}`]);
     const kept = await b.site.call('GET', 'secret/data/own');
-    if (kept.status !== 200) demand(['a refused enable changed the cluster']);
+    if (kept.status !== 200) assertNoComplaints(['a refused enable changed the cluster']);
     const used = await activationToken(a.site, 'second');
     const enable = { token: used, ca_file: a.site.node.tls.caFile };
     await b.site.must('POST', 'sys/replication/dr/secondary/enable', enable);
@@ -134,7 +134,7 @@ export const tlsStrangersScenario: Scenario = {
       }),
       knock(world, a, { maxVersion: 'TLSv1.2' }),
     ]);
-    demand(
+    assertNoComplaints(
       knocks.filter((word) => word === 'answered').map(() => 'a stranger was answered on the cluster port'),
     );
 
@@ -150,22 +150,22 @@ export const tlsStrangersScenario: Scenario = {
     const cut = Math.round(performance.now() - begun);
     const known = (await a.site.drStatus()).last_wal;
     await load.reach(10);
-    // It comes again and is told why it is not let in.
+    // It reconnects, and is told why it is refused.
     const status: AnyJson = await until('the revoked secondary was refused', async () => {
       const seen = await b.site.drStatus();
       return /revoked|not known/.test(seen.last_error ?? '') ? seen : undefined;
     });
     if (status.last_wal > known)
-      demand([`a revoked secondary went on to ${status.last_wal}, behind ${known}`]);
+      assertNoComplaints([`a revoked secondary went on to ${status.last_wal}, behind ${known}`]);
     const again = await b.site.call(
       'POST',
       'sys/replication/dr/secondary/update-primary',
       { dr_operation_token: await operationToken(b.site), ...enable },
       { token: '' },
     );
-    if (again.status < 400) demand([`an old activation token was taken: ${again.status}`]);
+    if (again.status < 400) assertNoComplaints([`an old activation token was taken: ${again.status}`]);
     await load.stop();
-    if (load.failed > 0) demand([`${load.failed} writes failed meanwhile`]);
+    if (load.failed > 0) assertNoComplaints([`${load.failed} writes failed meanwhile`]);
     await checkNothingLost(world, a.site, history);
     world.tally.cycles += 2 + knocks.length;
     return `wrong authority refused without a trace, ${knocks.length} strangers kept out, revoked link cut after ${cut} ms`;

@@ -22,7 +22,7 @@ export const upgradeScenario: Scenario = {
     const { name: commit, root, program } = buildOf(world, OTHER);
     const { a, b } = await world.pair({ launch: { program } });
     const old = { program };
-    // A first copy in each direction between the two builds.
+    // An initial sync in each direction between the two builds.
     for (const [name, from, to] of [
       ['up', old, {}],
       ['down', {}, old],
@@ -37,7 +37,7 @@ export const upgradeScenario: Scenario = {
       await load.stop();
       await checkBoth(world, source.site, copy.site, told);
     }
-    /** Who is started again with which build, and whether the standby then becomes the primary. */
+    /** Which cluster restarts with which build, and whether the DR secondary is then promoted. */
     const upAndDown = [
       { place: b, launch: {}, change: true },
       { place: a, launch: {}, change: false },

@@ -42,7 +42,7 @@ const CUTS: readonly Fault[] = [
   LINK,
   ['the witness from the primary', (pair) => pair.cut(pair.witness, pair.primary)],
 ];
-/** One cut in so many outlasts `delay`. It shares no factor with the number of cuts above. */
+/** One cut in this many outlasts `delay`. It shares no factor with the number of cuts above. */
 const CUTS_PER_LONG = 3;
 
 export const siteLossScenario: Scenario = behindAgent(
@@ -102,7 +102,7 @@ async function loseSite(stage: Stage, round: number): Promise<string> {
     name,
     ending: 'failover',
     async play(run) {
-      // The loss meets any phase of the heartbeat and of HAProxy's checks.
+      // Lets the loss fall on any phase of the heartbeat and of HAProxy's checks.
       await sleep(world.random.between(0, 2000));
       lostMs = performance.now();
       await inject(pair);

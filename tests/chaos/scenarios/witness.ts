@@ -1,4 +1,4 @@
-/** C19: every case of automatic failover, one after the other on one pair. Clients ask all nodes of both sites all the time. */
+/** C19: every case of automatic failover, one after the other on one pair. Clients call all nodes of both sites all the time. */
 import { needPrograms } from '../../../tools/need.ts';
 import { checkEqual, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';

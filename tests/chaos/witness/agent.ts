@@ -7,7 +7,7 @@ import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import { authoritiesOf } from '../../acceptance/switchover-load.ts';
+import { caBundleOf } from '../../acceptance/switchover-load.ts';
 import { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
 import type { Pair } from './pair.ts';
@@ -16,7 +16,7 @@ import { ANSWER_MS_MAX, APP_POLICY, type Entrance } from './traffic.ts';
 export type Agent = {
   /** Its clients send no token. */
   entrance(): Entrance;
-  /** Of the token that it uses now. Another login changes it. */
+  /** Returns the accessor of its current token. Another login changes it. */
   accessor(): Promise<string>;
 };
 
@@ -30,7 +30,7 @@ export async function startAgent(world: World, pair: Pair): Promise<Agent> {
   };
   const [front, address] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const sites = [pair.primary, pair.secondary];
-  const authorities = file('sites.pem', authoritiesOf(sites.flatMap(({ nodes }) => nodes)));
+  const authorities = file('sites.pem', caBundleOf(sites.flatMap(({ nodes }) => nodes)));
   const balancer = new Daemon(world, [
     'haproxy',
     '-db',

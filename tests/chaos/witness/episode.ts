@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
-import { Broken, demand } from '../check.ts';
+import { assertNoComplaints, Broken } from '../check.ts';
 import type { History } from '../history.ts';
 import type { World } from '../world.ts';
 import { complaintsOf, type Ending, type Evidence, lostOf, type Period } from './judge.ts';
@@ -58,7 +58,7 @@ export class Episode {
     const episode = new Episode(pair, settings, traffic);
     try {
       const evidence = await episode.#play(script);
-      demand(complaintsOf(evidence));
+      assertNoComplaints(complaintsOf(evidence));
       const lost = lostOf(evidence).length;
       if (script.strands && lost === 0)
         throw new Broken('the new primary lacked no write before the put-back');

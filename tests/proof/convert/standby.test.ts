@@ -21,7 +21,7 @@ const OPEN = { token: '' };
 async function relayTo(t: TestContext, port: number): Promise<Relay> {
   const relay = await Relay.open(new Random(1));
   t.after(() => relay.close());
-  relay.lead(port);
+  relay.forwardTo(port);
   return relay;
 }
 
@@ -212,7 +212,7 @@ test('Vault Agent carries on when its Vault is killed, and the standby is promot
   load.abort();
   await writing;
   const { connections } = live;
-  proxy.lead(standby.node.apiPort);
+  proxy.forwardTo(standby.node.apiPort);
   await expired;
   assert.deepEqual([live.connections, idle.connections], [connections, 0]);
 

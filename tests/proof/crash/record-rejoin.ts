@@ -2,7 +2,7 @@
 
 import { settled } from '../../../tools/cluster/settled.ts';
 import { type Cleanup, follow, promote, rejoin, startSite } from '../../acceptance/site.ts';
-import { demoteFenced, fenced } from '../../chaos/orders.ts';
+import { demoteFenced, fenced } from '../../chaos/failover-steps.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
 import { Load } from './load.ts';
 import type { Recording } from './recording.ts';

@@ -104,7 +104,7 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
         ...{ extraConfig, listenerConfig, dataFolder: smallDisk(disks, `a-${at}`, 400) },
         advertisedCluster: relays[at]?.address ?? '',
       }),
-      created: ({ clusterPort }, at) => relays[at]?.lead(clusterPort),
+      created: ({ clusterPort }, at) => relays[at]?.forwardTo(clusterPort),
     }),
     startSite(t, 'b', { seal: staticSeal(), listenerConfig, dataFolder: smallDisk(disks, 'b', 1536) }),
   ]).finally(() => t.after(() => unmounts.disposeAsync()));

@@ -201,7 +201,7 @@ describe('consumers of events', { concurrency: true }, () => {
     const { a, b } = await startPair(t, { seal: staticSeal() });
     const balancer = await Relay.open(new Random(1));
     t.after(() => balancer.close());
-    balancer.lead(a.node.apiPort);
+    balancer.forwardTo(a.node.apiPort);
     const caFile = `${a.node.folder}/both.pem`;
     writeFileSync(caFile, [a, b].map(({ node }) => readFileSync(node.tls.caFile)).join('\n'));
     await insist(a, 'sys/mounts/old', { type: 'kv' });
@@ -229,7 +229,7 @@ describe('consumers of events', { concurrency: true }, () => {
       await b.node.start();
       await becomesUnsealed(b);
       await promote(b);
-      balancer.lead(b.node.apiPort);
+      balancer.forwardTo(b.node.apiPort);
       a.node.signal('SIGCONT');
       await proxy.serves(DB, 'replicated');
       await resource.has('replicated');

@@ -20,8 +20,8 @@ async function startRelayed(t: Cleanup, name: string): Promise<{ site: Site; api
   const [api, link] = [await Relay.open(new Random(1)), await Relay.open(new Random(2))];
   for (const relay of [api, link]) t.after(() => relay.close());
   const site = await startSite(t, name, { advertisedApi: api.address, advertisedCluster: link.address });
-  api.lead(site.node.apiPort);
-  link.lead(site.node.clusterPort);
+  api.forwardTo(site.node.apiPort);
+  link.forwardTo(site.node.clusterPort);
   return { site, api, link };
 }
 
