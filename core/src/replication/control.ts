@@ -89,7 +89,7 @@ export interface ReplicationControl {
   readiness(): Promise<Readiness>;
   whoServes(): Promise<WhoServes>;
   /** These two contact no other cluster, and work while this node is sealed. */
-  ownSighting(): Promise<ObservedCluster | undefined>;
+  observeOwnCluster(): Promise<ObservedCluster | undefined>;
   peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
   /** `address` must be that of a node of the replication set. */

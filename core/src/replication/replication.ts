@@ -149,7 +149,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       return readiness.refreshed();
     },
     whoServes: () => locator.locate(),
-    ownSighting: () => locator.ownSighting(),
+    observeOwnCluster: () => locator.observeOwnCluster(),
     peerAddresses: () => locator.peerAddresses(),
     topology: () => locator.topology(),
     nodeHealth: (address) => locator.nodes.health(address),

@@ -14,7 +14,7 @@ import type { Position, Reading } from '../../storage/ledger/ledger.ts';
 
 export type WalPoint = Pick<Position, 'index' | 'hash'>;
 
-/** A restore in place breaks the WAL's hash chain: it ends at `ended`, and goes on at `resumed` with the data of `restored`. */
+/** A restore in place breaks the WAL's hash chain: it ends at `ended`, and resumes at `resumed` with the data of `restored`. */
 export type RestoreLink = Readonly<Record<'ended' | 'restored' | 'resumed', WalPoint>>;
 
 /** `own/` entries survive the next restore, and `local/` entries reach the secondaries. */

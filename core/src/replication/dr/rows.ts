@@ -27,7 +27,10 @@ export type Link = PrimaryLink & {
   readonly epochCounter?: number | undefined;
 };
 
-/** A leaf of a primary's CA, with which any successor can answer that primary's secondaries. Nobody pins it, so it authorizes nothing. */
+/**
+ * A leaf of a primary's CA, with which any successor can answer that primary's secondaries. No peer pins it, so it authorizes
+ * nothing.
+ */
 export type SuccessorCertificate = Pick<PrimaryLink, 'authority' | 'identity'>;
 
 /** A cluster as it identified itself, with the names and addresses that operators know it by. */

@@ -54,7 +54,7 @@ export function demote(dr: Dr, onward?: FollowAfterDemotion): Promise<Response> 
         await primary.freeze();
         // It may have been fenced while it waited for calls to external systems.
         was = rowOfPrimary(dr);
-        // Nobody follows a fenced cluster. Its last writes become a stranded set when it rejoins.
+        // No secondary follows a fenced cluster. Its last writes become a stranded set when it rejoins.
         if (was.fence === undefined) behind = await primary.drain();
         if (onward?.target && behind.includes(onward.target.id)) throw new Refusal(503, TEXT.targetBehind);
         await checkFollowTarget(dr, onward);

@@ -59,7 +59,7 @@ export function claimActivation(store: Store, { secondary, hello, proven }: Admi
       inherited: undefined,
       ...(proven && { proves: true }),
     });
-    // An inherited enrolment under another ID would outlast the revocation of this one.
+    // An inherited enrolment under another ID would survive the revocation of this one.
     for (const { id, usedBy, inherited } of await listSecondaries(tx))
       if (inherited && usedBy === clusterId && id !== current.id) await removeSecondary(tx, id);
     return true;

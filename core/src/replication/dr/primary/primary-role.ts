@@ -142,7 +142,7 @@ export class DrPrimaryRole {
     return this.#server.sessions.strandedRows(id);
   }
 
-  healFrom(id: string): Promise<number> | undefined {
+  repairFrom(id: string): Promise<number> | undefined {
     return this.#server.sessions.connected(id)?.repair();
   }
 

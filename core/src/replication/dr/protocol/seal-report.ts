@@ -44,7 +44,7 @@ export const SEAL_REPORT: Field<SealReport | undefined> = {
   },
 };
 
-/** Undefined under a Shamir seal. */
+/** Returns the report of this cluster's auto seal, or undefined under a Shamir seal. */
 export function sealReportOf(seal: OwnSeal | undefined): SealReport | undefined {
   const health = seal?.health();
   return health?.kind === 'auto' ? { type: health.type, condition: conditionOf(health) } : undefined;

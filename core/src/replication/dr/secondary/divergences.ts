@@ -24,7 +24,7 @@ export class Divergences {
     this.#unrepaired = true;
   }
 
-  /** A sync has completed. The series goes on, since the next stream may diverge again. */
+  /** Call it when a sync has completed. The count continues, since the next stream may diverge again. */
   repaired(): void {
     this.#unrepaired = false;
   }

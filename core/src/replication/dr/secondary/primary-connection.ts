@@ -1,5 +1,5 @@
 /**
- * The secondary's side of the DR protocol on one session: which frame answers which. What the frames mean for the secondary's
+ * The secondary's side of the DR protocol on one session: which frame responds to which. What the frames mean for the secondary's
  * data is up to a `FrameHandler`.
  */
 
@@ -53,7 +53,7 @@ export class PrimaryConnection {
   readonly #batch = new RecordBatch();
   /** When each unanswered ping was sent. A pong may arrive after the next ping. */
   readonly #pings = new Map<number, number>();
-  /** With automatic failover a slow disk must not hold up the grants. The reader then goes on until the next batch is full. */
+  /** With automatic failover a slow disk must not hold up the grants. The reader then continues until the next batch is full. */
   #readsAhead = false;
   /** The commits that run concurrently with the reader. A failed promise is kept, so that nothing more is applied. */
   #applying: Promise<void> | undefined;

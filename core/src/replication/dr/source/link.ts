@@ -24,7 +24,7 @@ export class SourceLink implements FollowerHost {
   #follower: SourceFollower | undefined;
   #credential: SourceCredential | undefined;
   #applied: AppliedSnapshot | undefined;
-  #sharedSighting: Promise<ObservedNode> | undefined;
+  #sharedProbe: Promise<ObservedNode> | undefined;
 
   constructor(deps: ReplicationDeps, store: Pick<RoleStore, 'row'>, observer: DrObserver) {
     this.#deps = deps;
@@ -83,11 +83,11 @@ export class SourceLink implements FollowerHost {
   }
 
   /** Probes the source for callers without a token, who share one round of calls. */
-  sharedSight(signal: Signal): Promise<ObservedNode> {
-    this.#sharedSighting ??= this.ask('sight', signal).finally(() => {
-      this.#sharedSighting = undefined;
+  sharedProbe(signal: Signal): Promise<ObservedNode> {
+    this.#sharedProbe ??= this.ask('sight', signal).finally(() => {
+      this.#sharedProbe = undefined;
     });
-    return this.#sharedSighting;
+    return this.#sharedProbe;
   }
 
   view(): SecondaryView & { readonly source: SourceView } {

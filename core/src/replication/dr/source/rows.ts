@@ -46,7 +46,7 @@ export type AppliedSnapshot = {
   readonly voters: readonly string[];
   /** The duration of its download and conversion. */
   readonly durationMs: number;
-  /** The same in all snapshots of the source. The second is a fingerprint of its oldest barrier key. */
+  /** This field and the next are the same in all snapshots of the source. The next is a fingerprint of its oldest barrier key. */
   readonly storageId: string;
   readonly lineage: string;
   /** Changes with the source's key shares. */

@@ -5,7 +5,7 @@ import type { Source, SourceCredential, SourceLogin } from './rows.ts';
 
 type Text = 'token' | 'roleId' | 'secretId' | 'mount' | 'caCert' | 'serverName' | 'clientCert' | 'clientKey';
 
-/** Undefined keeps a setting. */
+/** An operator's settings for the source. An undefined field keeps the stored value. */
 export type SourceOptions = { readonly [name in Text]: string | undefined } & {
   readonly [name in 'addresses' | 'intervalMs' | 'exclude']: Source[name] | undefined;
 };

@@ -56,7 +56,9 @@ export type RenewingPrimary = {
 };
 
 /**
- * Whether a primary may renew the record, or why not. ¶   superseded  another cluster was promoted after this one, or beside it
+ * Whether a primary may renew the record, or why not:
+ *
+ *   superseded  another cluster was promoted after this one, or concurrently
  *   claimed     another cluster may be about to serve
  *   forked      the holder has a lower epoch, but one that this cluster did not succeed
  *   deposed     a later active node, or a clone of this cluster, has renewed
@@ -68,7 +70,7 @@ export function encodeRecord(record: WitnessRecord, mac: Mac): string {
   return signed(JSON.stringify(record), mac);
 }
 
-/** Undefined unless a cluster of this replication set wrote `value`. */
+/** Decodes and verifies a record. Undefined unless a cluster of this replication set wrote `value`. */
 export function decodeRecord(value: string, setId: string, mac: Mac): WitnessRecord | undefined {
   const [, json = ''] = value.split('\n');
   if (!equalConstantTime(utf8(signed(json, mac)), utf8(value))) return undefined;

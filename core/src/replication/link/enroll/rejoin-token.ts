@@ -27,7 +27,7 @@ export function sealRejoinToken(keys: SetKeys, kind: TokenKind, activation: Json
   return PREFIX + toBase64Url(concat(salt, sealed));
 }
 
-/** Refusal 400 outside of the replication set. */
+/** Decrypts a rejoin token. Refusal 400 on a cluster outside the replication set. */
 export function openRejoinToken(keys: SetKeys, kind: TokenKind, token: string): Json {
   const bytes = fromBase64Lines(token.trim().slice(PREFIX.length)) ?? EMPTY;
   const salted = { salt: bytes.slice(0, SALT_BYTES), sealed: bytes.slice(SALT_BYTES) };

@@ -149,7 +149,7 @@ export class Rejoiner {
   }
 
   /**
-   * Searches all known nodes for the successor. The role asks only some nodes of its siblings, and only without a link. But any
+   * Searches the known peers for the successor. The role asks only some nodes of its siblings, and only without a link. But any
    * node may be active, a second failover leads back to the first site, and a replaced primary may keep its link.
    */
   async #seekSuccessor(): Promise<void> {

@@ -4,7 +4,7 @@ import type { ClusterHistory } from './history.ts';
 
 const WORDS = { go: ['pass', 'info'], warn: ['warn', 'warn'], stop: ['fail', 'error'] } as const;
 
-/** Undefined without replication. */
+/** One sample of readiness; undefined without replication. */
 export type ReadinessSample = Pick<Readiness<string>, 'state' | 'summary' | 'checks'> | undefined;
 
 /** Returns a function to call with each sample, which announces changes: another state, or other checks that do not pass. */

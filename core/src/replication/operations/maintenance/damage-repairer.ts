@@ -12,7 +12,7 @@ import { repairFromPeer, reportRepaired } from '../../sync/intact-copies.ts';
 import { walBetween } from '../../sync/wal-range.ts';
 import type { OperationsDeps } from '../deps.ts';
 
-/** `repair` returns how many entries it has repaired. */
+/** A named source of intact copies. Its function returns how many entries it has repaired. */
 type RepairSource = readonly [name: string, heal: () => Promise<number> | undefined];
 
 export class DamageRepairer {
@@ -76,7 +76,7 @@ export class DamageRepairer {
     return [
       ...state
         .sessions()
-        .map(({ id }): RepairSource => [`the DR secondary ${id}`, () => roles.primary()?.healFrom(id)]),
+        .map(({ id }): RepairSource => [`the DR secondary ${id}`, () => roles.primary()?.repairFrom(id)]),
       ['the DR primary', () => primary && repairFromPeer(ledger, primary)],
       ['the performance primary', () => shared && repairFromPeer(ledger, shared, ['shared'])],
     ];

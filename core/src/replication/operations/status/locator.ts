@@ -51,7 +51,7 @@ export class PrimaryLocator {
 
   async locate(): Promise<WhoServes> {
     const dr = this.#dr;
-    const self = await this.ownSighting();
+    const self = await this.observeOwnCluster();
     if (self === undefined) return whoServes([]);
     if (isSealed(dr)) {
       const stored = await storedPeerList(dr.deps.barrier.ledger);
@@ -72,7 +72,7 @@ export class PrimaryLocator {
   }
 
   /** Describes this cluster. Undefined on a sealed node that belongs to no replication set. */
-  async ownSighting(): Promise<ObservedCluster | undefined> {
+  async observeOwnCluster(): Promise<ObservedCluster | undefined> {
     const dr = this.#dr;
     if (isSealed(dr)) {
       const stored = await storedPeerList(dr.deps.barrier.ledger);
@@ -113,7 +113,7 @@ export class PrimaryLocator {
 }
 
 async function observeSource(dr: Source, source: Peer): Promise<ObservedCluster> {
-  const seen = await dr.source.sharedSight(dr.state.signal());
+  const seen = await dr.source.sharedProbe(dr.state.signal());
   const sighting = observedClusterOf(clusterView(source), seen.kind === 'sealed' ? 'sealed' : undefined);
   return isUnsealed(seen)
     ? { ...sighting, api_address: seen.address, state: 'serving', serves: true }

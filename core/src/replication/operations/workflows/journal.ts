@@ -112,8 +112,8 @@ export async function savePromotion(
 }
 
 /**
- * Journals a promotion made by an earlier release. Release 0.1.0 does not journal `promote`. What it stores of its last promotion
- * is enough for a report.
+ * Journals the last promotion of release 0.1.0, which does not journal `promote`. What that release stores is enough for a
+ * report.
  */
 export async function adoptLegacyPromotion(dr: DrContext): Promise<void> {
   const { barrier } = dr.deps;

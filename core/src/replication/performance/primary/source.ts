@@ -51,7 +51,7 @@ export class ChangeSource {
     }
   }
 
-  /** Drops all indexes, after a reindex. */
+  /** Resets all indexes, after a reindex. */
   reset(): void {
     for (const { index } of this.#indexes.values()) index.reset();
   }

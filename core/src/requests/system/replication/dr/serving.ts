@@ -15,7 +15,7 @@ export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
 export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServingCluster, {
   async read(context) {
     await checkListener(context);
-    const self = await context.core.replication.ownSighting();
+    const self = await context.core.replication.observeOwnCluster();
     if (self?.cluster_id !== context.fields.cluster_id) throw notFound();
     return {
       data: { state: self.state, epoch: self.epoch },
