@@ -24,7 +24,7 @@ type Scan = {
 };
 
 const PAGE_KEYS = 500;
-/** Of the names and details in one response. */
+/** The maximum total length of the names and details in one response. */
 const CHARACTERS_MAX = 16 * 1024 * 1024;
 
 /** Refusal 400 for a result over the limits: a truncated one would look complete. */

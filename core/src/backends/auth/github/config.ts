@@ -122,7 +122,7 @@ async function withOrganizationId(config: Config, external: ExternalContext): Pr
   if (config.organizationId !== 0) return config;
   try {
     const { id } = await getOrganization(
-      { world: external, baseUrl: config.baseUrl, token: '' },
+      { external, baseUrl: config.baseUrl, token: '' },
       config.organization,
     );
     return { ...config, organizationId: id };

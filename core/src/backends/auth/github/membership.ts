@@ -39,7 +39,7 @@ export async function membershipOf(
   token: string,
 ): Promise<Membership> {
   try {
-    return await queryGitHub({ world: external, baseUrl: config.baseUrl, token }, config);
+    return await queryGitHub({ external, baseUrl: config.baseUrl, token }, config);
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;

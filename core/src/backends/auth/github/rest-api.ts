@@ -8,7 +8,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { type FetchContext, fetchWithRetries, objectFields } from '../jose/fetch.ts';
 
 /** `baseUrl` ends in a slash, or is empty for github.com. `token` is secret; empty for an anonymous call. */
-export type Client = { readonly world: FetchContext; readonly baseUrl: string; readonly token: string };
+export type Client = { readonly external: FetchContext; readonly baseUrl: string; readonly token: string };
 
 export type Account = { readonly id: number; readonly login: string };
 export type Team = { readonly name: string; readonly slug: string; readonly organizationId: number };
@@ -52,7 +52,7 @@ async function list<T>(client: Client, path: string, parse: (item: unknown) => T
   throw new Fault(`the response of GitHub for ${path} has more than ${PAGES_MAX} pages`);
 }
 
-async function get({ world: external, baseUrl, token }: Client, path: string) {
+async function get({ external, baseUrl, token }: Client, path: string) {
   const url = (baseUrl || PUBLIC_API) + path;
   const headers = {
     accept: 'application/vnd.github.v3+json',

@@ -46,7 +46,7 @@ export async function requestedRole({ view, fields }: RoleCall<typeof jwtLogin>)
   return (await namedRole(view, await configOf(view), fields.role)).name;
 }
 
-/** Refusal 400 when the mount has no configuration yet. */
+/** Returns the configuration. Throws Refusal 400 if the mount has none yet. */
 export async function configOf(view: ReadTx): Promise<Config> {
   const config = await getConfig(view);
   if (config === undefined) throw badRequest('could not load configuration');

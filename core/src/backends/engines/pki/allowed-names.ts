@@ -1,4 +1,4 @@
-/** Which host names, addresses and mailboxes a role allows. Letter case means nothing in a domain. */
+/** Which host names, IP addresses and email addresses a role allows. Domains are case-insensitive. */
 
 import { matchesAny } from '@holdfast/api/glob';
 import { type Bytes, toHex } from '../../../base/bytes.ts';
@@ -14,23 +14,23 @@ import type { Role } from './role.ts';
 /** Its conversion of international names (UTS 46) is pure. */
 declare const URL: { parse(url: string): { readonly hostname: string } | null };
 
-const HOST_LETTERS_MAX = 253;
+const HOST_LENGTH_MAX = 253;
 const LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i;
 
-/** The name as DNS has it, perhaps below "*."; undefined when it is no host name. */
+/** Converts a host name, optionally prefixed with "*.", to its ASCII form. Returns undefined if it is not a host name. */
 export function asciiHost(name: string): string | undefined {
-  if (name.length > HOST_LETTERS_MAX + 1) return undefined;
+  if (name.length > HOST_LENGTH_MAX + 1) return undefined;
   const star = name.startsWith('*.') ? '*.' : '';
   const rest = name.slice(star.length);
   if (/[^\p{L}\p{M}\p{N}.-]/u.test(rest)) return undefined;
   const host = /^[\w.-]*$/.test(rest) ? rest : (URL.parse(`http://${rest}`)?.hostname ?? '');
   const bare = host.replace(/\.$/, '');
-  return bare.length <= HOST_LETTERS_MAX && bare.split('.').every((label) => LABEL.test(label))
+  return bare.length <= HOST_LENGTH_MAX && bare.split('.').every((label) => LABEL.test(label))
     ? star + host
     : undefined;
 }
 
-/** The same, and with a partial wildcard such as `web*.example.com`. */
+/** Like `asciiHost`, but also accepts a partial wildcard such as `web*.example.com`. */
 export function dnsNameOf(name: string): string | undefined {
   const parts = split(name);
   if (parts?.wildcard === undefined || parts.domain === '' || !isHostLike(parts)) return asciiHost(name);
@@ -48,7 +48,10 @@ type Parts = {
   readonly wildcard: string | undefined;
 };
 
-/** Undefined for a name that no role allows. A wildcard is one "*" in the first label of a host (RFC 6125, 6.4.3). */
+/**
+ * Splits a name into its parts, or returns undefined if no role could allow it. A wildcard is one "*" in the first label of a
+ * host (RFC 6125, 6.4.3).
+ */
 function split(name: string): Parts | undefined {
   const whole = lowerAscii(name);
   const [host = '', mailbox, more] = whole.split('@').reverse();
@@ -111,7 +114,7 @@ export function allowsCommonName(role: Role, name: string): boolean {
   );
 }
 
-/** `<oid>;UTF8:<value>`. */
+/** Parses `<oid>;UTF8:<value>`. */
 export function parseOtherName(given: string, before: string): OtherName {
   const wrong = (why: string) => badRequest(`${before}: ${why} in other SAN ${JSON.stringify(given)}`);
   if (!given.includes(';')) throw wrong('expected a semicolon');
@@ -122,14 +125,17 @@ export function parseOtherName(given: string, before: string): OtherName {
   return { id, value };
 }
 
-/** Undefined allows all. */
+/** Returns the otherName SANs that a role allows, or undefined if it allows all. */
 export function allowedOtherNames({ allowed_other_sans: allowed }: Role): readonly OtherName[] | undefined {
   return allowed.join() === '*'
     ? undefined
     : allowed.map((one) => parseOtherName(one, 'error parsing allowed_other_sans'));
 }
 
-/** The role with the identity of the caller in its templates. A value that is missing, or holds a "*" or a separator, allows nothing. */
+/**
+ * Returns the role with its templates filled from the caller's identity. A value that is missing, or contains a "*" or a
+ * separator, allows nothing.
+ */
 export async function roleOfCaller(
   role: Role,
   { tx, caller }: Pick<Context, 'tx' | 'caller'>,
@@ -140,7 +146,7 @@ export async function roleOfCaller(
     const template = parseTemplate(pattern);
     const result = template && renderTemplate(template, identity);
     if (result === undefined) return [];
-    // A value that is the whole pattern has no neighbours to reach into.
+    // A value that is the whole pattern cannot extend into adjacent parts.
     const forbidden = result.values[0] === result.path ? /\*/ : separators;
     return result.values.some((value) => forbidden.test(value)) ? [] : [result.path];
   };

@@ -1,4 +1,4 @@
-/** The parts that roots and intermediates take from their requests. */
+/** The certificate profile that root and intermediate CAs take from their requests. */
 
 import { BACKDATING_FIELD, SIGNATURE_FIELDS, SUBJECT_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import type {
@@ -11,7 +11,7 @@ import { isCidr, networkOf } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type CertificateSubject, isEmptyName } from '../../../base/x509/sign.ts';
 import type { Authority } from './authority.ts';
-import type { Place } from './catalog.ts';
+import type { PkiStorage } from './catalog.ts';
 import { checkFormat } from './encoding.ts';
 import { pathLengthLeft } from './issuer-limits.ts';
 import { isVisibleAscii } from './naming.ts';
@@ -35,15 +35,15 @@ export function authorityRole(call: AuthorityCall | Call<typeof pkiGenerateInter
   };
 }
 
-/** `asked` is the path length of a CSR whose values count. */
+/** Builds a CA certificate's profile. `requested` is the path length of a CSR whose values are used. */
 export async function authorityProfile(
   call: AuthorityCall,
   parent?: Authority,
-  asked?: number,
+  requested?: number,
 ): Promise<Profile> {
   const { view, fields } = call;
-  const above = parent && (await roomBelow(call, parent));
-  const pathLengthMax = fields.max_path_length ?? asked ?? (above ?? 0) - 1;
+  const above = parent && (await requirePathLength(call, parent));
+  const pathLengthMax = fields.max_path_length ?? requested ?? (above ?? 0) - 1;
   if (above !== undefined && (pathLengthMax < 0 || pathLengthMax >= above))
     throw badRequest(
       `requested max_path_length ${pathLengthMax} is not allowed: the signing CA has a pathLenConstraint of ${above}, so the intermediate's pathLenConstraint must be a non-negative value less than ${above}`,
@@ -58,9 +58,12 @@ export async function authorityProfile(
   };
 }
 
-/** As `pathLengthLeft`. Refusal 400 when the authority may sign no CA. */
-export async function roomBelow(place: Place, authority: Authority): Promise<number | undefined> {
-  const left = await pathLengthLeft(place, authority);
+/** Like `pathLengthLeft`, but throws Refusal 400 if this CA may not sign another CA. */
+export async function requirePathLength(
+  storage: PkiStorage,
+  authority: Authority,
+): Promise<number | undefined> {
+  const left = await pathLengthLeft(storage, authority);
   if (left !== 0) return left;
   throw badRequest(
     'signing certificate has a max path length of zero, and cannot issue further CA certificates',

@@ -14,7 +14,7 @@ import {
   type Issuer,
   issuerCertificate,
   keyOfIssuer,
-  type ReadPlace,
+  type PkiReadStorage,
   requireIssuer,
   signOf,
 } from './catalog.ts';
@@ -36,9 +36,12 @@ export function canSign(catalog: Catalog, issuer: Issuer, usage: Usage): boolean
   return issuer.settings.usage.includes(usage) && keyOfIssuer(catalog, issuer) !== undefined;
 }
 
-/** Its `algorithm` is that for CRLs and OCSP. Refusal 400 when the issuer cannot serve. */
+/**
+ * Loads an issuer for signing. Its `algorithm` is the one for CRLs and OCSP. Throws Refusal 400 if the issuer cannot serve
+ * `usage`.
+ */
 export async function authorityFor(
-  { view, env }: ReadPlace,
+  { view, env }: PkiReadStorage,
   reference: string | undefined,
   usage: Usage = 'issuing-certificates',
 ): Promise<Authority> {

@@ -20,7 +20,7 @@ import {
   keyOfIssuer,
   type ListedKey,
   type NamedKey,
-  type Place,
+  type PkiStorage,
   shortHash,
 } from './catalog.ts';
 import { serialHex, withColons } from './encoding.ts';
@@ -29,12 +29,12 @@ import { checkCount, defaultsOf } from './settings.ts';
 export type Added<T> = { readonly entry: T; readonly isNew: boolean };
 
 export async function addKey(
-  place: Place,
+  storage: PkiStorage,
   pair: KeyPair,
   name = '',
-  id = uuid(place.env.entropy),
+  id = uuid(storage.env.entropy),
 ): Promise<Added<NamedKey>> {
-  const { view, env } = place;
+  const { view, env } = storage;
   const catalog = await getCatalog(view);
   const keyHash = shortHash(env, pair.publicKey);
   const known = catalog.keys.filter(isHeld).find((key) => key.keyHash === keyHash);
@@ -43,7 +43,7 @@ export async function addKey(
   const awaited = catalog.keys.find(
     (key) => !isHeld(key) && (key.id === id || key.subjectKeyId === subjectKeyId),
   );
-  // Callers made the pair, or read it by keyPairIn.
+  // Callers have generated the pair, or parsed it with keyPairIn.
   const entry = {
     ...(publicKeyInfoOf(pair.publicKey) as PublicKeyInfo),
     id: awaited?.id ?? id,
@@ -51,7 +51,7 @@ export async function addKey(
     keyHash,
   };
   view.put(`key/${entry.id}`, concat(pair.publicKey, pair.privateKey));
-  await changeCatalog(place, {
+  await changeCatalog(storage, {
     keys: withKey(catalog, entry),
     defaultKey: catalog.defaultKey || entry.id,
     defaultIssuer:
@@ -70,13 +70,13 @@ export function subjectKeyIdOf(env: Env, { publicKey }: KeyPair): string {
 }
 
 export async function addIssuer(
-  place: Place,
+  storage: PkiStorage,
   certificate: Certificate,
   name = '',
   algorithm = '',
-  id = uuid(place.env.entropy),
+  id = uuid(storage.env.entropy),
 ): Promise<Added<Issuer>> {
-  const { view, env } = place;
+  const { view, env } = storage;
   const catalog = await getCatalog(view);
   const parents = (await isChild(env, certificate, certificate)) ? [id] : [];
   const others: Issuer[] = [];
@@ -104,7 +104,7 @@ export async function addIssuer(
     },
   };
   view.put(`issuer/${id}`, certificate.der);
-  await changeCatalog(place, {
+  await changeCatalog(storage, {
     issuers: checkCount('the list of issuers', [...others, entry]),
     defaultIssuer: catalog.defaultIssuer || (keyOfIssuer(catalog, entry) ? id : ''),
   });
@@ -120,18 +120,20 @@ async function isChild(env: Env, child: Certificate, parent: Certificate): Promi
   return isNamed && (await isSignedByAllowingSha1(env, child, parent.publicKey));
 }
 
-export async function replaceIssuer(place: Place, issuer: Issuer): Promise<Catalog> {
-  const { issuers } = await getCatalog(place.view);
-  return changeCatalog(place, { issuers: issuers.map((other) => (other.id === issuer.id ? issuer : other)) });
+export async function replaceIssuer(storage: PkiStorage, issuer: Issuer): Promise<Catalog> {
+  const { issuers } = await getCatalog(storage.view);
+  return changeCatalog(storage, {
+    issuers: issuers.map((other) => (other.id === issuer.id ? issuer : other)),
+  });
 }
 
-/** The revocations and the number of its CRL stay, for the day on which it is imported again. */
-export async function removeIssuers(place: Place, removed: readonly Issuer[]): Promise<void> {
-  const { issuers, defaultIssuer } = await getCatalog(place.view);
+/** Removes issuers. Their revocations and CRL numbers are kept, in case they are imported again. */
+export async function removeIssuers(storage: PkiStorage, removed: readonly Issuer[]): Promise<void> {
+  const { issuers, defaultIssuer } = await getCatalog(storage.view);
   const ids = new Set(removed.map(({ id }) => id));
   const stays = (id: string) => !ids.has(id);
-  for (const id of ids) place.view.delete(`issuer/${id}`);
-  await changeCatalog(place, {
+  for (const id of ids) storage.view.delete(`issuer/${id}`);
+  await changeCatalog(storage, {
     issuers: issuers
       .filter(({ id }) => stays(id))
       .map((issuer) => ({
@@ -143,11 +145,11 @@ export async function removeIssuers(place: Place, removed: readonly Issuer[]): P
   });
 }
 
-export async function removeKeys(place: Place, removed: readonly ListedKey[]): Promise<void> {
-  const { keys, defaultKey } = await getCatalog(place.view);
+export async function removeKeys(storage: PkiStorage, removed: readonly ListedKey[]): Promise<void> {
+  const { keys, defaultKey } = await getCatalog(storage.view);
   const ids = new Set(removed.map(({ id }) => id));
-  for (const id of ids) place.view.delete(`key/${id}`);
-  await changeCatalog(place, {
+  for (const id of ids) storage.view.delete(`key/${id}`);
+  await changeCatalog(storage, {
     keys: keys.filter(({ id }) => !ids.has(id)),
     defaultKey: ids.has(defaultKey) ? '' : defaultKey,
   });

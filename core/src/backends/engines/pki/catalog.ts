@@ -26,7 +26,7 @@ export type Issuer = Migrated & {
   readonly id: string;
   readonly name: string;
   readonly serial: string;
-  /** Issuers that agree in both hashes are one authority, with one CRL. */
+  /** Issuers with the same subject hash and key hash are one CA, with one CRL. */
   readonly subjectHash: string;
   readonly keyHash: string;
   /** Ids of the issuers whose key signed this one; a root is among its own. */
@@ -57,8 +57,8 @@ export type Catalog = {
 };
 
 /** The storage of a mount, in a request or in a job. */
-export type Place = Pick<Context, 'view' | 'env'>;
-export type ReadPlace = Pick<Context, 'env'> & { readonly view: ReadTx };
+export type PkiStorage = Pick<Context, 'view' | 'env'>;
+export type PkiReadStorage = Pick<Context, 'env'> & { readonly view: ReadTx };
 
 export const ISSUER_USAGES = ['crl-signing', 'issuing-certificates', 'ocsp-signing', 'read-only'] as const;
 
@@ -79,7 +79,7 @@ export async function getCatalog(view: ReadTx): Promise<Catalog> {
   return (await getFrozenJson<Catalog>(view, CATALOG)) ?? NOTHING;
 }
 
-export async function changeCatalog({ view, env }: Place, change: Partial<Catalog>): Promise<Catalog> {
+export async function changeCatalog({ view, env }: PkiStorage, change: Partial<Catalog>): Promise<Catalog> {
   const catalog = { ...(await getCatalog(view)), ...change, changeTime: env.clock.now() };
   putJson(view, CATALOG, catalog);
   return catalog;
@@ -108,7 +108,10 @@ export function findKey(catalog: Catalog, reference = 'default'): ListedKey | un
   return referred(catalog.keys, catalog.defaultKey, reference);
 }
 
-/** Without words before it, the answer is Vault's 500: Terraform tells by that status that an issuer was deleted. */
+/**
+ * Throws for a missing issuer or key. Without a `before` prefix it is Vault's 500, by which Terraform recognizes a deleted
+ * issuer.
+ */
 function missing(kind: string, reference: string, before: string | undefined): never {
   const why = isDefault(reference)
     ? `no default ${kind} currently configured`
@@ -144,7 +147,7 @@ export function shortHash({ crypto }: Env, der: Bytes): string {
   return toHex(crypto.sha256(der).subarray(0, 16));
 }
 
-/** The name, when an issuer or a key may have it. */
+/** Validates the name of an issuer or a key, and returns it. */
 export function freeName(
   catalog: Catalog,
   kind: 'issuer' | 'key',
@@ -161,7 +164,7 @@ export function freeName(
   return name;
 }
 
-/** The catalog named it, so another request has deleted it since. */
+/** Throws for an entry that the catalog named, and that another request must have deleted since. */
 function gone(): never {
   throw new Refusal(503, 'the issuers of this mount have just changed; try again');
 }
@@ -183,12 +186,12 @@ export async function pairOf(view: ReadTx, { id }: NamedKey): Promise<KeyPair> {
   return (await view.parsed(`key/${id}`, parsePair)) ?? gone();
 }
 
-export async function signOf({ view, env }: ReadPlace, key: NamedKey): Promise<Sign> {
+export async function signOf({ view, env }: PkiReadStorage, key: NamedKey): Promise<Sign> {
   const { privateKey } = await pairOf(view, key);
   return (scheme, message) => env.crypto.keys.sign(privateKey, scheme, message);
 }
 
-/** The issuer, then its parents, the nearest first. Cross-signed issuers make circles: each comes once. */
+/** Returns the issuer and then its parents, nearest first. Cross-signed issuers form cycles, so each appears once. */
 export function chainOf(catalog: Catalog, issuer: Issuer): readonly Issuer[] {
   const found = (ids: readonly string[]) => ids.flatMap((id) => findIssuer(catalog, id) ?? []);
   if (issuer.settings.manual_chain.length > 0) return found(issuer.settings.manual_chain);
@@ -201,7 +204,7 @@ export function chainDers(view: ReadTx, chain: readonly Issuer[]): Promise<reado
   return Promise.all(chain.map(async (issuer) => (await issuerCertificate(view, issuer)).der));
 }
 
-/** The answer to a LIST of issuers or keys. */
+/** Builds the response to a LIST of issuers or keys. */
 export function listById<T extends Issuer | ListedKey>(
   all: readonly T[],
   page: Page,

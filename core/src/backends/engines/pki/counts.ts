@@ -1,6 +1,6 @@
 /**
- * Counts by keys: a counter in storage would make all issues of a mount conflict. A million keys take seconds, so readers share
- * one count, and a large one is kept for a while.
+ * Counts certificates by scanning keys, because a stored counter would make all issuances of a mount conflict. A million keys
+ * take seconds, so readers share one scan, and a large count is cached for a while.
  */
 
 import type { Slot } from '../../../base/memory.ts';
@@ -8,9 +8,9 @@ import { nowFor } from '../../../base/steady-clock.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { keyPages } from './stored.ts';
 
-/** A smaller count is made anew for each reader. */
+/** A count below this is recomputed for each reader. */
 const LARGE_KEYS = 10_000;
-/** Five minutes for a million, of which counting takes a few percent. */
+/** How long a count is cached per key: five minutes for a million, of which counting takes a few percent. */
 const KEPT_MS_PER_KEY = 0.3;
 
 type Source = Pick<ExternalContext, 'read' | 'env' | 'instance'>;

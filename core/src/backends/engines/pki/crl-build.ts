@@ -1,4 +1,4 @@
-/** Builds CRLs outside of transactions, one at a time for each authority. Readers who wait together share one build. */
+/** Builds CRLs outside of transactions, one at a time for each CA. Readers who wait together share one build. */
 
 import { type Bytes, concat } from '../../../base/bytes.ts';
 import type { Slot } from '../../../base/memory.ts';
@@ -30,7 +30,7 @@ type Queue = { last: Promise<unknown>; readonly waiting: Map<string, Promise<Sig
 
 const QUEUES_BY_AUTHORITY: Slot<Map<string, Queue>> = { create: () => new Map() };
 
-/** A list that shows everything from before this call. With `isForced` a new one in any case. */
+/** Returns a CRL that includes every change from before this call. With `isForced` it always builds a new one. */
 export function buildList(
   external: ExternalContext,
   issuer: Issuer,
@@ -76,7 +76,7 @@ async function build(external: ExternalContext, issuer: Issuer, kind: ListKind):
   }));
   const thisUpdate = env.clock.now();
   const facts = {
-    // All kinds count in one sequence (RFC 5280, 5.2.3).
+    // All kinds share one number sequence (RFC 5280, 5.2.3).
     number: Math.max(
       lowestListNumber(external.epochs()),
       recovered?.lowestNumber ?? 0,
@@ -124,7 +124,7 @@ async function entriesOf(
   return parts;
 }
 
-/** Each serial number once. Only the lists of a set can meet one twice. */
+/** Yields an issuer's revocations in pages, each serial number once. Only unified CRLs can encounter one twice. */
 export async function* revocationPages(
   external: Pick<ExternalContext, 'read' | 'env'>,
   issuer: Issuer,

@@ -7,7 +7,7 @@ import type { EpochStart } from '../../../model/logical/context.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
-/** Where a clock was behind that of the previous event, the numbers still jump by this many lists. */
+/** If a clock is behind that of the previous event, the numbers still jump by this much. */
 export const JUMP_MIN = 1_000_000;
 
 /** The lowest number of a list that is signed or served now. 1 for a cluster that was never promoted or restored. */
@@ -17,7 +17,10 @@ export function lowestListNumber(epochs: readonly EpochStart[]): number {
     .reduce((lowest, { time }) => Math.max(lowest + JUMP_MIN, 1000 * Math.floor(time)), 1);
 }
 
-/** Each cluster signs the unified lists itself. Numbered by the time, they rise for a client that changes clusters. */
+/**
+ * Returns the number of a unified CRL. Each cluster signs these itself, so they are numbered by time, and keep rising for a
+ * client that switches clusters.
+ */
 export function unifiedListNumber(now: number): number {
   return 1000 * Math.floor(now);
 }

@@ -1,6 +1,6 @@
 /**
- * Signed CRLs in storage, and when one is out of date. A change that the lists must show draws a new stamp, and a list holds
- * the stamp that it read before its first entry. So no reader gets a list that lacks an acknowledged change.
+ * Signed CRLs in storage, and when one is out of date. A change that the CRLs must show generates a new stamp, and a CRL records
+ * the stamp that was read before its first entry. So no reader gets a CRL that lacks an acknowledged change.
  *
  *   crl/stamp                                 of this cluster's lists
  *   crl-stamp                                 of the lists of all clusters of a performance replication set
@@ -24,8 +24,8 @@ import {
   type Catalog,
   type Issuer,
   keyOfIssuer,
-  type Place,
-  type ReadPlace,
+  type PkiReadStorage,
+  type PkiStorage,
 } from './catalog.ts';
 import { lowestListNumber } from './crl-number.ts';
 import { configAt } from './settings.ts';
@@ -37,7 +37,7 @@ export const crlConfig = configAt(
   ({ max_crl_entries }) => max_crl_entries > 0,
 );
 
-export type ListPlace = Place & Pick<ExternalContext, 'epochs'>;
+export type CrlStorage = PkiStorage & Pick<ExternalContext, 'epochs'>;
 
 export const LIST_KINDS = ['complete', 'delta', 'unified-complete', 'unified-delta'] as const;
 export type ListKind = (typeof LIST_KINDS)[number];
@@ -54,25 +54,31 @@ const SET_STAMP = 'crl-stamp';
 const UNIFIED_STAMPS = { here: 'crl/unified-stamp', everywhere: 'unified/stamp' } as const;
 const STAMP_BYTES = 12;
 const PART_BYTES_MAX: number = 256 * 1024;
-/** Parts of old lists that one build removes: 512 MB. */
+/** The maximum number of old CRL parts that one build removes: 512 MB. */
 const OLD_PARTS_MAX = 2048;
 
-/** Writes without reading, so revocations side by side do not conflict. */
-export function outdateLists({ view, env }: Place): void {
+/** Marks this cluster's CRLs as out of date. It writes without reading, so concurrent revocations do not conflict. */
+export function outdateLists({ view, env }: PkiStorage): void {
   view.put(STAMP, env.entropy.bytes(STAMP_BYTES));
 }
 
-/** After a change of shared data. No handler runs for it on the other clusters, so they find it by the stamp. */
-export function outdateListsEverywhere(place: Place): void {
-  outdateLists(place);
-  if (isSplit(place.view)) place.view.put(SET_STAMP, place.env.entropy.bytes(STAMP_BYTES));
+/**
+ * Marks the CRLs of all clusters as out of date after a change of shared data. No handler runs for it on the other clusters, so
+ * they detect it by the stamp.
+ */
+export function outdateListsEverywhere(storage: PkiStorage): void {
+  outdateLists(storage);
+  if (isSplit(storage.view)) storage.view.put(SET_STAMP, storage.env.entropy.bytes(STAMP_BYTES));
 }
 
-export function outdateUnified({ view, env }: Place, where: keyof typeof UNIFIED_STAMPS): void {
+export function outdateUnified({ view, env }: PkiStorage, where: keyof typeof UNIFIED_STAMPS): void {
   view.put(UNIFIED_STAMPS[where], env.entropy.bytes(STAMP_BYTES));
 }
 
-/** A new revocation outdates the unified delta list, or the complete one where there are no deltas. */
+/**
+ * Returns the current stamp for a kind of CRL. A new revocation outdates the unified delta CRL, or the complete one if there are
+ * no deltas.
+ */
 export async function getStamp(view: ReadTx, kind: ListKind): Promise<string> {
   const keys = isSplit(view) ? [STAMP, SET_STAMP] : [STAMP];
   if (isUnified(kind) && isDelta(kind) === (await crlConfig.get(view)).enable_delta)
@@ -92,7 +98,7 @@ export function baseOf(kind: ListKind): ListKind {
   return isUnified(kind) ? 'unified-complete' : 'complete';
 }
 
-/** Whether the mount has unified lists beside this cluster's. Outside of a set, this cluster's have every revocation. */
+/** Whether the mount has unified CRLs besides this cluster's. Outside a replication set, this cluster's have every revocation. */
 export async function hasUnified(view: ReadTx): Promise<boolean> {
   return isSplit(view) && (await crlConfig.get(view)).unified_crl;
 }
@@ -105,20 +111,20 @@ export async function isUnifiedAt(view: ReadTx, path: string): Promise<boolean> 
   );
 }
 
-/** The configuration was checked when it was written. */
+/** Parses a period, which was validated when the configuration was written. */
 export function periodMs(period: string): number {
   return parseDuration(period) ?? 0;
 }
 
-/** One issuer of each authority that can sign its list. */
+/** Returns, for each CA, one issuer that can sign its CRL. */
 export function listSigners(catalog: Catalog): readonly Issuer[] {
   const able = catalog.issuers.filter((issuer) => canSign(catalog, issuer, 'crl-signing'));
   return [...new Map(able.map((issuer) => [authorityOf(issuer), issuer])).values()];
 }
 
-/** Warnings for those of `issuers` that have their key, and whose authority still has no CRL. */
+/** Warnings for those of `issuers` that have their key, and whose CA still has no CRL. */
 export function missingListWarnings(catalog: Catalog, issuers: readonly Issuer[]): readonly string[] {
-  // An authority has one key, so the issuers of other keys need no search for theirs.
+  // A CA has one key, so issuers with other keys need not be searched.
   const keyHashes = new Set(issuers.map(({ keyHash }) => keyHash));
   const related = catalog.issuers.filter(({ keyHash }) => keyHashes.has(keyHash));
   const listed = new Set(listSigners({ ...catalog, issuers: related }).map(authorityOf));
@@ -138,7 +144,7 @@ export function getHead(view: ReadTx, issuer: Issuer, kind: ListKind): Promise<L
   return getFrozenJson<ListHead>(view, headKey(issuer, kind));
 }
 
-/** Lets the next list follow the last one of another server, by a head that is out of date. */
+/** Makes the next CRL continue another server's numbering, by storing an outdated head. */
 export async function continueLists(view: Tx, issuer: Issuer, number: number): Promise<void> {
   if (number <= ((await getHead(view, issuer, 'complete'))?.number ?? 0)) return;
   const head: ListHead = {
@@ -152,21 +158,21 @@ export async function continueLists(view: Tx, issuer: Issuer, number: number): P
   putJson(view, headKey(issuer, 'complete'), head);
 }
 
-/** Readers need no token: however short the periods are, time alone makes one list in a second. */
+/** Readers need no token, so however short the periods are, age alone triggers at most one rebuild per second. */
 const AGE_MS_MIN = 1000;
 
-/** Undefined when the list has to be built. */
+/** Returns the head of the current CRL, or undefined if it has to be built. */
 export async function currentHead(
-  place: ReadPlace & Pick<ExternalContext, 'epochs'>,
+  storage: PkiReadStorage & Pick<ExternalContext, 'epochs'>,
   issuer: Issuer,
   kind: ListKind,
 ): Promise<ListHead | undefined> {
-  const { view, env } = place;
+  const { view, env } = storage;
   const head = await getHead(view, issuer, kind);
   if (head === undefined || head.stamp !== (await getStamp(view, kind))) return undefined;
   // Clients may have a later list, which a failover or a restore has lost.
-  if (head.number < lowestListNumber(place.epochs())) return undefined;
-  if (isDelta(kind) && head.baseNumber !== (await currentHead(place, issuer, baseOf(kind)))?.number)
+  if (head.number < lowestListNumber(storage.epochs())) return undefined;
+  if (isDelta(kind) && head.baseNumber !== (await currentHead(storage, issuer, baseOf(kind)))?.number)
     return undefined;
   const config = await crlConfig.get(view);
   const lifetime = head.nextUpdate - head.thisUpdate;
@@ -182,16 +188,16 @@ export async function currentHead(
 }
 
 export async function currentList(
-  place: ReadPlace & Pick<ExternalContext, 'epochs'>,
+  storage: PkiReadStorage & Pick<ExternalContext, 'epochs'>,
   issuer: Issuer,
   kind: ListKind,
 ): Promise<SignedList | undefined> {
-  const head = await currentHead(place, issuer, kind);
+  const head = await currentHead(storage, issuer, kind);
   if (head === undefined) return undefined;
-  const pace = paceOf(place.env);
+  const pace = paceOf(storage.env);
   const parts: Bytes[] = [];
   while (parts.length < head.parts) {
-    const part = await place.view.get(`${headKey(issuer, kind)}/${head.number}/${parts.length}`);
+    const part = await storage.view.get(`${headKey(issuer, kind)}/${head.number}/${parts.length}`);
     // A newer list has just taken its place.
     if (part === undefined) return undefined;
     parts.push(part);
@@ -200,7 +206,7 @@ export async function currentList(
   return { head, der: await runPaced(concatInSteps(parts), pace) };
 }
 
-/** The head comes last, with the first part, so a crash leaves the old list whole. */
+/** Stores a signed CRL. The head is written last, with the first part, so a crash leaves the old CRL intact. */
 export async function storeList(
   { write }: ExternalContext,
   issuer: Issuer,

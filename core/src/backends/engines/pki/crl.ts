@@ -27,7 +27,7 @@ import {
   periodMs,
   type SignedList,
 } from './crl-store.ts';
-import { notModified, rawAnswer } from './encoding.ts';
+import { notModified, rawResponse } from './encoding.ts';
 import { type Call, warningsOf } from './settings.ts';
 import { shownRevocation } from './stored.ts';
 
@@ -49,7 +49,7 @@ async function kindAt(view: ReadTx, path: string): Promise<ListKind> {
   return (await isUnifiedAt(view, path)) ? `unified-${extentAt(path)}` : extentAt(path);
 }
 
-/** Undefined where the path answers with no content. */
+/** Returns the issuer that signs the CRL at `path`, or undefined if the path responds with no content. */
 async function signerAt({ view, fields }: ListCall, path: string): Promise<Issuer | undefined> {
   const catalog = await getCatalog(view);
   const issuer = /^(?:issuer|cert)\//.test(path)
@@ -73,7 +73,7 @@ function reading(path: string) {
     async tryLocal(call: ListCall) {
       const issuer = await signerAt(call, path);
       const list = issuer && (await currentList(call, issuer, await kindAt(call.view, path)));
-      return issuer && !list ? undefined : answer(call, path, list);
+      return issuer && !list ? undefined : respond(call, path, list);
     },
     prepare: async (call: ListCall) => ({
       issuer: await signerAt(call, path),
@@ -82,11 +82,11 @@ function reading(path: string) {
     call: async ({ issuer, kind }, external) => ({
       list: issuer && (await buildList(external, issuer, kind)),
     }),
-    handle: (call, { list }) => answer(call, path, list),
+    handle: (call, { list }) => respond(call, path, list),
   });
 }
 
-async function answer(call: ListCall, path: string, list: SignedList | undefined): Promise<Response> {
+async function respond(call: ListCall, path: string, list: SignedList | undefined): Promise<Response> {
   const known =
     list && notModified(call, Math.max(list.head.thisUpdate, (await getCatalog(call.view)).changeTime));
   if (known) return known;
@@ -94,7 +94,7 @@ async function answer(call: ListCall, path: string, list: SignedList | undefined
   const end = isOfIssuer ? '\n' : '';
   const inPem = async () => (list ? (await listPem(call.env, list.der)) + end : '');
   if (path.endsWith('/pem'))
-    return rawAnswer(
+    return rawResponse(
       'application/x-pem-file',
       list ? await runPaced(pemBytes(list.der, end), paceOf(call.env)) : EMPTY,
     );
@@ -102,13 +102,13 @@ async function answer(call: ListCall, path: string, list: SignedList | undefined
     return { data: { certificate: await inPem(), ...shownRevocation(undefined) } };
   return isOfIssuer && !path.endsWith('/der')
     ? { data: { crl: await inPem() } }
-    : rawAnswer('application/pkix-crl', list?.der ?? EMPTY);
+    : rawResponse('application/pkix-crl', list?.der ?? EMPTY);
 }
 
 /** 1,024 whole lines. */
 const PEM_STEP_BYTES: number = 48 * 1024;
 
-/** As `pemOf`, for many megabytes. */
+/** Like `pemOf`, but paced for many megabytes. */
 export async function listPem(env: Env, der: Bytes): Promise<string> {
   const pace = paceOf(env);
   let whole = '';
@@ -119,7 +119,7 @@ export async function listPem(env: Env, der: Bytes): Promise<string> {
   return whole;
 }
 
-/** A text of megabytes would become bytes in one step. */
+/** Encodes in steps. Converting a string of megabytes to bytes would take one long step. */
 function* pemBytes(der: Bytes, end: string): Steps<Bytes> {
   const parts: Bytes[] = [];
   for (const part of pemParts(der)) {
@@ -137,7 +137,10 @@ function* pemParts(der: Bytes): Generator<string> {
   yield '-----END X509 CRL-----';
 }
 
-/** On the performance primary it has all clusters rebuild their unified lists, as Vault's primary rebuilds them for all. */
+/**
+ * Builds the crl/rotate handler. On the performance primary it makes all clusters rebuild their unified CRLs, as Vault's primary
+ * rebuilds them for all.
+ */
 function rotating(extent: Extent) {
   return withExternalCall({
     prepare: async ({ view, tx, mount }: Call<typeof pkiRotateCrl>) => ({

@@ -16,10 +16,10 @@ import { RSA_BITS_MIN } from './new-key.ts';
 import type { Role } from './role.ts';
 import { checkCount } from './settings.ts';
 
-/** Its sender has the key, and the role allows that key. */
+/** A CSR whose signature is valid, and whose key the role allows. */
 export type CheckedRequest = SigningRequest & { readonly key: PublicKeyInfo };
 
-/** PEM, or the base64 that the format "der" gives. */
+/** Decodes a CSR from PEM, or from the base64 that the format "der" returns. */
 export function requestIn(given = ''): Bytes {
   if (given === '') throw badRequest('"csr" is empty');
   const der = onlyBlock(given, 'CERTIFICATE REQUEST')?.der ?? fromBase64Lines(given);
@@ -47,7 +47,7 @@ export async function checkedRequest(env: Env, der: Bytes, role: Role): Promise<
   return { ...csr, key };
 }
 
-/** Subject and extensions as the request has them. Only the path decides whether a certificate is an authority. */
+/** Returns the subject and extensions as the CSR has them. Only the endpoint decides whether a certificate is a CA. */
 export function verbatimParts(
   csr: SigningRequest,
 ): Pick<CertificateTemplate, 'subject' | 'names'> & { readonly extensions: Extensions } {
@@ -58,7 +58,7 @@ export function verbatimParts(
   };
 }
 
-/** The same for a leaf, which keeps CA:FALSE. */
+/** Like `verbatimParts`, for a leaf, which keeps CA:FALSE. */
 export function verbatimLeaf(csr: SigningRequest): ReturnType<typeof verbatimParts> {
   if (csr.isAuthority)
     throw badRequest('refusing to accept CSR with Basic Constraints extension setting isCA=true');

@@ -11,13 +11,13 @@ import { type PublicKeyInfo, publicKeyInfoOf, traditionalKey } from '../../../ba
 import type { Context } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 
-/** A serial number as it stands in storage keys: whole bytes in lower-case hexadecimal. */
+/** Formats a serial number for storage keys: whole bytes in lowercase hexadecimal. */
 export function serialHex(serial: bigint): string {
   const digits = (serial < 0n ? -serial : serial).toString(16);
   return digits.length % 2 === 0 ? digits : `0${digits}`;
 }
 
-/** The same for a number as people write it; undefined when it is none. */
+/** Converts a serial number as users write it to the form of `serialHex`. Returns undefined if it is malformed. */
 export function parseSerial(given: string): string | undefined {
   const digits = given.slice(0, 512).replace(/^(?:serial=|0x)|[\s:.-]/gi, '');
   return /^[0-9a-f]{1,128}$/i.test(digits) ? serialHex(BigInt(`0x${digits}`)) : undefined;
@@ -26,7 +26,7 @@ export function parseSerial(given: string): string | undefined {
 const COLON = 0x3a;
 
 export function withColons(hex: string): string {
-  // A list has up to a million, and a pattern takes several times as long.
+  // A CRL has up to a million serial numbers, and a regular expression takes several times as long.
   const codes: number[] = [];
   for (let at = 0; at < hex.length; at++) {
     if (at > 0 && at % 2 === 0) codes.push(COLON);
@@ -38,28 +38,28 @@ export function withColons(hex: string): string {
 /** Certificates have four digits for a year. */
 const TIME_MAX = 253_402_300_799_000;
 
-/** RFC 3339. */
+/** Parses an RFC 3339 time. */
 export function parseMoment(name: string, given: string): number {
   const day = /^([1-9]\d{3}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/i.exec(given)?.[1];
   const ms = day === undefined ? Number.NaN : Date.parse(given.toUpperCase());
-  // Date takes the 30th of February for a day in March.
+  // Date reads the 30th of February as a day in March.
   if (day !== undefined && ms <= TIME_MAX && rfc3339(Date.parse(day)).startsWith(day)) return ms;
   throw badRequest(`${name} ${JSON.stringify(given.slice(0, 64))} is not a time like 2030-12-31T23:59:59Z`);
 }
 
-/** Without a line end at its end. */
+/** Encodes DER as PEM, without a trailing newline. */
 export function pemOf(der: Bytes, label = 'CERTIFICATE'): string {
   return pem(label, toBase64(der)).trimEnd();
 }
 
 export type Block = { readonly label: string; readonly der: Bytes };
 
-/** Above a certificate with a thousand usual names. */
-export const DOCUMENT_LETTERS_MAX: number = 128 * 1024;
+/** The maximum length of a document: more than a certificate with a thousand typical names. */
+export const DOCUMENT_LENGTH_MAX: number = 128 * 1024;
 
-/** Refusal 400 for a block that is cut or encrypted. */
-export function blocksIn(given: string, lettersMax = DOCUMENT_LETTERS_MAX): readonly Block[] {
-  if (given.length > lettersMax) throw badRequest(`the PEM text is longer than ${lettersMax} bytes`);
+/** Parses PEM blocks. Throws Refusal 400 for a truncated or encrypted one. */
+export function blocksIn(given: string, lengthMax = DOCUMENT_LENGTH_MAX): readonly Block[] {
+  if (given.length > lengthMax) throw badRequest(`the PEM text is longer than ${lengthMax} bytes`);
   if (/BEGIN ENCRYPTED|4,ENCRYPTED/.test(given))
     throw badRequest('the private key is encrypted; decrypt it first, with "openssl pkey -in FILE"');
   const blocks = pemBlocks(given).map(({ label, base64 }) => ({ label, der: fromBase64(base64) ?? EMPTY }));
@@ -89,7 +89,10 @@ export function certificateIn(given: string): Certificate {
   return first;
 }
 
-/** The one block whose label ends so, among certificates and other blocks. Refusal 400 when there are several. */
+/**
+ * Returns the one block whose label ends with `label`, among certificates and other blocks. Throws Refusal 400 if there are
+ * several.
+ */
 export function onlyBlock(given: string, label: string): Block | undefined {
   const blocks = blocksIn(given);
   const [wanted, more] = blocks.filter((block) => block.label.endsWith(label));
@@ -98,7 +101,7 @@ export function onlyBlock(given: string, label: string): Block | undefined {
   return wanted ?? blocks[0];
 }
 
-/** Undefined for all but private keys that can sign. */
+/** Parses a private key that can sign. Returns undefined for any other block. */
 export function keyPairIn({ crypto }: Env, { label, der }: Block): KeyPair | undefined {
   const key = crypto.keys.read(pemOf(der, label));
   return (
@@ -126,7 +129,7 @@ export function shownPrivateKey(formats: Formats, { privateKey }: KeyPair, { typ
   return { private_key: inFormat(formats, der, label), private_key_type: type };
 }
 
-/** The document, for pem_bundle between its key and its chain. */
+/** Returns the document; for pem_bundle, between its key and its chain. */
 export function inBundle(
   { format }: Formats,
   document: string,
@@ -141,8 +144,8 @@ export function inBundle(
 export const DER_CERTIFICATE = 'application/pkix-cert';
 export const PEM_CERTIFICATES = 'application/pem-certificate-chain';
 
-/** 204 for nothing, as in Vault. */
-export function rawAnswer(contentType: string, content: Bytes | string): Response {
+/** Builds a raw response. Empty content gives 204, as in Vault. */
+export function rawResponse(contentType: string, content: Bytes | string): Response {
   return {
     status: content.length === 0 ? 204 : 200,
     raw: { contentType, bytes: typeof content === 'string' ? utf8(content) : content },
@@ -158,7 +161,7 @@ export function notModified(
   const isPassed = mount.config.passthroughRequestHeaders.some((name) => name.toLowerCase() === header);
   if (!isPassed || !(changeTime < Date.parse(request.headers[header] ?? ''))) return undefined;
   return {
-    ...rawAnswer('text/plain', EMPTY),
+    ...rawResponse('text/plain', EMPTY),
     status: 304,
     headers: { 'last-modified': new Date(changeTime).toUTCString() },
   };

@@ -32,7 +32,7 @@ import {
   PEM_CERTIFICATES,
   parseSerial,
   pemOf,
-  rawAnswer,
+  rawResponse,
   withColons,
 } from './encoding.ts';
 import { publicIssuer } from './issuers.ts';
@@ -70,8 +70,8 @@ export const fetchRoutes: readonly Route[] = [
 
 function rawCertificate(path: string, der: Bytes | undefined, end = ''): Response {
   return path.endsWith('/pem')
-    ? rawAnswer(PEM_CERTIFICATES, der ? pemOf(der) + end : '')
-    : rawAnswer(DER_CERTIFICATE, der ?? EMPTY);
+    ? rawResponse(PEM_CERTIFICATES, der ? pemOf(der) + end : '')
+    : rawResponse(DER_CERTIFICATE, der ?? EMPTY);
 }
 
 async function readDefault(call: Call<typeof pkiAuthority>, path: string): Promise<Response> {
@@ -92,7 +92,7 @@ async function readDefault(call: Call<typeof pkiAuthority>, path: string): Promi
         ...(isChain && { ca_chain: certificate }),
       },
     };
-  return isChain ? rawAnswer(DER_CERTIFICATE, certificate) : rawCertificate(path, ders[0]);
+  return isChain ? rawResponse(DER_CERTIFICATE, certificate) : rawCertificate(path, ders[0]);
 }
 
 async function readIssuer(call: Call<typeof pkiIssuerCertificate>, path: string): Promise<Response> {
@@ -166,7 +166,7 @@ async function serials(external: ExternalContext, prefix: string, page: Page): P
   return found;
 }
 
-/** Each takes a read and 0.2 ms. */
+/** The maximum number of certificates in a detailed list. Each takes a read and 0.2 ms. */
 const DETAILED_MAX = 10_000;
 
 async function details(external: ExternalContext, page: Page): Promise<Json> {

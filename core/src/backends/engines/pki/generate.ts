@@ -17,7 +17,7 @@ import { inBundle, inFormat, shownPrivateKey, withColons } from './encoding.ts';
 import { followLatest } from './import.ts';
 import { lifetimeOf } from './lifetime.ts';
 import { namingOf } from './naming.ts';
-import { type KeyPlan, noManagedKeys, wantedKey, withNewKey } from './new-key.ts';
+import { type KeyPlan, noManagedKeys, requestedKey, withNewKey } from './new-key.ts';
 import { keyUsagesNamed } from './role.ts';
 import { type Call, warningsOf, wholeSeconds } from './settings.ts';
 import { putCertificate } from './stored.ts';
@@ -44,7 +44,7 @@ async function keySource({
   if (exported === 'kms') throw noManagedKeys();
   if (exported === 'internal' || exported === 'exported') {
     freeName(catalog, 'key', fields.key_name);
-    return { key: wantedKey(fields) };
+    return { key: requestedKey(fields) };
   }
   if (exported !== 'existing')
     throw badRequest('the "exported" path parameter must be "internal", "existing", exported" or "kms"');
@@ -57,7 +57,7 @@ async function keySource({
   return { key, pair: await pairOf(view, key) };
 }
 
-/** Stores the key. Gives its signature, and the members of an answer that exports it. */
+/** Stores the key. Returns its signing function, and the response fields that export it. */
 async function adopt(call: RootCall | IntermediateCall, pair: KeyPair) {
   const { env, fields } = call;
   const { entry: key } = await addKey(call, pair, fields.key_name);

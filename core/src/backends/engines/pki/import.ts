@@ -1,4 +1,4 @@
-/** config/ca, issuers/import and intermediate/set-signed. A bundle is taken whole or not at all. */
+/** config/ca, issuers/import and intermediate/set-signed. A bundle is imported whole or not at all. */
 
 import { pkiImportIssuers } from '@holdfast/api/endpoints/pki-issuers';
 import { EMPTY } from '../../../base/bytes.ts';
@@ -10,7 +10,14 @@ import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { algorithmFor } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { changeCatalog, getCatalog, type Issuer, keyOfIssuer, type NamedKey, type Place } from './catalog.ts';
+import {
+  changeCatalog,
+  getCatalog,
+  type Issuer,
+  keyOfIssuer,
+  type NamedKey,
+  type PkiStorage,
+} from './catalog.ts';
 import { type Added, addIssuer, addKey } from './catalog-changes.ts';
 import { missingListWarnings } from './crl-store.ts';
 import { type Block, blocksIn, keyPairIn } from './encoding.ts';
@@ -21,21 +28,21 @@ export const importRoutes: readonly Route[] = routes(pkiImportIssuers, (path) =>
   update: (call) => importBundle(call, path === 'config/ca' || path.endsWith('bundle')),
 }));
 
-/** Twice the bundle of all public authorities. */
-const BUNDLE_LETTERS_MAX: number = 512 * 1024;
-const PEM_LETTERS_MIN = 75;
+/** Twice the size of the bundle of all public CAs. */
+const BUNDLE_LENGTH_MAX: number = 512 * 1024;
+const PEM_LENGTH_MIN = 75;
 
 export function importedBlocks(bundle: string): readonly Block[] {
-  if (bundle.length < PEM_LETTERS_MIN)
+  if (bundle.length < PEM_LENGTH_MIN)
     throw badRequest(
       'provided data for import was too short; perhaps a path was passed to the API rather than the contents of a PEM file',
     );
-  const blocks = blocksIn(bundle, BUNDLE_LETTERS_MAX);
+  const blocks = blocksIn(bundle, BUNDLE_LENGTH_MAX);
   if (blocks.length === 0) throw badRequest('provided PEM block contained no data');
   return blocks.filter(({ label }) => !label.endsWith('CRL'));
 }
 
-/** The file of a key may name any public half. Only a signature shows that the halves belong together. */
+/** Parses and verifies a key pair. A key file may name any public key, and only a signature proves that the halves match. */
 export async function importedPair(env: Env, block: Block, at: number): Promise<KeyPair> {
   const pair = keyPairIn(env, block);
   const facts = pair && publicKeyInfoOf(pair.publicKey);
@@ -48,7 +55,7 @@ export async function importedPair(env: Env, block: Block, at: number): Promise<
   const message = env.entropy.bytes(32);
   const signature = await keys.sign(pair.privateKey, scheme, message).catch((failure: unknown) => {
     if (failure instanceof Refusal || failure instanceof Fault) throw failure;
-    // OpenSSL throws for numbers that make no key.
+    // OpenSSL throws for numbers that do not form a key.
     return EMPTY;
   });
   if (await keys.verify(pair.publicKey, scheme, message, signature)) return pair;
@@ -119,12 +126,12 @@ function idsOf(added: readonly Added<Issuer | NamedKey>[], wanted: boolean): rea
   return ids.length === 0 ? null : ids;
 }
 
-/** Makes a new issuer the default, where the mount asks for it. Gives a warning when several could be. */
-export async function followLatest(place: Place, ids: readonly string[]): Promise<string | false> {
-  const { followsLatest, defaultIssuer } = await getCatalog(place.view);
+/** Makes a new issuer the default, if the mount is configured to. Returns a warning if there are several candidates. */
+export async function followLatest(storage: PkiStorage, ids: readonly string[]): Promise<string | false> {
+  const { followsLatest, defaultIssuer } = await getCatalog(storage.view);
   const [latest] = ids;
   if (ids.length <= 1) {
-    if (followsLatest && latest !== undefined) await changeCatalog(place, { defaultIssuer: latest });
+    if (followsLatest && latest !== undefined) await changeCatalog(storage, { defaultIssuer: latest });
     return false;
   }
   if (ids.includes(defaultIssuer))

@@ -16,14 +16,14 @@ import { chainDers, type Issuer, isRoot } from './catalog.ts';
 import { checkedRequest, requestIn } from './csr.ts';
 import {
   checkFormat,
-  DOCUMENT_LETTERS_MAX,
+  DOCUMENT_LENGTH_MAX,
   inBundle,
   inFormat,
   shownPrivateKey,
   withColons,
 } from './encoding.ts';
-import { type Leaf, type LeafOrder, planLeaf } from './leaf.ts';
-import { checkSignatureBits, type KeyPlan, wantedKey, withNewKey } from './new-key.ts';
+import { type Leaf, type LeafRequest, planLeaf } from './leaf.ts';
+import { checkSignatureBits, type KeyPlan, requestedKey, withNewKey } from './new-key.ts';
 import { checkUsageIds, checkUsageNames, openRole, type Role, requireRole } from './role.ts';
 import { type Call, warningsOf, wholeSeconds, withGiven } from './settings.ts';
 import { METADATA_PREFIX } from './stored.ts';
@@ -74,7 +74,7 @@ async function verbatimRole(call: Call<typeof pkiSignVerbatim>): Promise<Role> {
   return role;
 }
 
-/** Policies see the path alone, so a body cannot take a role to another issuer. */
+/** Returns the issuer that signs. Policies see only the path, so a body cannot direct a role to another issuer. */
 function authorityAt(call: LeafCall, path: string, role: Role): Promise<Authority> {
   const mayChoose = path.startsWith(ISSUER_PATH) || path === 'sign-verbatim';
   return authorityFor(call, (mayChoose && call.fields.issuer_ref) || role.issuer_ref);
@@ -86,9 +86,17 @@ async function issue(call: LeafCall, path: string): Promise<KeyPlan> {
   if (role.key_type === 'any')
     throw badRequest('role key type "any" not allowed for issuing certificates, only signing');
   checkFormat(fields);
-  const order = { role, authority: await authorityAt(call, path, role), wish: fields, key: wantedKey(role) };
+  const order = {
+    role,
+    authority: await authorityAt(call, path, role),
+    wish: fields,
+    key: requestedKey(role),
+  };
   const make = await planLeaf(call, order);
-  return { key: order.key, finish: async (pair) => answer(call, order, await make(pair.publicKey), pair) };
+  return {
+    key: order.key,
+    finish: async (pair) => leafResponse(call, order, await make(pair.publicKey), pair),
+  };
 }
 
 async function sign(
@@ -115,10 +123,15 @@ async function sign(
       csr.extensions.has(BASIC_CONSTRAINTS) &&
       'specified CSR contained a Basic Constraints extension that was ignored during issuance',
   );
-  return answer(call, order, { ...leaf, warnings });
+  return leafResponse(call, order, { ...leaf, warnings });
 }
 
-async function answer(call: LeafCall, order: LeafOrder, leaf: Leaf, pair?: KeyPair): Promise<Response> {
+async function leafResponse(
+  call: LeafCall,
+  order: LeafRequest,
+  leaf: Leaf,
+  pair?: KeyPair,
+): Promise<Response> {
   const { view, env, fields } = call;
   const { authority, role } = order;
   if (fields.cert_metadata) keepMetadata(call, order, leaf, fields.cert_metadata);
@@ -147,14 +160,14 @@ async function answer(call: LeafCall, order: LeafOrder, leaf: Leaf, pair?: KeyPa
 
 function keepMetadata(
   { view, fields }: LeafCall,
-  { role, authority }: LeafOrder,
+  { role, authority }: LeafRequest,
   leaf: Leaf,
   given: string,
 ): void {
   if (role.no_store_metadata)
     throw badRequest('the role has no_store_metadata, and does not accept cert_metadata');
-  if (given.length > DOCUMENT_LETTERS_MAX || fromBase64Lines(given) === undefined)
-    throw badRequest(`cert_metadata must be base64 of at most ${DOCUMENT_LETTERS_MAX} characters`);
+  if (given.length > DOCUMENT_LENGTH_MAX || fromBase64Lines(given) === undefined)
+    throw badRequest(`cert_metadata must be base64 of at most ${DOCUMENT_LENGTH_MAX} characters`);
   putJson(view, METADATA_PREFIX + leaf.serial, {
     cert_metadata: given,
     expiration: rfc3339(leaf.notAfter),

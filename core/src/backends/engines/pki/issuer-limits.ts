@@ -15,7 +15,7 @@ import {
 } from '../../../base/x509/certificate.ts';
 import { type Chain, type ChainResult, chainsFrom, hasSameSubjectAndKey } from '../../../base/x509/chain.ts';
 import type { Authority } from './authority.ts';
-import { type Issuer, isRoot, issuerCertificate, type Place } from './catalog.ts';
+import { type Issuer, isRoot, issuerCertificate, type PkiStorage } from './catalog.ts';
 
 const POLICY_CONSTRAINTS = '2.5.29.36';
 
@@ -28,12 +28,12 @@ function skippedChecks({ settings }: Issuer): readonly PathCheck[] {
   ];
 }
 
-function certificatesOf({ view }: Place, issuers: readonly Issuer[]): Promise<readonly Certificate[]> {
+function certificatesOf({ view }: PkiStorage, issuers: readonly Issuer[]): Promise<readonly Certificate[]> {
   return Promise.all(issuers.map((issuer) => issuerCertificate(view, issuer)));
 }
 
 async function pathsOf(
-  place: Place,
+  storage: PkiStorage,
   { issuer, chain }: Authority,
   certificate: Certificate,
   skipped: readonly PathCheck[],
@@ -41,29 +41,29 @@ async function pathsOf(
   const ids = new Set(chain.map(({ id }) => id));
   const tops = chain.filter((one) => isRoot(one) || !one.parents.some((id) => ids.has(id)));
   const pool = {
-    others: await certificatesOf(place, chain),
+    others: await certificatesOf(storage, chain),
     // Two CAs that only signed each other have no top.
-    trusted: await certificatesOf(place, tops.length > 0 ? tops : [issuer]),
+    trusted: await certificatesOf(storage, tops.length > 0 ? tops : [issuer]),
   };
-  return chainsFrom(place.env, certificate, pool, { skipped, allowsWeakAlgorithms: true });
+  return chainsFrom(storage.env, certificate, pool, { skipped, allowsWeakAlgorithms: true });
 }
 
-/** Refusal 400 when no client could validate the certificate `der`, which the authority has just signed. */
-export async function checkIssued(place: Place, authority: Authority, der: Uint8Array): Promise<void> {
+/** Refusal 400 when no client could validate the certificate `der`, which the CA has just signed. */
+export async function checkIssued(storage: PkiStorage, authority: Authority, der: Uint8Array): Promise<void> {
   const certificate = readCertificate(der);
   if (certificate === undefined) throw badRequest('the certificate would be malformed');
   // The issuer has signed its own name and key: that is a root, and needs no path.
   if (hasSameSubjectAndKey(certificate, authority.certificate)) return;
-  const { chains, wrong } = await pathsOf(place, authority, certificate, skippedChecks(authority.issuer));
+  const { chains, wrong } = await pathsOf(storage, authority, certificate, skippedChecks(authority.issuer));
   if (chains.length > 0) return;
   throw badRequest(
     `the certificate would not be valid under issuer ${authority.issuer.name || authority.issuer.id}: x509: ${wrong ?? 'the chain of the issuer is broken'}`,
   );
 }
 
-/** False for the usual chain, under which every leaf of a role is valid: its requests are spared the validation. */
-export async function limitsLeaves(place: Place, { chain }: Authority): Promise<boolean> {
-  return (await certificatesOf(place, chain)).some(
+/** Whether leaves need path validation. False for the usual chain, under which every leaf of a role is valid. */
+export async function limitsLeaves(storage: PkiStorage, { chain }: Authority): Promise<boolean> {
+  return (await certificatesOf(storage, chain)).some(
     ({ extensions, signsCertificates, pathLengthMax = chain.length }, at) =>
       !signsCertificates ||
       pathLengthMax < (chain.length > 2 ? chain.length - 1 : at) ||
@@ -73,17 +73,17 @@ export async function limitsLeaves(place: Place, { chain }: Authority): Promise<
   );
 }
 
-/** How many CAs may stand below the authority, by its own limit and by those above it. Undefined is any number. */
-export async function pathLengthLeft(place: Place, authority: Authority): Promise<number | undefined> {
+/** Returns how many CAs may follow this one in a path, by its own limit and those above it. Undefined means any number. */
+export async function pathLengthLeft(storage: PkiStorage, authority: Authority): Promise<number | undefined> {
   const { issuer, certificate } = authority;
   if (issuer.settings.disable_path_length_checks) return undefined;
   const skipped = ['critical-extension', 'name-constraints', 'path-length'] as const;
-  const { chains } = await pathsOf(place, authority, certificate, skipped);
+  const { chains } = await pathsOf(storage, authority, certificate, skipped);
   const left = Math.max(...(chains.length > 0 ? chains : [[certificate]]).map(lengthLeftIn));
   return Number.isFinite(left) ? Math.max(left, 0) : undefined;
 }
 
-/** A CA that certifies its own new key takes no room (RFC 5280, 6.1.4). */
+/** Returns the remaining path length. A self-issued certificate does not count (RFC 5280, 6.1.4). */
 function lengthLeftIn(path: Chain): number {
   let left = Number.POSITIVE_INFINITY;
   for (const { pathLengthMax = left, subject, issuer } of path.toReversed()) {

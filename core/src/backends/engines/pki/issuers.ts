@@ -35,7 +35,7 @@ import {
   issuerCertificate,
   keyOfIssuer,
   listById,
-  type Place,
+  type PkiStorage,
   requireIssuer,
 } from './catalog.ts';
 import { possibleUsages, removeIssuers, removeKeys, replaceIssuer } from './catalog-changes.ts';
@@ -69,7 +69,7 @@ async function list({ view, fields }: Call<typeof pkiIssuers>): Promise<Response
   }));
 }
 
-/** The members that need no token. */
+/** Returns the issuer's fields that are readable without a token. */
 export async function publicIssuer(view: ReadTx, catalog: Catalog, issuer: Issuer): Promise<Json> {
   const chain = (await chainDers(view, chainOf(catalog, issuer))).map((der) => `${pemOf(der)}\n`);
   return { issuer_id: issuer.id, issuer_name: issuer.name, certificate: chain[0], ca_chain: chain };
@@ -191,7 +191,7 @@ async function remove(call: Call<typeof pkiIssuer>): Promise<Response> {
   };
 }
 
-async function removeAll(call: Place): Promise<Response> {
+async function removeAll(call: PkiStorage): Promise<Response> {
   const { issuers, keys } = await getCatalog(call.view);
   await removeIssuers(call, issuers);
   await removeKeys(call, keys);
@@ -209,7 +209,7 @@ async function revoke(call: Call<typeof pkiRevokeIssuer>): Promise<Response> {
   const old = requireIssuer(catalog, call.fields.issuer_ref);
   if (old.revocationTime !== undefined) return { data: await shown(call, catalog, old) };
   const usage = old.settings.usage.filter((one) => one !== 'issuing-certificates');
-  // An import brings the revocation of its certificate first.
+  // An import may have stored the revocation of its certificate first.
   const earlier = await getRevocation(view, old.serial);
   const imported =
     earlier?.asMigrated && earlier.notAfter === (await issuerCertificate(view, old)).notAfter

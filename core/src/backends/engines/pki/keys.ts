@@ -30,7 +30,7 @@ import {
 import { addKey, removeKeys, subjectKeyIdOf, withKey } from './catalog-changes.ts';
 import { pemOf } from './encoding.ts';
 import { importedBlocks, importedPair } from './import.ts';
-import { type KeyPlan, noManagedKeys, wantedKey, withNewKey } from './new-key.ts';
+import { type KeyPlan, noManagedKeys, requestedKey, withNewKey } from './new-key.ts';
 import { type Call, warningsOf } from './settings.ts';
 
 export const keyRoutes: readonly Route[] = [
@@ -105,7 +105,7 @@ async function remove(call: Call<typeof pkiKey>): Promise<Response> {
 async function generate(call: Call<typeof pkiGenerateKey>, path: string): Promise<KeyPlan> {
   if (path.endsWith('kms')) throw noManagedKeys();
   const name = freeName(await getCatalog(call.view), 'key', call.fields.key_name);
-  const key = wantedKey(call.fields, 'Validation for key_type, key_bits failed: ');
+  const key = requestedKey(call.fields, 'Validation for key_type, key_bits failed: ');
   return {
     key,
     async finish(pair) {

@@ -1,4 +1,4 @@
-/** Plans and makes the certificate of a role, for the API and for ACME. */
+/** Plans and issues a role's certificate, for the API and for ACME. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
@@ -7,25 +7,25 @@ import type { SigningRequest } from '../../../base/x509/signing-request.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { encoderOf } from '../certificate-encoder.ts';
 import { type Authority, signingWith } from './authority.ts';
-import type { Place } from './catalog.ts';
+import type { PkiStorage } from './catalog.ts';
 import { checkNameKinds, verbatimLeaf } from './csr.ts';
 import { serialHex } from './encoding.ts';
 import { checkIssued, limitsLeaves, usageWarning } from './issuer-limits.ts';
 import { endWithin, lifetimeOf, type MountTimes } from './lifetime.ts';
-import { namingOf, unusedNames, type Wish } from './naming.ts';
+import { type CertificateFields, namingOf, unusedNames } from './naming.ts';
 import { type Role, roleProfile } from './role.ts';
 import { warningsOf } from './settings.ts';
 import { putCertificate } from './stored.ts';
 import { urlProfile } from './urls.ts';
 
-export type LeafOrder = {
+export type LeafRequest = {
   readonly role: Role;
   readonly authority: Authority;
-  readonly wish: Wish;
+  readonly wish: CertificateFields;
   readonly key: PublicKeyInfo;
   readonly csr?: SigningRequest;
   readonly isVerbatim?: boolean;
-  /** A lifetime beyond that of the issuer is cut. */
+  /** Whether a lifetime beyond the issuer's is truncated. */
   readonly isLenient?: boolean;
 };
 
@@ -38,19 +38,19 @@ export type Leaf = {
 
 /** Checks the request. The returned function signs, checks the certificate against its chain, and stores it. */
 export async function planLeaf(
-  place: Place & MountTimes & Pick<Context, 'instance'>,
-  order: LeafOrder,
+  storage: PkiStorage & MountTimes & Pick<Context, 'instance'>,
+  order: LeafRequest,
 ): Promise<(publicKey: Bytes) => Promise<Leaf>> {
-  const { view, env } = place;
+  const { view, env } = storage;
   const { role, authority, wish, csr } = order;
   const naming = await namingOf(env, role, wish, csr);
   if (csr && !order.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
-  const { notBefore, ...lifetime } = lifetimeOf(place, role, wish);
+  const { notBefore, ...lifetime } = lifetimeOf(storage, role, wish);
   const notAfter = endWithin(env, authority, lifetime.notAfter, order.isLenient === true);
   const profile = { ...roleProfile(role, order.key), ...(await urlProfile(view, authority.issuer)) };
   const verbatim = csr && order.isVerbatim ? verbatimLeaf(csr) : undefined;
   const holder = verbatim ?? naming;
-  const isChecked = verbatim !== undefined || (await limitsLeaves(place, authority));
+  const isChecked = verbatim !== undefined || (await limitsLeaves(storage, authority));
   const warnings = warningsOf(
     ...(verbatim ? [unusedNames(wish, 'sign-verbatim takes all names from the CSR')] : naming.warnings),
     ...lifetime.warnings,
@@ -61,7 +61,7 @@ export async function planLeaf(
   );
   return async (publicKey) => {
     const serial = newSerial(env.entropy);
-    const der = await signCertificate(encoderOf(place), signingWith(authority, role), {
+    const der = await signCertificate(encoderOf(storage), signingWith(authority, role), {
       serial,
       publicKey,
       notBefore,
@@ -69,7 +69,7 @@ export async function planLeaf(
       profile,
       ...holder,
     });
-    if (isChecked) await checkIssued(place, authority, der);
+    if (isChecked) await checkIssued(storage, authority, der);
     if (!role.no_store) putCertificate(view, serial, der);
     return { der, serial: serialHex(serial), notAfter, warnings };
   };

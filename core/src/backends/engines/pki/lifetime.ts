@@ -1,4 +1,4 @@
-/** From when to when a certificate is valid. */
+/** The validity period of a certificate. */
 
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -8,7 +8,7 @@ import type { Context } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import type { Authority } from './authority.ts';
 import { parseMoment } from './encoding.ts';
-import type { Wish } from './naming.ts';
+import type { CertificateFields } from './naming.ts';
 import type { Role } from './role.ts';
 import { warningsOf, wholeSeconds } from './settings.ts';
 
@@ -18,10 +18,10 @@ export type Lifetime = Pick<CertificateTemplate, 'notBefore' | 'notAfter'> & {
 
 export type MountTimes = Pick<Context, 'env' | 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>;
 
-/** Vault takes a not_before_duration of 0 for this. */
+/** Vault uses this for a not_before_duration of 0. */
 const BACKDATING_MS = 30_000;
 
-/** The values of not_after_bound that are no time. */
+/** The values of not_after_bound that are not timestamps. */
 const NAMED_BOUNDS = ['permit', 'forbid', 'ttl-limited'];
 
 export function checkEndBound({ not_after_bound: bound }: Role): void {
@@ -30,9 +30,9 @@ export function checkEndBound({ not_after_bound: bound }: Role): void {
   parseMoment('not_after_bound', bound);
 }
 
-export function lifetimeOf(mount: MountTimes, role: Role, wish: Wish): Lifetime {
-  const lifetime = askedLifetime(mount, role, wish);
-  const latest = latestEnd(mount, role, wish);
+export function lifetimeOf(mount: MountTimes, role: Role, requested: CertificateFields): Lifetime {
+  const lifetime = requestedLifetime(mount, role, requested);
+  const latest = latestEnd(mount, role, requested);
   if (lifetime.notAfter <= latest) return lifetime;
   throw badRequest(
     `not_after_bound is set to ${role.not_after_bound}. The certificate must end by ${rfc3339(latest)}`,
@@ -40,16 +40,20 @@ export function lifetimeOf(mount: MountTimes, role: Role, wish: Wish): Lifetime 
 }
 
 /** A named bound concerns only a not_after that the request chooses. */
-function latestEnd(mount: MountTimes, role: Role, wish: Wish): number {
+function latestEnd(mount: MountTimes, role: Role, requested: CertificateFields): number {
   const bound = role.not_after_bound;
   if (!NAMED_BOUNDS.includes(bound)) return parseMoment('not_after_bound', bound);
-  if (bound === 'permit' || role.not_after || !wish.not_after) return Number.POSITIVE_INFINITY;
+  if (bound === 'permit' || role.not_after || !requested.not_after) return Number.POSITIVE_INFINITY;
   if (bound === 'forbid') throw badRequest('not_after_bound is set to forbid. not_after cannot be provided.');
-  return askedLifetime(mount, role, {}).notAfter;
+  return requestedLifetime(mount, role, {}).notAfter;
 }
 
-/** As in Vault, max_ttl limits a ttl and leaves a not_after alone. */
-function askedLifetime(mount: MountTimes, role: Role, { ttl = 0, not_after }: Wish): Lifetime {
+/** Returns the requested lifetime. As in Vault, max_ttl limits a ttl but not a not_after. */
+function requestedLifetime(
+  mount: MountTimes,
+  role: Role,
+  { ttl = 0, not_after }: CertificateFields,
+): Lifetime {
   const now = mount.env.clock.now();
   const notBefore = now - (role.not_before_duration || BACKDATING_MS);
   const end = role.not_after || not_after;
@@ -79,7 +83,7 @@ function askedLifetime(mount: MountTimes, role: Role, { ttl = 0, not_after }: Wi
   };
 }
 
-/** The end that the issuer allows. With `isLenient` the behavior "err" cuts too. */
+/** Returns the expiry that the issuer allows. With `isLenient`, the behavior "err" truncates too. */
 export function endWithin(
   env: Env,
   { issuer, certificate }: Authority,

@@ -8,13 +8,16 @@ import { wholeSeconds } from './settings.ts';
 import { listsOf } from './stored.ts';
 import { UNIFIED_PREFIX } from './unified.ts';
 
-/** Folders of `<serial>/<seconds>`. A unified list has this cluster's own too: it may not have reported them yet. */
+/**
+ * Returns the prefixes of an issuer's `<serial>/<seconds>` keys. A unified CRL includes this cluster's own too, which it may not
+ * have reported yet.
+ */
 export function listedPrefixes(issuer: Issuer, isUnified: boolean): readonly string[] {
   const own = listsOf(issuer).map((list) => `listed/${list}/`);
   return isUnified ? [...own, ...own.map((prefix) => UNIFIED_PREFIX + prefix)] : own;
 }
 
-/** The revoked issuers that `issuer` signed. In a set, only the cluster that revoked one has it below `listed/`. */
+/** The revoked issuers that `issuer` signed. In a replication set, only the cluster that revoked one has it below `listed/`. */
 export async function revokedIssuers(view: ReadTx, issuer: Issuer): Promise<readonly CrlEntry[]> {
   if (!isSplit(view)) return [];
   const { issuers } = await getCatalog(view);

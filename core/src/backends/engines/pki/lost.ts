@@ -12,7 +12,7 @@ import { isSplit } from '../../../model/mounts/split-view.ts';
 import { mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { authorityOf, getCatalog, issuerCertificate, type Place } from './catalog.ts';
+import { authorityOf, getCatalog, issuerCertificate, type PkiStorage } from './catalog.ts';
 import { getRecovered } from './crl-number.ts';
 import { missingListWarnings } from './crl-store.ts';
 import { recordRevocation, signerOf } from './revocation.ts';
@@ -27,10 +27,13 @@ import {
 
 type Call = Omit<Context, 'fields'>;
 
-/** Holdfast and Vault draw 20 bytes. Vault's may begin with zeros. */
+/** Holdfast and Vault generate 20 bytes. Vault's may begin with zeros. */
 const GENERATED_SERIAL = /^[0-9a-f]{32,40}$/;
 
-/** In each of the 256 lists. An entry stays on every CRL until the issuers expire, and anyone who may revoke can invent one. */
+/**
+ * The limit for each of the 256 lists. An entry stays on every CRL until the issuers expire, and anyone who may revoke can invent
+ * one.
+ */
 const UNKNOWN_MAX = 64;
 
 const TOO_MANY =
@@ -39,7 +42,7 @@ const UNKNOWN =
   'This mount has no certificate with this serial number. A failover or restore may have lost it, so the number is revoked for every issuer of the mount. If you typed it, check the number and the mount.';
 const ELSEWHERE = 'If another cluster issued the certificate, also revoke it there.';
 
-/** Undefined unless the certificate may be lost. */
+/** Revokes a serial number if its certificate may be lost. Otherwise returns undefined. */
 export async function revokeLost(call: Call, serial: string): Promise<Response | undefined> {
   const { view } = call;
   if (!GENERATED_SERIAL.test(serial) || (await view.get(CERTIFICATE_PREFIX + serial))) return undefined;
@@ -72,8 +75,8 @@ async function isOfOtherMount(call: Call, serial: string): Promise<boolean> {
   return false;
 }
 
-export async function recordUnknown(place: Place, serial: string, maxTtlMs = 0): Promise<Revocation> {
-  const { view, env } = place;
+export async function recordUnknown(storage: PkiStorage, serial: string, maxTtlMs = 0): Promise<Revocation> {
+  const { view, env } = storage;
   const { issuers } = await getCatalog(view);
   const time = env.clock.now();
   const pace = paceOf(env);
@@ -85,6 +88,6 @@ export async function recordUnknown(place: Place, serial: string, maxTtlMs = 0):
   }
   const [list = '', ...otherLists] = new Set(issuers.map(authorityOf));
   const revocation = { time, notAfter, list, otherLists };
-  await recordRevocation(place, serial, revocation);
+  await recordRevocation(storage, serial, revocation);
   return revocation;
 }

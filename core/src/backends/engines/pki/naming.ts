@@ -1,4 +1,4 @@
-/** The subject and the alternative names of a certificate: those that request and CSR ask for, if the role allows each. */
+/** A certificate's subject and alternative names: those that the request and the CSR name, if the role allows each. */
 
 import type { CERTIFICATE_REQUEST_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import { matchesAny } from '@holdfast/api/glob';
@@ -22,26 +22,33 @@ import {
 import type { Role } from './role.ts';
 import { checkCount, type Settings, warningsOf } from './settings.ts';
 
-type WishValues = Settings<typeof CERTIFICATE_REQUEST_FIELDS> & { readonly user_ids: readonly string[] };
-export type Wish = { readonly [name in keyof WishValues]?: WishValues[name] | undefined };
+type FieldValues = Settings<typeof CERTIFICATE_REQUEST_FIELDS> & { readonly user_ids: readonly string[] };
+/** The names and lifetime that a client requests for a certificate. */
+export type CertificateFields = { readonly [name in keyof FieldValues]?: FieldValues[name] | undefined };
 
 export type Naming = Pick<CertificateSubject, 'subject' | 'names'> & { readonly warnings: readonly string[] };
 
-/** Of all names of one request together. */
-const LETTERS_MAX: number = 64 * 1024;
+/** The maximum total length of all names in one request. */
+const NAMES_LENGTH_MAX: number = 64 * 1024;
 
-export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRequest): Promise<Naming> {
-  const commonName = (role.use_csr_common_name && csr?.subjectNames.commonName) || wish.common_name || '';
+export async function namingOf(
+  env: Env,
+  role: Role,
+  requested: CertificateFields,
+  csr?: SigningRequest,
+): Promise<Naming> {
+  const commonName =
+    (role.use_csr_common_name && csr?.subjectNames.commonName) || requested.common_name || '';
   const fromCsr = role.use_csr_sans ? csr : undefined;
-  checkSize(wish, fromCsr);
+  checkSize(requested, fromCsr);
   if (commonName === '' && role.require_cn)
     throw badRequest(
       'the common_name field is required, or must be provided in a CSR with "use_csr_common_name" set to true, unless "require_cn" is set to false',
     );
   if (commonName !== '' && (/\p{Cc}/u.test(commonName) || !allowsCommonName(role, commonName)))
     throw badRequest(`common name ${commonName} not allowed by this role`);
-  const listed = fromCsr ? [] : present(wish.alt_names);
-  const asked = wish.exclude_cn_from_sans ? listed : [commonName, ...listed];
+  const listed = fromCsr ? [] : present(requested.alt_names);
+  const asked = requested.exclude_cn_from_sans ? listed : [commonName, ...listed];
   const given = fromCsr?.alternativeNames ?? NO_NAMES;
   const names: Names = {
     dnsNames: await allowed(env, role, 'subject alternate name', [
@@ -52,21 +59,21 @@ export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRe
       ...given.emailAddresses,
       ...asked.filter((name) => name.includes('@')),
     ]),
-    ipAddresses: addressesOf(role, wish, fromCsr),
-    uris: urisOf(role, wish, fromCsr),
+    ipAddresses: addressesOf(role, requested, fromCsr),
+    uris: urisOf(role, requested, fromCsr),
   };
   const dropped = listed.find((name) => !name.includes('@') && dnsNameOf(name) === undefined);
   if (dropped !== undefined)
     throw badRequest(
       `subject alternate name ${dropped} is not a valid DNS name and cannot be included as a SAN`,
     );
-  const { ip_sans, uri_sans } = wish;
+  const { ip_sans, uri_sans } = requested;
   return {
-    subject: subjectFor(role, commonName, wish, csr),
-    names: writeNames(names, othersOf(role, wish, fromCsr)),
+    subject: subjectFor(role, commonName, requested, csr),
+    names: writeNames(names, othersOf(role, requested, fromCsr)),
     warnings: warningsOf(
       fromCsr && unusedNames({ ip_sans, uri_sans }, 'the role has use_csr_sans, and takes them from the CSR'),
-      !wish.exclude_cn_from_sans &&
+      !requested.exclude_cn_from_sans &&
         /^[^\s@:/]+\.[^\s@:/]+$/.test(commonName) &&
         dnsNameOf(commonName) === undefined &&
         !names.dnsNames.includes(commonName) &&
@@ -76,9 +83,9 @@ export async function namingOf(env: Env, role: Role, wish: Wish, csr?: SigningRe
 }
 
 /** A warning for the fields of a request that have no effect, because the names come from its CSR. */
-export function unusedNames(wish: Wish, why: string): string | false {
+export function unusedNames(requested: CertificateFields, why: string): string | false {
   const unused = (['ip_sans', 'uri_sans', 'other_sans', 'user_ids'] as const).filter(
-    (field) => present(wish[field]).length > 0,
+    (field) => present(requested[field]).length > 0,
   );
   return unused.length > 0 && `These fields were ignored, because ${why}: ${unused.join(', ')}`;
 }
@@ -87,15 +94,15 @@ function present(values: readonly string[] = []): readonly string[] {
   return values.filter((value) => value !== '');
 }
 
-function checkSize(wish: Wish, csr: SigningRequest | undefined): void {
+function checkSize(requested: CertificateFields, csr: SigningRequest | undefined): void {
   const all = [
-    wish.common_name,
-    wish.serial_number,
-    wish.alt_names,
-    wish.ip_sans,
-    wish.uri_sans,
-    wish.other_sans,
-    wish.user_ids,
+    requested.common_name,
+    requested.serial_number,
+    requested.alt_names,
+    requested.ip_sans,
+    requested.uri_sans,
+    requested.other_sans,
+    requested.user_ids,
   ].flatMap((value) => value ?? []);
   checkCount('the list of names', all);
   if (csr)
@@ -103,8 +110,8 @@ function checkSize(wish: Wish, csr: SigningRequest | undefined): void {
       'the list of names in the CSR',
       [...Object.values(csr.alternativeNames), csr.otherNames].flat(),
     );
-  if (all.reduce((sum, name) => sum + name.length, 0) > LETTERS_MAX)
-    throw badRequest(`the names are longer than ${LETTERS_MAX} bytes together`);
+  if (all.reduce((sum, name) => sum + name.length, 0) > NAMES_LENGTH_MAX)
+    throw badRequest(`the names are longer than ${NAMES_LENGTH_MAX} bytes together`);
 }
 
 /** IA5String without spaces and control characters. */
@@ -127,8 +134,12 @@ async function allowed(
   return [...new Set(names)].sort();
 }
 
-function addressesOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readonly Bytes[] {
-  const asked = csr?.alternativeNames.ipAddresses ?? present(wish.ip_sans);
+function addressesOf(
+  role: Role,
+  requested: CertificateFields,
+  csr: SigningRequest | undefined,
+): readonly Bytes[] {
+  const asked = csr?.alternativeNames.ipAddresses ?? present(requested.ip_sans);
   if (asked.length > 0 && !role.allow_ip_sans)
     throw badRequest(
       `IP Subject Alternative Names are not allowed in this role, but was provided ${csr ? 'some via CSR' : `[${asked.join(' ')}]`}`,
@@ -152,8 +163,12 @@ function isUri(uri: string): boolean {
   );
 }
 
-function urisOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readonly string[] {
-  const uris = csr?.alternativeNames.uris ?? present(wish.uri_sans);
+function urisOf(
+  role: Role,
+  requested: CertificateFields,
+  csr: SigningRequest | undefined,
+): readonly string[] {
+  const uris = csr?.alternativeNames.uris ?? present(requested.uri_sans);
   const way = csr ? 'CSR' : 'the API';
   for (const uri of uris) {
     if (role.allowed_uri_sans.length === 0)
@@ -170,9 +185,13 @@ function urisOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readon
   return uris;
 }
 
-function othersOf(role: Role, wish: Wish, csr: SigningRequest | undefined): readonly OtherName[] {
+function othersOf(
+  role: Role,
+  requested: CertificateFields,
+  csr: SigningRequest | undefined,
+): readonly OtherName[] {
   const others = [
-    ...present(wish.other_sans).map((one) => parseOtherName(one, 'could not parse requested other SAN')),
+    ...present(requested.other_sans).map((one) => parseOtherName(one, 'could not parse requested other SAN')),
     ...(csr?.otherNames ?? []),
   ];
   const rules = others.length === 0 ? undefined : allowedOtherNames(role);
@@ -186,12 +205,17 @@ function othersOf(role: Role, wish: Wish, csr: SigningRequest | undefined): read
   return others;
 }
 
-function subjectFor(role: Role, commonName: string, wish: Wish, csr: SigningRequest | undefined): Bytes {
+function subjectFor(
+  role: Role,
+  commonName: string,
+  requested: CertificateFields,
+  csr: SigningRequest | undefined,
+): Bytes {
   const inCsr = role.serial_number_source === 'json' ? '' : csr?.subjectNames.serialNumber;
-  const serial = wish.serial_number || inCsr || '';
+  const serial = requested.serial_number || inCsr || '';
   if (serial !== '' && !matchesAny(role.allowed_serial_numbers, serial))
     throw badRequest(`serial_number ${serial} not allowed by this role`);
-  const userId = present(wish.user_ids?.length ? wish.user_ids : csr?.subjectNames.userIds);
+  const userId = present(requested.user_ids?.length ? requested.user_ids : csr?.subjectNames.userIds);
   for (const id of userId) {
     const isNamed = role.allowed_user_ids.some((one) => one.toLowerCase() === id.toLowerCase());
     if (!isNamed && !matchesAny(role.allowed_user_ids, id))

@@ -1,4 +1,4 @@
-/** Types and sizes of keys, and handlers that make one. */
+/** Key types and sizes, and handlers that generate a key. */
 
 import type { Endpoint } from '@holdfast/api';
 import type { KEY_FIELDS } from '@holdfast/api/endpoints/pki-fields';
@@ -15,7 +15,7 @@ const SIZES = { rsa: [2048, 3072, 4096, 8192], ec: [256, 224, 384, 521] } as con
 
 export const RSA_BITS_MIN = 2048;
 
-export function wantedKey(
+export function requestedKey(
   { key_type: type, key_bits: given }: Settings<typeof KEY_FIELDS>,
   before = '',
 ): PublicKeyInfo {
@@ -40,19 +40,22 @@ export function noManagedKeys(): Refusal {
 /** A request that has passed its checks. */
 export type KeyPlan = {
   readonly key: PublicKeyInfo;
-  /** A key that is there already. */
+  /** An existing key to use instead of generating one. */
   readonly pair?: KeyPair;
   readonly finish: (pair: KeyPair) => Promise<Response>;
 };
 
 function typeOf(key: PublicKeyInfo): KeyType {
-  // wantedKey has checked the size.
+  // `requestedKey` has checked the size.
   return (
     key.type === 'ed25519' ? key.type : `${key.type === 'rsa' ? 'rsa-' : 'ecdsa-p'}${key.bits}`
   ) as KeyType;
 }
 
-/** An RSA key takes up to seconds, and is made between two transactions. The second one plans again. */
+/**
+ * Builds a handler that generates a key between two transactions, because an RSA key takes up to seconds. The second transaction
+ * plans again.
+ */
 export function withNewKey<E extends Endpoint>(plan: (call: Context<E>) => Promise<KeyPlan>): Handler<E> {
   return withExternalCall<E, KeyType, KeyPair & { readonly type: KeyType }>({
     async tryLocal(call) {

@@ -23,11 +23,11 @@ import {
   getCatalog,
   type Issuer,
   issuerCertificate,
-  type Place,
-  type ReadPlace,
+  type PkiReadStorage,
+  type PkiStorage,
 } from './catalog.ts';
 import { crlConfig, isUnifiedAt, periodMs } from './crl-store.ts';
-import { rawAnswer, serialHex } from './encoding.ts';
+import { rawResponse, serialHex } from './encoding.ts';
 import { listedPrefixes, revokedIssuers } from './listed.ts';
 import { listedEntry } from './stored.ts';
 
@@ -44,22 +44,22 @@ export const ocspRoutes: readonly Route[] = [
 ];
 
 /** Vault's 2,048 bytes, in base64. */
-const REQUEST_LETTERS_MAX = 2732;
+const REQUEST_LENGTH_MAX = 2732;
 
-function answer(status: number, der: Bytes): Response {
-  return { ...rawAnswer('application/ocsp-response', der), status };
+function ocspResponse(status: number, der: Bytes): Response {
+  return { ...rawResponse('application/ocsp-response', der), status };
 }
 
 async function respond(place: Call, path: string, encoded = ''): Promise<Response> {
   const { view, env } = place;
   const config = await crlConfig.get(view);
-  if (config.ocsp_disable) return answer(401, statusResponse('unauthorized'));
+  if (config.ocsp_disable) return ocspResponse(401, statusResponse('unauthorized'));
   const request =
-    encoded.length > REQUEST_LETTERS_MAX ? undefined : readStatusRequest(fromBase64Lines(encoded) ?? EMPTY);
+    encoded.length > REQUEST_LENGTH_MAX ? undefined : readStatusRequest(fromBase64Lines(encoded) ?? EMPTY);
   const first = request?.questions[0];
-  if (!request || !first) return answer(400, statusResponse('malformed'));
+  if (!request || !first) return ocspResponse(400, statusResponse('malformed'));
   const issuer = await responderFor(place, first);
-  if (issuer === undefined) return answer(401, statusResponse('unauthorized'));
+  if (issuer === undefined) return ocspResponse(401, statusResponse('unauthorized'));
   const authority = await authorityFor(place, issuer.id, 'ocsp-signing');
   const isUnified = await isUnifiedAt(view, path);
   const statuses = await Promise.all(
@@ -67,7 +67,7 @@ async function respond(place: Call, path: string, encoded = ''): Promise<Respons
   );
   // Go's OCSP clients cannot check a signature with PSS.
   const algorithm = algorithmNamed(authority.algorithm.name.replace('PSS', '')) ?? authority.algorithm;
-  return answer(
+  return ocspResponse(
     200,
     await signStatuses(
       { ...authority, algorithm },
@@ -79,7 +79,7 @@ async function respond(place: Call, path: string, encoded = ''): Promise<Respons
   );
 }
 
-/** The default issuer answers "unknown" for the certificates of strangers. */
+/** Finds the issuer that responds. The default issuer responds "unknown" for certificates of other CAs. */
 async function responderFor(
   call: Call,
   { hash, nameHash, keyHash }: StatusQuery,
@@ -97,7 +97,7 @@ async function responderFor(
   );
 }
 
-async function issuersByHashes({ view, env }: ReadPlace, hash: StatusQuery['hash']): Promise<ByHashes> {
+async function issuersByHashes({ view, env }: PkiReadStorage, hash: StatusQuery['hash']): Promise<ByHashes> {
   const found = new Map<string, readonly string[]>();
   const pace = paceOf(env);
   for (const issuer of (await getCatalog(view)).issuers) {
@@ -114,7 +114,7 @@ function hashesKey(nameHash: Bytes, keyHash: Bytes): string {
 }
 
 async function statusOf(
-  { view, env }: Place,
+  { view, env }: PkiStorage,
   { issuer, certificate }: Authority,
   question: StatusQuery,
   isUnified: boolean,

@@ -1,4 +1,4 @@
-/** Lost issuers, keys and defaults. Each comes back with its id, beside those that this cluster has added since. */
+/** Put-back of lost issuers, keys and defaults. Each keeps its ID, alongside those that this cluster has added since. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -32,7 +32,7 @@ const GONE = 'this cluster has deleted it, and the stranded set contains only a 
 
 const parsed = (stored: Bytes | undefined) => stored && parseJsonEntry<Catalog>(stored);
 
-/** Issuers and keys have a row each at `<kind>/<id>`, which comes and goes with them. */
+/** Issuers and keys each have a row at `<kind>/<id>`, which is created and deleted with them. */
 function listed<T extends Issuer | ListedKey>(
   kind: 'issuer' | 'key',
   of: (catalog: Catalog) => readonly T[],
@@ -139,7 +139,7 @@ export async function storeIssuer(at: PutBackContext, lost: Issuer, here: Issuer
   const before = await getCatalog(at.view);
   freeName(before, 'issuer', lost.name, lost.id);
   const stored = here ?? (await addLostIssuer(at, lost));
-  // A revocation is never taken back.
+  // A revocation is never undone.
   const revocationTime = here?.revocationTime ?? lost.revocationTime;
   const settings =
     here?.revocationTime === undefined ? lost.settings : { ...lost.settings, usage: here.settings.usage };

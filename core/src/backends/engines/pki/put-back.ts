@@ -1,4 +1,4 @@
-/** Lost writes to a certificate authority. put-back-catalog.ts has its issuers and keys. */
+/** Put-back of lost writes to a PKI mount. put-back-catalog.ts handles its issuers and keys. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';

@@ -1,6 +1,7 @@
 /**
- * Roles, issuers and mounts from a snapshot. Every later revocation stays. Where some may be unknown, the issuers sign no CRL
- * and no OCSP response, which would vouch for a revoked certificate, until an operator gives them that usage again.
+ * Recovery of roles, issuers and mounts from a snapshot. Every later revocation is preserved. Where some may be unknown, the
+ * issuers sign no CRL and no OCSP response, which would vouch for a revoked certificate, until an operator gives them that usage
+ * again.
  */
 
 import { sameJson } from '../../../base/json.ts';
@@ -108,19 +109,19 @@ const KEY: Recoverable = {
   },
 };
 
-export const carryCatalog: RecoverKey = async (at, key) => {
+export const recoverCatalog: RecoverKey = async (at, key) => {
   const catalog = await withNewer(at);
   const issuers = catalog.issuers.map((issuer) => guarded(at.later, issuer, mayLackRevocations(at)));
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
-export const carryListed: RecoverKey = async (at, key, value) => {
+export const recoverListed: RecoverKey = async (at, key, value) => {
   const [kind, id] = key.split('/');
   if ((kind === 'key' ? findKey : findIssuer)(await withNewer(at), id)) await asLastStored(at, key, value);
 };
 
-/** One from elsewhere counts if an issuer of this mount signed the certificate. */
-export const carryRevocation: RecoverKey = async (at, key, value) => {
+/** Recovers a revocation. One recorded elsewhere counts if an issuer of this mount signed the certificate. */
+export const recoverRevocation: RecoverKey = async (at, key, value) => {
   const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
   if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
   const row = key.startsWith(REVOKED_PREFIX) ? `listed/${parseJsonEntry<Revocation>(theirs).list}/` : key;
@@ -132,7 +133,7 @@ export const carryRevocation: RecoverKey = async (at, key, value) => {
 };
 
 /** A copy gets no ACME account and no external account key, because a deactivation would reach only one of the two mounts. */
-export const carryAcme: RecoverKey = ifKnown((at, key, value) =>
+export const recoverAcme: RecoverKey = ifKnown((at, key, value) =>
   at.isCopy ? undefined : asLastWritten(at, key, value),
 );
 
@@ -154,8 +155,8 @@ export const pkiRecovery: Recovery = {
 };
 
 /**
- * The catalog of the snapshot, with the issuers and keys that the mount got later and kept, and with its last defaults. If no issuer
- * was left, as when Terraform takes a mount apart, the last catalog with a default counts.
+ * The catalog of the snapshot, with the issuers and keys that the mount got later and kept, and with its last defaults. If no
+ * issuer was left, as when Terraform destroys a mount piece by piece, the last catalog with a default counts.
  */
 async function withNewer({ past, later }: RecoveryContext): Promise<Catalog> {
   const then = await getCatalog(past.view);
@@ -183,7 +184,7 @@ async function withNewer({ past, later }: RecoveryContext): Promise<Catalog> {
     const isNameTaken = one.name !== '' && newer.some(({ name }) => name === one.name);
     const isReplaced = isNameTaken || (one.id === then.defaultIssuer && one.id !== defaultIssuer);
     const kept = last.issuers.find((other) => other.serial === one.serial && twinOf(other) === one);
-    // One that was replaced and deleted returns only to answer for the certificates that it has signed.
+    // An issuer that was replaced and deleted is recovered only to report the status of the certificates that it signed.
     const usage = one.settings.usage.filter((use) =>
       kept ? kept.settings.usage.includes(use) : !isReplaced || use !== 'issuing-certificates',
     );
@@ -210,7 +211,7 @@ function lastWithDefault({ writes }: Later): Catalog | undefined {
   return stored && parseJsonEntry<Catalog>(stored);
 }
 
-/** Its next CRL would vouch for the certificates that were revoked elsewhere. */
+/** Replays the revocations made elsewhere. Otherwise the issuer's next CRL would vouch for those certificates. */
 async function repeatRevocations(at: RecoveryContext, issuer: Issuer): Promise<void> {
   for (const [key, writes] of at.later.elsewhere) {
     const stored = key.startsWith(REVOKED_PREFIX) && writes.find(({ value }) => value)?.value;
@@ -246,7 +247,7 @@ function guarded(later: Later, issuer: Issuer, lacksRevocations: boolean): Issue
   };
 }
 
-/** A key whose name is taken returns without one. */
+/** Recovers a key, without its name if that is taken. */
 async function recoverKey(at: RecoveryContext, key: ListedKey, name: string): Promise<void> {
   const catalog = await getCatalog(at.view);
   await storeKey(

@@ -8,7 +8,14 @@ import type { Certificate } from '../../../base/x509/certificate.ts';
 import { isSignedBy } from '../../../base/x509/signature.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
-import { authorityOf, getCatalog, type Issuer, issuerCertificate, type Place, shortHash } from './catalog.ts';
+import {
+  authorityOf,
+  getCatalog,
+  type Issuer,
+  issuerCertificate,
+  type PkiStorage,
+  shortHash,
+} from './catalog.ts';
 import {
   crlConfig,
   hasUnified,
@@ -30,7 +37,10 @@ import {
 import { report } from './unified.ts';
 
 /** The issuer of this mount that signed a certificate. */
-export async function signerOf({ view, env }: Place, certificate: Certificate): Promise<Issuer | undefined> {
+export async function signerOf(
+  { view, env }: PkiStorage,
+  certificate: Certificate,
+): Promise<Issuer | undefined> {
   const named = shortHash(env, certificate.issuer);
   const pace = paceOf(env);
   for (const issuer of (await getCatalog(view)).issuers) {
@@ -44,17 +54,17 @@ export async function signerOf({ view, env }: Place, certificate: Certificate): 
   return undefined;
 }
 
-/** A lease ends with its certificate, give or take so much. */
+/** A lease expires with its certificate, within this tolerance. */
 const EXPIRED_WITHIN_MS = 2000;
 
-export async function revokeCertificate(place: Place, certificate: Certificate): Promise<Response> {
-  const { view, env } = place;
+export async function revokeCertificate(storage: PkiStorage, certificate: Certificate): Promise<Response> {
+  const { view, env } = storage;
   const serial = serialHex(certificate.serial);
   const keyHash = shortHash(env, certificate.publicKey);
   const catalog = await getCatalog(view);
   const own = catalog.issuers.find((issuer) => issuer.serial === serial && issuer.keyHash === keyHash);
   if (own !== undefined) throw badRequest(`adding issuer (id: ${own.id}) to its own CRL is not allowed`);
-  let revocation = await settledRevocation(place, certificate);
+  let revocation = await settledRevocation(storage, certificate);
   if (revocation === undefined) {
     const now = env.clock.now();
     if (certificate.notAfter < now + EXPIRED_WITHIN_MS)
@@ -62,8 +72,8 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
         status: 200,
         warnings: [`certificate with serial ${withColons(serial)} already expired; refusing to add to CRL`],
       };
-    revocation = await revocationOf(place, certificate, now);
-    await recordRevocation(place, serial, revocation);
+    revocation = await revocationOf(storage, certificate, now);
+    await recordRevocation(storage, serial, revocation);
   }
   const { time, list } = revocation;
   const signers = catalog.issuers.filter((issuer) => authorityOf(issuer) === list);
@@ -75,28 +85,28 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
 
 /** The revocation of a certificate. One that was recorded without the certificate now gets its issuer and its expiry. */
 export async function settledRevocation(
-  place: Place,
+  storage: PkiStorage,
   certificate: Certificate,
 ): Promise<Revocation | undefined> {
   const serial = serialHex(certificate.serial);
-  const before = await getRevocation(place.view, serial);
+  const before = await getRevocation(storage.view, serial);
   if (before?.otherLists === undefined) return before;
-  return replaceRevocation(place, serial, before, await revocationOf(place, certificate, before.time));
+  return replaceRevocation(storage, serial, before, await revocationOf(storage, certificate, before.time));
 }
 
 export async function replaceRevocation(
-  place: Place,
+  storage: PkiStorage,
   serial: string,
   before: Revocation | undefined,
   after: Revocation,
 ): Promise<Revocation> {
-  for (const key of before ? listedKeys(serial, before) : []) place.view.delete(key);
-  // On a new list it is dated now, so that it belongs to the next delta CRL.
+  for (const key of before ? listedKeys(serial, before) : []) storage.view.delete(key);
+  // On a new list it is dated now, so that it appears in the next delta CRL.
   const revocation = {
     ...after,
-    time: before && isOnList(before, after.list) ? before.time : place.env.clock.now(),
+    time: before && isOnList(before, after.list) ? before.time : storage.env.clock.now(),
   };
-  await recordRevocation(place, serial, revocation);
+  await recordRevocation(storage, serial, revocation);
   return revocation;
 }
 
@@ -105,50 +115,54 @@ export function isOnList({ list, otherLists = [] }: Revocation, wanted: string):
 }
 
 export async function revocationOf(
-  place: Place,
+  storage: PkiStorage,
   certificate: Certificate,
   time: number,
 ): Promise<Revocation> {
-  const signer = await signerOf(place, certificate);
+  const signer = await signerOf(storage, certificate);
   return {
     time,
     notAfter: certificate.notAfter,
-    list: signer ? authorityOf(signer) : shortHash(place.env, certificate.issuer),
+    list: signer ? authorityOf(signer) : shortHash(storage.env, certificate.issuer),
   };
 }
 
-export function putRevocation(view: Place['view'], serial: string, revocation: Revocation): void {
+export function putRevocation(view: PkiStorage['view'], serial: string, revocation: Revocation): void {
   putJson(view, REVOKED_PREFIX + serial, revocation);
   for (const key of listedKeys(serial, revocation)) view.put(key, EMPTY);
 }
 
-export async function recordRevocation(place: Place, serial: string, revocation: Revocation): Promise<void> {
-  const { view } = place;
+export async function recordRevocation(
+  storage: PkiStorage,
+  serial: string,
+  revocation: Revocation,
+): Promise<void> {
+  const { view } = storage;
   putRevocation(view, serial, revocation);
-  if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(place);
+  if (!(await crlConfig.get(view)).auto_rebuild) outdateLists(storage);
   if (!(await hasUnified(view))) return;
   report(view, { kind: 'revoked', serial, ...revocation });
-  outdateUnified(place, 'here');
+  outdateUnified(storage, 'here');
 }
 
 /** An imported issuer may have the serial number of another certificate here, which stays as it is. */
 export async function recordIssuerRevocation(
-  place: Place,
+  storage: PkiStorage,
   certificate: Certificate,
   parent: Issuer | undefined,
   now: number,
   timeText?: string,
 ): Promise<void> {
-  const { view } = place;
+  const { view } = storage;
   const serial = serialHex(certificate.serial);
   const revocation = withTimeTexts(
     { time: now, notAfter: certificate.notAfter, list: parent ? authorityOf(parent) : '' },
     { time: timeText },
   );
   if (equalConstantTime((await view.get(CERTIFICATE_PREFIX + serial)) ?? EMPTY, certificate.der)) {
-    if (await settledRevocation(place, certificate)) return outdateListsEverywhere(place);
+    if (await settledRevocation(storage, certificate)) return outdateListsEverywhere(storage);
     putJson(view, REVOKED_PREFIX + serial, revocation);
   }
   if (parent) view.put(listedKey(serial, revocation), EMPTY);
-  outdateListsEverywhere(place);
+  outdateListsEverywhere(storage);
 }

@@ -10,9 +10,9 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { mayLackWrites } from '../../../replication/lost-items.ts';
-import { getCatalog, type Issuer, type Place } from './catalog.ts';
+import { getCatalog, type Issuer, type PkiStorage } from './catalog.ts';
 import { buildList } from './crl-build.ts';
-import { crlConfig, currentHead, type ListPlace, listSigners } from './crl-store.ts';
+import { type CrlStorage, crlConfig, currentHead, listSigners } from './crl-store.ts';
 import { certificateIn, onlyBlock, parseSerial, serialHex } from './encoding.ts';
 import { importedPair } from './import.ts';
 import { recordUnknown, revokeLost } from './lost.ts';
@@ -34,7 +34,7 @@ export const revokeRoutes: readonly Route[] = [
   ...routes(pkiRevokeWithKey, () => ({ update: afterBase(revokeWithKey) })),
 ];
 
-/** A lease may be put back without its certificate. */
+/** Revokes the certificate of a lease. A lease may have been put back without its certificate. */
 export async function revokeLeased(
   internal: Json,
   { write, readAll, env, epochs }: ExternalContext,
@@ -49,7 +49,7 @@ export async function revokeLeased(
   await write(async (view) => (await getRevocation(view, serial)) ?? recordUnknown({ view, env }, serial));
 }
 
-/** With auto_rebuild a revocation belongs to the next delta, so the complete lists must be there before it. */
+/** Wraps a handler so that the complete CRLs exist first: with auto_rebuild, a revocation belongs to the next delta CRL. */
 function afterBase<E extends Endpoint>(handle: (call: Context<E>) => Promise<Response>): Handler<E> {
   return withExternalCall<E, readonly Issuer[], unknown>({
     tryLocal: async (call) => ((await withoutBase(call)).length === 0 ? handle(call) : undefined),
@@ -60,10 +60,10 @@ function afterBase<E extends Endpoint>(handle: (call: Context<E>) => Promise<Res
   });
 }
 
-async function withoutBase(place: ListPlace): Promise<readonly Issuer[]> {
-  if (!(await crlConfig.get(place.view)).auto_rebuild) return [];
-  const signers = listSigners(await getCatalog(place.view));
-  const heads = await Promise.all(signers.map((issuer) => currentHead(place, issuer, 'complete')));
+async function withoutBase(storage: CrlStorage): Promise<readonly Issuer[]> {
+  if (!(await crlConfig.get(storage.view)).auto_rebuild) return [];
+  const signers = listSigners(await getCatalog(storage.view));
+  const heads = await Promise.all(signers.map((issuer) => currentHead(storage, issuer, 'complete')));
   return signers.filter((_, at) => heads[at] === undefined);
 }
 
@@ -77,7 +77,7 @@ async function revoke(call: Call<typeof pkiRevoke>): Promise<Response> {
   return absent ?? revokeCertificate(call, await named(call));
 }
 
-/** The job sends the outbox as soon as the request has committed. */
+/** Wakes the job, so that it sends the outbox as soon as the request has committed. */
 async function reportPromptly({
   view,
   mount,
@@ -88,8 +88,8 @@ async function reportPromptly({
   if (config.unified_crl || config.cross_cluster_revocation) view.afterCommit(() => mounts.wakeJobs(mount));
 }
 
-/** For the serial number of a certificate that another cluster of the set may have issued. */
-async function revokeElsewhere({ view, env }: Place, serial: string): Promise<Response | undefined> {
+/** Handles the serial number of a certificate that another cluster of the replication set may have issued. */
+async function revokeElsewhere({ view, env }: PkiStorage, serial: string): Promise<Response | undefined> {
   if (!isSplit(view) || (await view.get(CERTIFICATE_PREFIX + serial)) !== undefined) return undefined;
   const config = await crlConfig.get(view);
   const [known] = config.unified_crl ? await unifiedRevocations(view, serial) : [];
@@ -108,7 +108,7 @@ async function named(call: Call<typeof pkiRevoke | typeof pkiRevokeWithKey>): Pr
   const { serial_number: serial, certificate } = call.fields;
   if (serial && certificate)
     throw badRequest('Must provide either the certificate or the serial to revoke; not both.');
-  if (certificate) return brought(call, certificateIn(certificate));
+  if (certificate) return storeSupplied(call, certificateIn(certificate));
   if (!serial) throw badRequest('The serial number or certificate to revoke must be provided.');
   const stored = await getCertificate(call.view, parseSerial(serial));
   if (stored !== undefined) return stored;
@@ -118,20 +118,23 @@ async function named(call: Call<typeof pkiRevoke | typeof pkiRevokeWithKey>): Pr
   throw badRequest(`certificate with serial ${serial} not found.${hint}`);
 }
 
-/** A certificate of no_store, of an imported issuer, or one that a failover left behind, is stored now. */
-export async function brought(place: Place, certificate: Certificate): Promise<Certificate> {
-  const stored = await getCertificate(place.view, serialHex(certificate.serial));
+/**
+ * Stores a certificate that a client supplied for revocation: one from a no_store role or an imported issuer, or one that a
+ * failover lost.
+ */
+export async function storeSupplied(storage: PkiStorage, certificate: Certificate): Promise<Certificate> {
+  const stored = await getCertificate(storage.view, serialHex(certificate.serial));
   if (stored !== undefined) {
     if (equalConstantTime(stored.message, certificate.message)) return stored;
     throw badRequest(
       "certificate with same serial but unequal value already present in this cluster's storage; refusing to revoke",
     );
   }
-  if ((await signerOf(place, certificate)) === undefined)
+  if ((await signerOf(storage, certificate)) === undefined)
     throw badRequest(
       'unable to verify signature on presented cert from any present issuer in this mount; certificates from previous CAs will need to have their issuing CA and key re-imported if revocation is necessary',
     );
-  putCertificate(place.view, certificate.serial, certificate.der);
+  putCertificate(storage.view, certificate.serial, certificate.der);
   return certificate;
 }
 

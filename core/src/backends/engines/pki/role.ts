@@ -37,7 +37,7 @@ export function defaultRole(): Role {
   return { ...defaultsOf(ROLE_SETTINGS), key_usage: USUAL_USAGES };
 }
 
-/** For the paths that restrict no names. */
+/** Returns a role that allows every name, for the endpoints that restrict none. */
 export function openRole(): Role {
   return {
     ...defaultRole(),
@@ -70,10 +70,10 @@ export async function requireRole(view: ReadTx, name = ''): Promise<Role> {
   return role;
 }
 
-/** Roles that one request looks through, as in Vault. */
+/** The maximum number of roles that one request searches, as in Vault. */
 const SEARCHED_MAX = 100;
 
-/** For references to an issuer that end with this request. */
+/** Warns about roles whose issuer references this request invalidates. */
 export async function referenceWarnings(
   view: ReadTx,
   references: readonly string[],
@@ -97,13 +97,13 @@ export function unknownUsages({ key_usage = [], ext_key_usage = [] }: UsageNames
   ].filter((name) => name !== '');
 }
 
-/** For the usages that a request for a certificate names. */
+/** Validates the usage names in a certificate request. */
 export function checkUsageNames(names: UsageNames): void {
   const unknown = unknownUsages(names);
   if (unknown.length > 0) throw badRequest(`unknown key usages: ${unknown.join(', ')}`);
 }
 
-/** Unknown names mean nothing, as in Vault. */
+/** Converts names to key usages. Unknown names are ignored, as in Vault. */
 export function keyUsagesNamed(names: readonly string[]): readonly KeyUsage[] {
   const lower = names.map((name) => name.toLowerCase());
   return KEY_USAGES.filter((usage) => lower.includes(usage));
@@ -136,18 +136,18 @@ export function roleProfile(role: Role, key: PublicKeyInfo): Profile {
   };
 }
 
-/** The members of a JSON object; none for any other value. */
-export function membersOf(value: unknown): Json {
+/** Returns the fields of a JSON object, or no fields for any other value. */
+export function objectFields(value: unknown): Json {
   return isObject(value) ? value : {};
 }
 
-/** An object id, or the JSON text of one with its qualifiers. */
+/** Parses a policy: an OID, or JSON with an OID and its qualifiers. */
 export function parsePolicy(given: string): CertificatePolicy {
   const {
     oid,
     cps = '',
     notice = '',
-  } = given.startsWith('{') ? membersOf(tryParseJson(given)) : { oid: given };
+  } = given.startsWith('{') ? objectFields(tryParseJson(given)) : { oid: given };
   if (
     typeof oid !== 'string' ||
     !isObjectId(oid) ||

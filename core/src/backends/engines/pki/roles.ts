@@ -13,9 +13,9 @@ import { type Json, NO_CONTENT, type Response } from '../../../model/logical/req
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { allowedOtherNames } from './allowed-names.ts';
 import { findIssuer, getCatalog } from './catalog.ts';
-import { DOCUMENT_LETTERS_MAX, parseMoment } from './encoding.ts';
+import { DOCUMENT_LENGTH_MAX, parseMoment } from './encoding.ts';
 import { checkEndBound } from './lifetime.ts';
-import { checkSignatureBits, wantedKey } from './new-key.ts';
+import { checkSignatureBits, requestedKey } from './new-key.ts';
 import {
   checkUsageIds,
   defaultRole,
@@ -64,14 +64,14 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
     isNewNameTooLong(call, name, await view.get(ROLE_PREFIX + name), NAME_LENGTH_MAX)
   )
     throw badRequest(`the name of a role has up to ${NAME_LENGTH_MAX} characters`);
-  const asked = withGiven(ROLE_SETTINGS, before, call);
+  const requested = withGiven(ROLE_SETTINGS, before, call);
   const role = completed({
-    ...asked,
+    ...requested,
     ...(isReset(request, 'key_usage') && { key_usage: defaultRole().key_usage }),
-    // Typed clients send an empty text for a field that they leave out.
-    not_after_bound: asked.not_after_bound || 'permit',
-    serial_number_source: asked.serial_number_source || 'json-csr',
-    policy_identifiers: policiesIn(request.body['policy_identifiers']) ?? asked.policy_identifiers,
+    // Typed clients send an empty string for an omitted field.
+    not_after_bound: requested.not_after_bound || 'permit',
+    serial_number_source: requested.serial_number_source || 'json-csr',
+    policy_identifiers: policiesIn(request.body['policy_identifiers']) ?? requested.policy_identifiers,
   });
   putJson(view, ROLE_PREFIX + fields.name, role);
   const isOrphan = findIssuer(await getCatalog(view), role.issuer_ref) === undefined;
@@ -83,7 +83,7 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
         (role.issuer_ref === 'default'
           ? 'Issuing Certificate was set to default, but no default issuing certificate (configurable at /config/issuers) is currently set'
           : `Issuing Certificate was set to ${role.issuer_ref} but no issuing certificate currently has that name`),
-      asked.generate_lease &&
+      requested.generate_lease &&
         (role.no_store
           ? 'mutually exclusive values no_store=true and generate_lease=true were both specified; no_store=true takes priority'
           : "it is encouraged to disable generate_lease and rely on PKI's native capabilities when possible; this option can cause Vault-wide issues with large numbers of issued certificates"),
@@ -99,7 +99,7 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
 /** Terraform sends policies with qualifiers as one JSON text, whose commas separate nothing. */
 function policiesIn(given: unknown): readonly string[] | undefined {
   const policies =
-    typeof given === 'string' && given.length <= DOCUMENT_LETTERS_MAX ? tryParseJson(given) : undefined;
+    typeof given === 'string' && given.length <= DOCUMENT_LENGTH_MAX ? tryParseJson(given) : undefined;
   return Array.isArray(policies)
     ? policies.map((one) => JSON.stringify(parsePolicy(JSON.stringify(one))))
     : undefined;
@@ -123,7 +123,7 @@ function completed(role: Role): Role {
   return {
     ...role,
     // Terraform sends 2048 for every type, and wants to read it back.
-    key_bits: role.key_type === 'any' ? role.key_bits : wantedKey(role).bits || role.key_bits,
+    key_bits: role.key_type === 'any' ? role.key_bits : requestedKey(role).bits || role.key_bits,
     signature_bits: role.signature_bits || (role.key_type === 'rsa' ? 256 : 0),
     issuer_ref: role.issuer_ref || 'default',
     generate_lease: role.generate_lease && !role.no_store,

@@ -48,14 +48,14 @@ export function withGiven<D extends Declared>(
     if (!given.has(name)) return (before as Json)[name];
     const value = fields[name];
     if (type === 'duration') checkDuration(name, Number(value));
-    // Terraform says [""] for no usages, and wants to read it back.
+    // Terraform sends [""] for no usages, and expects to read it back.
     return Array.isArray(value)
       ? checkCount(name, value).filter((item) => item !== '' || name.endsWith('key_usage'))
       : value;
   });
 }
 
-/** Ten times the names that public authorities put into a certificate. */
+/** Ten times the number of names that public CAs put into a certificate. */
 const ITEMS_MAX = 1000;
 
 export function checkCount<T>(name: string, items: readonly T[]): readonly T[] {
@@ -76,8 +76,8 @@ export function shownSettings<D extends Declared>(declared: D, settings: Setting
 }
 
 /**
- * A configuration of the mount. `initial` has the defaults that a declaration cannot say. `needsFormat3` says whether it has a
- * restriction that format 2 would ignore.
+ * Defines a stored configuration of the mount. `initial` has the defaults that a declaration cannot express. `needsFormat3` says
+ * whether it has a restriction that format 2 would ignore.
  */
 export function configAt<D extends Declared>(
   key: string,
@@ -99,7 +99,7 @@ export function configAt<D extends Declared>(
     read: async ({ view }: Pick<Context, 'view'>): Promise<Response> => ({
       data: shownSettings(declared, await get(view)),
     }),
-    /** Stores the values of the request. A refusal after it ends the transaction, so checks may follow. */
+    /** Stores the request's values. A later refusal aborts the transaction, so checks may follow. */
     async change(call: Pick<Context, 'view' | 'given'> & { readonly fields: Json }): Promise<Settings<D>> {
       const settings = withGiven(declared, await get(call.view), call);
       put(call.view, settings);
@@ -108,7 +108,7 @@ export function configAt<D extends Declared>(
   };
 }
 
-/** The texts whose condition held. */
+/** Collects the warnings whose condition held. */
 export function warningsOf(...texts: readonly (string | false | undefined)[]): readonly string[] {
   return texts.filter((one): one is string => typeof one === 'string' && one !== '');
 }

@@ -16,7 +16,12 @@ import { type Route, routes } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { encoderOf } from '../certificate-encoder.ts';
 import { authorityFor, signingWith } from './authority.ts';
-import { authorityProfile, authorityRole, authorityWarnings, roomBelow } from './authority-profile.ts';
+import {
+  authorityProfile,
+  authorityRole,
+  authorityWarnings,
+  requirePathLength,
+} from './authority-profile.ts';
 import { chainDers } from './catalog.ts';
 import { checkedRequest, requestIn, verbatimParts } from './csr.ts';
 import { certificateIn, inBundle, inFormat, pemOf, serialHex, withColons } from './encoding.ts';
@@ -32,10 +37,10 @@ export const signAuthorityRoutes: readonly Route[] = [
   ...routes(pkiSignSelfIssued, () => ({ update: signSelfIssued })),
 ];
 
-const SKID_LETTERS_MAX = 256;
+const SKID_LENGTH_MAX = 256;
 
 function chosenKeyId(skid = ''): Extensions {
-  const id = skid.length > SKID_LETTERS_MAX ? undefined : fromHex(skid.replace(/[\s:-]/g, ''));
+  const id = skid.length > SKID_LENGTH_MAX ? undefined : fromHex(skid.replace(/[\s:-]/g, ''));
   if (id === undefined) throw badRequest('cannot parse requested SKID value as hex');
   return subjectKeyExtension(id);
 }
@@ -96,7 +101,7 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
   };
 }
 
-/** Authority information access, and the places of CRL and delta CRL: they speak of the old issuer. */
+/** The extensions that describe the old issuer: authority information access, and the CRL and delta CRL locations. */
 const OF_THE_ISSUER = ['1.3.6.1.5.5.7.1.1', '2.5.29.31', '2.5.29.46', AUTHORITY_KEY_ID];
 
 async function signSelfIssued(call: Call<typeof pkiSignSelfIssued>): Promise<Response> {
@@ -111,8 +116,9 @@ async function signSelfIssued(call: Call<typeof pkiSignSelfIssued>): Promise<Res
     throw badRequest(
       `signing certificate's public key algorithm (${authority.key.type}) does not match submitted certificate's (${type}), and require_matching_certificate_algorithms is true`,
     );
-  // A CA's certificate for its own next key takes no room in a path.
-  if (!equalConstantTime(given.subject, authority.certificate.subject)) await roomBelow(call, authority);
+  // A CA's certificate for its own next key does not count towards the path length.
+  if (!equalConstantTime(given.subject, authority.certificate.subject))
+    await requirePathLength(call, authority);
   const der = await signCertificate(env, authority, {
     ...given,
     profile: await urlProfile(view, authority.issuer),

@@ -1,4 +1,4 @@
-/** resign-crls and sign-revocation-list: lists whose entries come from the request. */
+/** resign-crls and sign-revocation-list: CRLs whose entries come from the request. */
 
 import { pkiResignCrls, pkiSignRevocationList } from '@holdfast/api/endpoints/pki-revocation';
 import { fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
@@ -21,7 +21,7 @@ import type { Json, Response } from '../../../model/logical/request.ts';
 import { type Authority, authorityFor } from './authority.ts';
 import { listPem } from './crl.ts';
 import { blocksIn, parseMoment, parseSerial, serialHex, withColons } from './encoding.ts';
-import { membersOf } from './role.ts';
+import { objectFields } from './role.ts';
 import { type Call, checkCount } from './settings.ts';
 
 export const signListRoutes: readonly Route[] = [
@@ -32,7 +32,7 @@ export const signListRoutes: readonly Route[] = [
 type ListCall = Call<typeof pkiResignCrls | typeof pkiSignRevocationList>;
 
 /** Some 80,000 entries. */
-const LIST_LETTERS_MAX: number = 4 * 1024 * 1024;
+const CRL_LENGTH_MAX: number = 4 * 1024 * 1024;
 
 function checkedAuthority(call: ListCall): Promise<Authority> {
   const { fields } = call;
@@ -77,7 +77,7 @@ async function combine(call: Call<typeof pkiResignCrls>): Promise<Response> {
     entries.set(entry.serial, known.time < entry.time ? known : entry);
   };
   for (const [at, given] of (call.fields.crls ?? []).entries()) {
-    const blocks = blocksIn(given, LIST_LETTERS_MAX);
+    const blocks = blocksIn(given, CRL_LENGTH_MAX);
     if (blocks.length === 0) throw badRequest(`failed decoding crl ${at}: invalid crl; it has no PEM block`);
     for (const { der } of blocks) {
       const list = await visitCrlEntries(der, paceOf(call.env), take).catch((failure: unknown) => {
@@ -97,7 +97,7 @@ async function signGiven(call: Call<typeof pkiSignRevocationList>): Promise<Resp
     itemsOf('revoked_certs', call.fields.revoked_certs),
     paceOf(call.env),
     (item, at): CrlEntry => {
-      const { serial_number, revocation_time, extensions } = membersOf(item);
+      const { serial_number, revocation_time, extensions } = objectFields(item);
       const serial = parseSerial(scalar(serial_number));
       if (serial === undefined) throw badRequest(`failed parsing serial_number from entry ${at}`);
       if (seen.has(serial)) throw badRequest(`duplicate serial number: ${withColons(serial)}`);
@@ -128,7 +128,7 @@ function itemsOf(name: string, value: unknown): readonly unknown[] {
 function givenExtensions(given: unknown): Extensions {
   const taken = new Set([AUTHORITY_KEY_ID, CRL_NUMBER, DELTA_CRL]);
   return checkCount('extensions', itemsOf('extensions', given))
-    .map(membersOf)
+    .map(objectFields)
     .map((item, at) => {
       const id = scalar(item['id']);
       const value = typeof item['value'] === 'string' ? fromBase64Lines(item['value']) : undefined;

@@ -7,7 +7,7 @@ import { CATALOG } from './catalog.ts';
 import { RECOVERED } from './crl-number.ts';
 import { accountPutBack, certificatePutBack, crlConfigPutBack, revocationPutBack } from './put-back.ts';
 import { CATALOG_RULES } from './put-back-catalog.ts';
-import { carryAcme, carryCatalog, carryListed, carryRevocation } from './recovery.ts';
+import { recoverAcme, recoverCatalog, recoverListed, recoverRevocation } from './recovery.ts';
 import { ROLE_PREFIX } from './role.ts';
 import { CERTIFICATE_PREFIX, METADATA_PREFIX, REVOKED_PREFIX } from './stored.ts';
 import { ENABLED_TIME } from './tidy-job.ts';
@@ -24,8 +24,8 @@ const CERTIFICATE = { class: 'data', isLocal: true, carry: ifKnown(asLastStored)
 
 export const pkiKeys: KeyTable = keyTable([
   // The certificate of an issuer and the pair of a key are put back with their item of the catalog.
-  { keys: CATALOG, class: 'credential', putBack: CATALOG_RULES, carry: carryCatalog, revokes: true },
-  { keys: 'issuer/', class: 'data', kind: 'issuer', path: 'issuer/', staysLost: '', carry: carryListed },
+  { keys: CATALOG, class: 'credential', putBack: CATALOG_RULES, carry: recoverCatalog, revokes: true },
+  { keys: 'issuer/', class: 'data', kind: 'issuer', path: 'issuer/', staysLost: '', carry: recoverListed },
   {
     keys: 'key/',
     class: 'key-material',
@@ -33,7 +33,7 @@ export const pkiKeys: KeyTable = keyTable([
     describedAt: ['key/{key_ref}'],
     kind: 'key',
     path: 'key/',
-    carry: carryListed,
+    carry: recoverListed,
   },
   { keys: ROLE_PREFIX, class: 'grant', path: 'roles/', withMount: true },
 
@@ -50,9 +50,16 @@ export const pkiKeys: KeyTable = keyTable([
     class: 'revocation',
     isLocal: true,
     putBack: [revocationPutBack],
-    carry: carryRevocation,
+    carry: recoverRevocation,
   },
-  { keys: 'listed/', class: 'revocation', isLocal: true, path: 'crl', staysLost: '', carry: carryRevocation },
+  {
+    keys: 'listed/',
+    class: 'revocation',
+    isLocal: true,
+    path: 'crl',
+    staysLost: '',
+    carry: recoverRevocation,
+  },
 
   // A recovered mount keeps the head of a CRL for its number, and builds the parts anew.
   { keys: 'crl/', names: /^[^/]+\/[^/]+\//, class: 'ephemeral', isLocal: true, path: 'crl' },
@@ -69,9 +76,16 @@ export const pkiKeys: KeyTable = keyTable([
   { keys: 'tidy/run', class: 'ephemeral', isLocal: true, path: 'tidy' },
   { keys: ENABLED_TIME, class: 'index', isLocal: true, path: 'tidy' },
 
-  { keys: ACCOUNT_PREFIX, class: 'credential', isLocal: true, putBack: [accountPutBack], carry: carryAcme },
-  { keys: 'acme/eab/', class: 'credential', isLocal: true, kind: 'acme-eab', path: 'eab/', carry: carryAcme },
-  { keys: 'acme/thumbprint/', class: 'index', isLocal: true, path: 'acme/new-account', carry: carryAcme },
-  { keys: 'acme/issued/', class: 'index', isLocal: true, ...ACME_ORDER, carry: carryAcme },
+  { keys: ACCOUNT_PREFIX, class: 'credential', isLocal: true, putBack: [accountPutBack], carry: recoverAcme },
+  {
+    keys: 'acme/eab/',
+    class: 'credential',
+    isLocal: true,
+    kind: 'acme-eab',
+    path: 'eab/',
+    carry: recoverAcme,
+  },
+  { keys: 'acme/thumbprint/', class: 'index', isLocal: true, path: 'acme/new-account', carry: recoverAcme },
+  { keys: 'acme/issued/', class: 'index', isLocal: true, ...ACME_ORDER, carry: recoverAcme },
   { keys: ORDER_PREFIX, class: 'ephemeral', isLocal: true, ...ACME_ORDER },
 ]);

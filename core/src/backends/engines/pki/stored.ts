@@ -1,11 +1,11 @@
 /**
- * Issued certificates and their revocations. An issue writes one entry and reads none of them, however many there are.
+ * Issued certificates and their revocations. An issuance writes one entry and reads none of them, however many there are.
  *
  *   certs/<serial>                     DER
  *   revoked/<serial>                   Revocation
- *   listed/<list>/<serial>/<seconds>   nothing: the keys alone give a CRL or an OCSP answer
+ *   listed/<list>/<serial>/<seconds>   nothing: the keys alone give a CRL or an OCSP response
  *
- * A list is that of an authority. When the issuer of a certificate is gone, it is the hash of its name, and counts for every
+ * `<list>` identifies a CA. If a certificate's issuer is deleted, it is the hash of the issuer's name, and applies to every
  * issuer of that name.
  */
 
@@ -56,7 +56,7 @@ export function listedKey(serial: string, revocation: Revocation): string {
   return `listed/${revocation.list}/${serial}/${wholeSeconds(revocation.time)}`;
 }
 
-/** On no CRL. These 256 lists count the revocations of unknown certificates, each in a short scan. */
+/** Returns one of 256 lists that appear on no CRL. They count the revocations of unknown certificates, each in a short scan. */
 export function unknownList(serial: string): string {
   return `unknown-${serial.slice(-2)}`;
 }
@@ -90,7 +90,7 @@ export function shownRevocation(ms: number | undefined, text?: string): Json {
 
 const PAGE_KEYS_MAX = 256;
 
-/** The keys below a prefix. Each page has a transaction of its own, so new certificates make nothing begin again. */
+/** Yields the keys under a prefix in pages. Each page has its own transaction, so new certificates restart nothing. */
 export async function* keyPages(
   { read, env }: Pick<ExternalContext, 'read' | 'env'>,
   prefix: string,

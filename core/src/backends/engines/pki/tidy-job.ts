@@ -1,4 +1,4 @@
-/** Moves the runs of tidy on, and begins the automatic ones. */
+/** The job that advances tidy runs, and starts the automatic ones. */
 
 import { AUTO_TIDY_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
 import { utf8 } from '../../../base/bytes.ts';
@@ -11,7 +11,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
-import type { Place } from './catalog.ts';
+import type { PkiStorage } from './catalog.ts';
 import { keyCount } from './counts.ts';
 import { configAt } from './settings.ts';
 import { CERTIFICATE_PREFIX, REVOKED_PREFIX } from './stored.ts';
@@ -22,10 +22,10 @@ export const autoTidyConfig = configAt('config/auto-tidy', AUTO_TIDY_SETTINGS);
 /** When automatic tidy was switched on, ms since 1970. */
 export const ENABLED_TIME = 'tidy/enabled';
 
-const LOOK_INTERVAL_MS = 60_000;
-/** Steps of one mount before the next has its turn. */
+const POLL_INTERVAL_MS = 60_000;
+/** The number of steps for one mount before the job moves on to the next. */
 const STEPS_MAX = 64;
-/** Automatic runs of one mount lie at least so far apart. */
+/** The minimum interval between automatic runs of one mount. */
 const INTERVAL_MS_MIN = 1000;
 
 export function wakeTidy({ view, mount, mounts }: Pick<Context, 'view' | 'mount' | 'mounts'>): void {
@@ -34,7 +34,7 @@ export function wakeTidy({ view, mount, mounts }: Pick<Context, 'view' | 'mount'
 
 export const tidyJob: BackendJob = {
   name: 'tidy of certificates',
-  intervalMs: LOOK_INTERVAL_MS,
+  intervalMs: POLL_INTERVAL_MS,
   runs: 'everywhere',
   step: tidyMount,
 };
@@ -76,7 +76,7 @@ async function tidyMount({
 }
 
 async function dueTime(
-  { view, env }: Place,
+  { view, env }: PkiStorage,
   run: TidyRun | undefined,
   mount: MountEntry,
   activeSince: number,
@@ -89,7 +89,7 @@ async function dueTime(
   const last = Math.max(past(run?.time), past(await getJson<number>(view, ENABLED_TIME)));
   const due = last + Math.max(config.interval_duration, INTERVAL_MS_MIN);
   if (last >= past(activeSince)) return due;
-  // Each mount has its own place in the window, so that they do not all begin together.
+  // Each mount has its own offset in the window, so that they do not all start together.
   const share = (env.crypto.sha256(utf8(mount.uuid))[0] ?? 0) / 255;
   return Math.max(
     due,
@@ -99,7 +99,7 @@ async function dueTime(
   );
 }
 
-/** Null unless the mount asks for counts. */
+/** Returns the certificate counts, which are null unless the mount enables them. */
 export async function storedCounts(
   external: Pick<ExternalContext, 'read' | 'env' | 'instance'>,
   mount: MountEntry,

@@ -1,4 +1,4 @@
-/** A run of tidy is an entry with its place and counts. Each step moves it on in the transaction that does the work. */
+/** A tidy run is stored as an entry with its position and counts. Each step advances it in the transaction that does the work. */
 
 import type { TIDY_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
 import { paceOf } from '../../../base/pace.ts';
@@ -13,7 +13,7 @@ import {
   type Order,
   putAccount,
 } from './acme/records.ts';
-import { findIssuer, getCatalog, issuerCertificate, type Place } from './catalog.ts';
+import { findIssuer, getCatalog, issuerCertificate, type PkiStorage } from './catalog.ts';
 import { removeIssuers } from './catalog-changes.ts';
 import { outdateLists, outdateListsEverywhere } from './crl-store.ts';
 import type { Settings } from './settings.ts';
@@ -54,15 +54,15 @@ export type TidyRun = {
   readonly settings: TidySettings;
   readonly state: 'Running' | 'Finished' | 'Cancelled';
   readonly startTime: number;
-  /** Of the latest step. */
+  /** The time of the latest step. */
   readonly time: number;
-  /** The key behind which the next step begins. */
+  /** The key after which the next step begins. */
   readonly after: string;
   readonly checked: number;
   readonly counts: Readonly<typeof NO_COUNTS>;
 };
 
-export type Sweep = Place & {
+export type Sweep = PkiStorage & {
   readonly settings: TidySettings;
   readonly now: number;
   readonly counts: typeof NO_COUNTS;
@@ -108,7 +108,7 @@ export function putRun(view: Tx, run: TidyRun): TidyRun {
   return run;
 }
 
-export function beginRun({ view, env }: Place, settings: TidySettings): TidyRun {
+export function beginRun({ view, env }: PkiStorage, settings: TidySettings): TidyRun {
   const now = env.clock.now();
   return putRun(view, {
     settings,
@@ -121,7 +121,11 @@ export function beginRun({ view, env }: Place, settings: TidySettings): TidyRun 
   });
 }
 
-export async function advanceRun({ view, env }: Place, run: TidyRun, isWritable: boolean): Promise<TidyRun> {
+export async function advanceRun(
+  { view, env }: PkiStorage,
+  run: TidyRun,
+  isWritable: boolean,
+): Promise<TidyRun> {
   const { settings } = run;
   const sweep = { view, env, settings, now: env.clock.now(), counts: { ...run.counts } };
   const wanted = PHASES.filter(

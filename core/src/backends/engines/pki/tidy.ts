@@ -13,7 +13,7 @@ import { type Context, type Route, routes } from '../../../model/logical/context
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
-import type { Place } from './catalog.ts';
+import type { PkiStorage } from './catalog.ts';
 import { type Call, defaultsOf, shownSettings, withGiven } from './settings.ts';
 import { autoTidyConfig, ENABLED_TIME, storedCounts, wakeTidy } from './tidy-job.ts';
 import { beginRun, getRun, NO_COUNTS, putRun, type TidySettings } from './tidy-run.ts';
@@ -107,7 +107,7 @@ async function status({ view, mount }: Pick<Context, 'view' | 'mount'>): Promise
   };
 }
 
-async function readConfig({ view }: Place): Promise<Response> {
+async function readConfig({ view }: PkiStorage): Promise<Response> {
   const config = await autoTidyConfig.get(view);
   return {
     data: { ...shownSettings(AUTO_TIDY_SETTINGS, config), pause_duration: goDuration(config.pause_duration) },

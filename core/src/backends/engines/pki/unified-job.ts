@@ -8,7 +8,7 @@ import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { JobContext } from '../../../model/logical/instance.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import type { Place } from './catalog.ts';
+import type { PkiStorage } from './catalog.ts';
 import { crlConfig } from './crl-store.ts';
 import { revokeCertificate } from './revocation.ts';
 import { CERTIFICATE_PREFIX, getCertificate, getRevocation, REVOKED_PREFIX } from './stored.ts';
@@ -23,10 +23,10 @@ import {
 } from './unified.ts';
 
 const INTERVAL_MS = 1000;
-/** Between two steps while work is left, ms. */
+/** The pause between two steps while work remains, ms. */
 const BUSY_PAUSE_MS = 10;
 const PAGE_KEYS_MAX = 64;
-/** Between two comparisons, ms: at least this, and so long that comparing takes a fiftieth of the time. */
+/** The minimum pause between two comparisons, ms. It is extended so that comparing takes a fiftieth of the time. */
 const COMPARISON_PAUSE_MS_MIN = 60_000;
 const COMPARISON_SHARE = 1 / 50;
 
@@ -37,7 +37,7 @@ type Comparison =
 
 const DUE: Comparison = { kind: 'waiting', until: Number.NEGATIVE_INFINITY };
 
-/** A new active node begins both walks again. */
+/** The progress of both scans. A new active node restarts them. */
 const PROGRESS: Slot<{ queueAfter: string | undefined; comparison: Comparison }> = {
   create: () => ({ queueAfter: undefined, comparison: DUE }),
 };
@@ -75,7 +75,7 @@ async function serveQueue({ instance, read, write, env }: ExternalContext): Prom
   progress.queueAfter = next;
 }
 
-async function serveRequest(place: Place, serial: string): Promise<void> {
+async function serveRequest(place: PkiStorage, serial: string): Promise<void> {
   const certificate = await getCertificate(place.view, serial);
   if (certificate === undefined) return;
   await revokeCertificate(place, certificate).catch((failure: unknown) => {
@@ -141,7 +141,7 @@ async function sendOutbox({ instance, sendToWriter: tellWriter, clusterId }: Job
   return reports.length === REPORTS_MAX;
 }
 
-/** The serial numbers of one page that are wanted. `next` is undefined after the last page. */
+/** Returns the serial numbers of one page that satisfy `isWanted`. `next` is undefined after the last page. */
 async function search(
   view: ReadTx,
   prefix: string,

@@ -13,7 +13,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import type { Place } from './catalog.ts';
+import type { PkiStorage } from './catalog.ts';
 import { outdateUnified } from './crl-store.ts';
 import { listedKeys, type Revocation } from './stored.ts';
 
@@ -22,7 +22,7 @@ export const UNIFIED_PREFIX = 'unified/';
 export const UNIFIED_REVOKED_PREFIX = 'unified/revoked/';
 export const QUEUE_PREFIX = 'unified/queue/';
 
-/** In one message. */
+/** The maximum number of reports in one message. */
 export const REPORTS_MAX = 128;
 
 export type Report = { readonly serial: string } & (
@@ -57,9 +57,9 @@ export function deleteUnified(view: Tx, serial: string, revocations: readonly Re
     for (const key of listedKeys(serial, revocation)) view.delete(UNIFIED_PREFIX + key);
 }
 
-/** On the primary. A report that it has already changes nothing. */
-export async function receiveReports(place: Place, { cluster, reports }: Json): Promise<void> {
-  const { view } = place;
+/** Stores a secondary's reports on the primary. A repeated report changes nothing. */
+export async function receiveReports(storage: PkiStorage, { cluster, reports }: Json): Promise<void> {
+  const { view } = storage;
   if (
     typeof cluster !== 'string' ||
     !Array.isArray(reports) ||
@@ -70,7 +70,7 @@ export async function receiveReports(place: Place, { cluster, reports }: Json): 
   for (const item of reports) {
     const key = QUEUE_PREFIX + item.serial;
     const isQueued = (await view.get(key)) !== undefined;
-    if (item.kind === 'revoked') await addRevocation(place, item, cluster);
+    if (item.kind === 'revoked') await addRevocation(storage, item, cluster);
     if (item.kind !== 'requested' && isQueued) view.delete(key);
     if (item.kind === 'requested' && !isQueued)
       putJson(view, key, { time: item.time, cluster } satisfies QueuedRequest);
@@ -78,11 +78,11 @@ export async function receiveReports(place: Place, { cluster, reports }: Json): 
 }
 
 async function addRevocation(
-  place: Place,
+  storage: PkiStorage,
   { serial, time, notAfter, list, otherLists }: Report & Revocation,
   cluster: string,
 ): Promise<void> {
-  const { view } = place;
+  const { view } = storage;
   const known = await unifiedRevocations(view, serial);
   const before = known.find((other) => other.cluster === cluster);
   if (before !== undefined && (before.otherLists === undefined || otherLists !== undefined)) return;
@@ -91,7 +91,7 @@ async function addRevocation(
   if (before !== undefined) deleteUnified(view, serial, [before]);
   putJson(view, UNIFIED_REVOKED_PREFIX + serial, all);
   for (const key of all.flatMap((one) => listedKeys(serial, one))) view.put(UNIFIED_PREFIX + key, EMPTY);
-  outdateUnified(place, 'everywhere');
+  outdateUnified(storage, 'everywhere');
 }
 
 /** Serial, list and time become parts of storage keys. The list is '' for a revoked issuer without a parent. */

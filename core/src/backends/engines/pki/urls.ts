@@ -36,15 +36,15 @@ const KINDS = [
   'ocsp_servers',
 ] as const;
 const TEMPLATES = /\{\{(issuer_id|cluster_path|cluster_aia_path)\}\}/g;
-const URL_LETTERS_MAX = 2083;
+const URL_LENGTH_MAX = 2083;
 
 export function hasUrls(urls: Urls): boolean {
   return KINDS.some((kind) => urls[kind]?.length);
 }
 
-/** Vault also takes a host without a scheme. */
+/** Vault also accepts a host without a scheme. */
 function isUrl(url: string): boolean {
-  return url.length <= URL_LETTERS_MAX && /^(?:[a-z][a-z0-9+]*:\/\/|[\w-]+[.:])[!-z|~]+$/i.test(url);
+  return url.length <= URL_LENGTH_MAX && /^(?:[a-z][a-z0-9+]*:\/\/|[\w-]+[.:])[!-z|~]+$/i.test(url);
 }
 
 export function checkUrls(urls: Urls, isTemplate: boolean): void {
@@ -56,7 +56,10 @@ export function checkUrls(urls: Urls, isTemplate: boolean): void {
   }
 }
 
-/** Empty without any URL. A root that is being made has no issuer, and goes without URLs that need an id. */
+/**
+ * Returns the profile with the configured URLs, empty if there are none. A root being generated has no issuer yet, and omits URLs
+ * that need an issuer ID.
+ */
 export async function urlProfile(view: ReadTx, issuer: Issuer | undefined): Promise<Profile> {
   const own = issuer?.settings;
   const urls: Urls & { readonly enable_templating: boolean } =

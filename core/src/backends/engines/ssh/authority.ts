@@ -1,4 +1,4 @@
-/** <mount>/config/ca and <mount>/issuers/import: making or submitting a key that signs. */
+/** <mount>/config/ca and <mount>/issuers/import: generate or import a CA key. */
 import type { Fields } from '@holdfast/api';
 import { sshConfigCa, sshIssuersImport, sshIssuersImportNamed } from '@holdfast/api/endpoints/ssh';
 import { withoutBom } from '@holdfast/api/text';
@@ -22,7 +22,7 @@ import {
   shownIssuer,
   withIssuer,
 } from './issuer.ts';
-import { makePair, wantedKey } from './new-key.ts';
+import { generatePair, requestedKey } from './new-key.ts';
 import { readPrivateKey } from './openssh/private-key.ts';
 import { publicKeyLine, readPublicKey } from './openssh/public-key.ts';
 import { givenKey } from './openssh/wire.ts';
@@ -73,7 +73,7 @@ export const authorityRoutes: readonly Route[] = [
   route(sshConfigCa, {
     async read({ view }: Context<typeof sshConfigCa>) {
       const issuer = findIssuer(await getIssuers(view), DEFAULT_REF);
-      // Terraform knows this sentence.
+      // Terraform matches on this message.
       if (issuer === undefined) throw badRequest("keys haven't been configured yet");
       return { data: { public_key: issuer.publicKey } };
     },
@@ -87,7 +87,7 @@ export const authorityRoutes: readonly Route[] = [
   route(sshIssuersImportNamed, { update: add }),
 ];
 
-/** Refusal 400 unless the two texts are the halves of one key. */
+/** Parses a submitted key pair. Throws Refusal 400 unless the two halves match. */
 export function submittedHalves({ crypto }: Env, publicText: string, privateText: string): Halves {
   const pair = givenKey('Unable to parse private_key as an SSH private key', privateText, (file) =>
     readPrivateKey(crypto.keys, file),
@@ -119,11 +119,11 @@ async function halvesOf(given: Given, external: ExternalContext): Promise<Halves
       'only one of public_key and private_key set; both must be set to use, or both must be blank to auto-generate',
     );
   }
-  const pair = await makePair(wantedKey(given.key_type, given.key_bits), external);
+  const pair = await generatePair(requestedKey(given.key_type, given.key_bits), external);
   return { publicKey: publicKeyLine(pair.publicKey), privateKey: toBase64(pair.privateKey) };
 }
 
-/** An authority without its private half takes that half. */
+/** Returns the issuers, unless a CA is already configured. A CA that lacks its private key accepts that key. */
 async function unconfigured(view: ReadTx, given: Given): Promise<Issuers> {
   const issuers = await getIssuers(view);
   const present = findIssuer(issuers, DEFAULT_REF);

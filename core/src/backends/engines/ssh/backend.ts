@@ -1,4 +1,4 @@
-/** Logins by SSH: certificates that hosts check by themselves, and one-time passwords that they ask about. */
+/** The SSH secrets engine: certificates that hosts verify themselves, and one-time passwords that they verify with this server. */
 
 import { sshTidyDynamicKeys } from '@holdfast/api/endpoints/ssh';
 import type { Backend } from '../../../model/logical/backend.ts';

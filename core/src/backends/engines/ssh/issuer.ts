@@ -1,4 +1,4 @@
-/** The keys that sign, all in the entry `issuers`. Vault's one authority is the default issuer. */
+/** The CA keys, all in the entry `issuers`. Vault's single CA is the default issuer. */
 
 import { isIdentifier } from '../../../base/identifier.ts';
 import { lowerUuid } from '../../../base/ids.ts';
@@ -25,7 +25,7 @@ export const DEFAULT_REF = 'default';
 export const NO_ISSUERS: Issuers = { all: [], defaultId: '' };
 
 export const KEY = 'issuers';
-/** With RSA keys of 4096 bits the entry has 400 KB then. */
+/** At this limit, with RSA keys of 4096 bits, the entry has 400 KB. */
 const ISSUERS_MAX = 100;
 const NAME_LENGTH_MAX = 256;
 
@@ -47,7 +47,7 @@ export function findByKey({ all }: Issuers, line: string): Issuer | undefined {
   return all.find(({ publicKey }) => publicKey.split(/\s+/)[1] === digits);
 }
 
-/** Refusal 400 when there is none. */
+/** Returns the issuer that `ref` names. Throws Refusal 400 if there is none. */
 export function issuerOf(issuers: Issuers, ref: string): Issuer {
   const issuer = findIssuer(issuers, ref);
   if (issuer !== undefined) return issuer;

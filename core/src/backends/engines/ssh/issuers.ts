@@ -1,4 +1,4 @@
-/** Showing, renaming, choosing and deleting issuers. */
+/** The endpoints that read, rename and delete issuers, and set the default. */
 import {
   sshConfigIssuers,
   sshIssuer,

@@ -1,4 +1,4 @@
-/** Keys that the server makes, for authorities and for callers. */
+/** Key generation, for CAs and for callers. */
 import type { KeyType } from '../../../base/keys.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
@@ -18,13 +18,13 @@ const NEW_KEYS: readonly NewKey[] = [
   { type: 'ed25519', algorithm: 'ssh-ed25519', family: 'ed25519', bits: 0 },
 ];
 
-/** What requests and roles may call a key. */
+/** Returns the names by which requests and roles may refer to a key type. */
 export function namesOf({ algorithm, family }: KeyShape): readonly string[] {
   return family === 'ecdsa' ? [algorithm, family, 'ec'] : [algorithm, family];
 }
 
-/** Refusal 400 for a key that this server does not make. */
-export function wantedKey(type: string, bits = 0): NewKey {
+/** Returns the key type to generate. Throws Refusal 400 for an unsupported one. */
+export function requestedKey(type: string, bits = 0): NewKey {
   const name = type.trim().toLowerCase() || 'rsa';
   const sizes = NEW_KEYS.filter((key) => namesOf(key).includes(name));
   if (sizes.length === 0) throw badRequest(`unknown ssh key pair algorithm: ${type}`);
@@ -33,7 +33,7 @@ export function wantedKey(type: string, bits = 0): NewKey {
   throw badRequest(`key_bits of a new ${name} key must be one of ${sizes.map((key) => key.bits).join(', ')}`);
 }
 
-export async function makePair({ type }: NewKey, external: ExternalContext): Promise<KeyPair> {
+export async function generatePair({ type }: NewKey, external: ExternalContext): Promise<KeyPair> {
   const { keys } = external.env.crypto;
   return pairOf(keys, (await keys.generatePair(type, external)).privateKey);
 }

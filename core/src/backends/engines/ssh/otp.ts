@@ -1,6 +1,6 @@
 /**
- * One-time passwords: <mount>/creds, lookup and verify. A password is stored at `otp/<SHA-256>`, in one record with its
- * lease. It has 128 random bits, so its hash needs no salt.
+ * One-time passwords: <mount>/creds, lookup and verify. A password is stored at `otp/<SHA-256>`, in one WAL entry with its lease.
+ * It has 128 random bits, so its hash needs no salt.
  */
 
 import { sshCreds, sshLookup, sshVerify } from '@holdfast/api/endpoints/ssh';
@@ -23,9 +23,9 @@ export type Password = {
   readonly ip: string;
   readonly username: string;
   readonly role: string;
-  /** ms since 1970. After an outage the end of a lease may wait behind many others. */
+  /** ms since 1970. It is stored here because after an outage the lease's revocation may wait behind many others. */
   readonly expireTime: number;
-  /** Only of one that the copy of a drill created. */
+  /** Set only for a password that a drill's copy created. */
   readonly creationTime?: number;
 };
 
@@ -61,7 +61,7 @@ export const credsRoute = route(sshCreds, {
 
 export const verifyRoute = route(sshVerify, {
   async update({ view, env, fields: { otp = '' } }) {
-    // Helpers check their configuration with this word.
+    // SSH helpers check their configuration with this value.
     if (otp === 'verify-echo-request') return { data: { message: 'verify-echo-response' } };
     const password = /^[0-9a-f-]{36}$/.test(otp)
       ? await getJson<Password>(view, entryOf(env, otp))

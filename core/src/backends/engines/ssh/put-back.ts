@@ -1,4 +1,4 @@
-/** Lost issuers and one-time passwords. */
+/** Put-back of lost issuers and one-time passwords. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -26,7 +26,7 @@ export const ISSUERS: Collection<Issuer> = {
   items: (stored) => new Map(parsed(stored).all.map((issuer) => [issuer.id, issuer])),
   find: async ({ view }, id) => (await getIssuers(view)).all.find((issuer) => issuer.id === id),
   itemPath: (id) => `issuer/${id}`,
-  // A new or changed issuer stands last.
+  // A new or changed issuer is last in the list.
   mayBeLost: ({ lost, isLast }) => lost === undefined || isLast,
   change: ({ view }, { id, lost, here }) => ({
     name: (lost ?? here)?.name,

@@ -1,4 +1,4 @@
-/** Roles, issuers and mounts from a snapshot. A CA that was replaced never becomes the default again. */
+/** Recovery of roles, issuers and mounts from a snapshot. A CA that was replaced never becomes the default again. */
 
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -64,10 +64,11 @@ const ISSUER: Recoverable = {
 };
 
 /**
- * The issuers that the mount had last. If none was left, as when Terraform takes a mount apart, its last default returns. Roles
- * refer to the names of the snapshot, so an issuer gets its former name back unless another one has taken it.
+ * Recovers the issuers that the mount had last. If none was left, as when Terraform destroys a mount piece by piece, its last
+ * default is recovered. Roles refer to the names of the snapshot, so an issuer gets its former name back unless another one has
+ * taken it.
  */
-export const carryIssuers: RecoverKey = async (at, key) => {
+export const recoverIssuers: RecoverKey = async (at, key) => {
   const then = await getIssuers(at.past.view);
   const stored = lastStored(at.later, key, undefined);
   const last = stored ? parseJsonEntry<Issuers>(stored) : then;

@@ -37,7 +37,7 @@ export function zeroAddressRoles(view: ReadTx): Promise<readonly string[] | unde
   return getFrozenJson<readonly string[]>(view, ZERO_ADDRESS);
 }
 
-/** The names between the commas of a text. */
+/** Splits a comma-separated list. */
 export function itemsOf(list: string): readonly string[] {
   return list
     .split(',')
@@ -45,7 +45,7 @@ export function itemsOf(list: string): readonly string[] {
     .filter((item) => item !== '');
 }
 
-/** Refusal 400 with Vault's texts. */
+/** Builds a role from a request. Throws Refusal 400 with Vault's messages. */
 export function roleOf(given: Given): Role {
   checkRanges('cidr_list', given.cidr_list);
   checkRanges('exclude_cidr_list', given.exclude_cidr_list);

@@ -11,7 +11,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { accountName } from '../account-name.ts';
 import { getRole, ROLES, type Role, roleOf, ZERO_ADDRESS, zeroAddressRoles } from './role.ts';
 
-/** The roles with their names. Other requests get their turn between two. */
+/** Yields the roles with their names, letting other requests run in between. */
 export async function* eachRole(
   view: ReadTx,
   env: Env,
@@ -45,7 +45,7 @@ export const roleRoute = route(sshRole, {
   },
   async delete({ view, fields }) {
     view.delete(ROLES + accountName(fields.role));
-    // A later role of this name begins with its own ranges.
+    // A later role of this name must not inherit the zero-address setting.
     const unbound = await zeroAddressRoles(view);
     if (unbound?.includes(fields.role))
       putJson(

@@ -1,4 +1,4 @@
-/** <mount>/sign/<role> and <mount>/issue/<role>. The role decides in a transaction; slow work with keys follows it. */
+/** <mount>/sign/<role> and <mount>/issue/<role>. The role is checked in a transaction; slow key operations follow it. */
 import { sshIssue, sshSign } from '@holdfast/api/endpoints/ssh';
 import { toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -8,17 +8,17 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { DEFAULT_REF, getIssuers, issuerOf } from './issuer.ts';
-import { makePair, type NewKey, wantedKey } from './new-key.ts';
+import { generatePair, type NewKey, requestedKey } from './new-key.ts';
 import { certify, type Signer, type Terms } from './openssh/certificate.ts';
 import { privateKeyFile } from './openssh/private-key.ts';
 import { blobOf, type KeyShape, type PublicKey, readPublicKey } from './openssh/public-key.ts';
 import { givenKey } from './openssh/wire.ts';
 import { getRole, type Role } from './role.ts';
-import { type Application, checkKey, keyIdOf, termsOf, warningsOf } from './terms.ts';
+import { checkKey, keyIdOf, type SigningInput, termsOf, warningsOf } from './terms.ts';
 
 type Approval<Key> = {
   readonly key: Key;
-  readonly application: Application;
+  readonly application: SigningInput;
   readonly terms: Omit<Terms, 'keyId'>;
   readonly signer: Signer;
 };
@@ -41,10 +41,10 @@ export const issueRoute = route(sshIssue, {
       const { fields } = call;
       const role = await getRole(call.view, fields.role);
       if (role === undefined) throw badRequest(`unknown role: ${fields.role}`);
-      return approve(call, role, wantedKey(fields.key_type, fields.key_bits));
+      return approve(call, role, requestedKey(fields.key_type, fields.key_bits));
     },
     async call(approval, external) {
-      const pair = await makePair(approval.key, external);
+      const pair = await generatePair(approval.key, external);
       const answer = await signed(external.env, { ...approval, key: pair.publicKey });
       return {
         ...answer,
@@ -58,7 +58,7 @@ export const issueRoute = route(sshIssue, {
   }),
 });
 
-/** In about a millisecond at most. */
+/** Whether this key signs in about a millisecond or less. */
 function signsBriefly({ family, bits }: KeyShape): boolean {
   return bits <= (family === 'rsa' ? 2048 : 384);
 }

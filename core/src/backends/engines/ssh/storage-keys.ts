@@ -5,7 +5,7 @@ import { ifPresent } from '../../../model/logical/lost-writes.ts';
 import { KEY } from './issuer.ts';
 import { PASSWORDS } from './otp.ts';
 import { DEFAULT_ISSUER, ISSUERS, lostPasswords } from './put-back.ts';
-import { carryIssuers } from './recovery.ts';
+import { recoverIssuers } from './recovery.ts';
 import { ROLES, ZERO_ADDRESS } from './role.ts';
 
 export const sshKeys: KeyTable = keyTable([
@@ -15,7 +15,7 @@ export const sshKeys: KeyTable = keyTable([
     keyPath: 'config/ca',
     describedAt: ['config/ca', 'config/issuers', 'issuer/{issuer_ref}'],
     putBack: [ISSUERS, DEFAULT_ISSUER],
-    carry: carryIssuers,
+    carry: recoverIssuers,
   },
   { keys: ROLES, class: 'grant', path: 'roles/' },
   { keys: ZERO_ADDRESS, class: 'setting', path: 'config/zeroaddress', restrictions: ifPresent },

@@ -1,4 +1,7 @@
-/** What a role lets a certificate say. Every function refuses with 400 what goes beyond the role. */
+/**
+ * Determines a certificate's fields from a request and its role. Every function throws Refusal 400 for anything that the role
+ * does not allow.
+ */
 
 import type { Fields } from '@holdfast/api';
 import type { sshSign } from '@holdfast/api/endpoints/ssh';
@@ -15,10 +18,11 @@ import type { Options, Terms } from './openssh/certificate.ts';
 import type { KeyShape } from './openssh/public-key.ts';
 import { type CaRole, itemsOf, optionsOf, secondsOf } from './role.ts';
 
-export type Application = {
+/** A request for a certificate, with its role and caller. */
+export type SigningInput = {
   readonly role: CaRole;
   readonly fields: Omit<Fields<typeof sshSign>, 'public_key'>;
-  /** Of the caller's token. */
+  /** The display name of the caller's token. */
   readonly displayName: string;
   readonly identity: TemplateIdentity | undefined;
   readonly now: number;
@@ -28,12 +32,12 @@ export type Application = {
 
 /** OpenSSH reads no certificate with more. */
 const PRINCIPALS_MAX = 256;
-/** A packet of OpenSSH holds no more. */
-const ASKED_LETTERS_MAX = 256 * 1024;
+/** An OpenSSH packet holds no more. */
+const REQUEST_LENGTH_MAX = 256 * 1024;
 
-/** All but the key id, which may tell of a key that is still to be made. */
-export function termsOf(application: Application): Omit<Terms, 'keyId'> {
-  const { role, fields } = application;
+/** Returns all fields but the key ID, which may depend on a key that is yet to be generated. */
+export function termsOf(input: SigningInput): Omit<Terms, 'keyId'> {
+  const { role, fields } = input;
   if (fields.key_id && !role.allow_user_key_ids) throw badRequest('setting key_id is not allowed by role');
   const type = fields.cert_type.trim().toLowerCase();
   if (type !== 'user' && type !== 'host') throw badRequest("cert_type must be either 'user' or 'host'");
@@ -48,18 +52,18 @@ export function termsOf(application: Application): Omit<Terms, 'keyId'> {
       Object.entries(extensions),
     ].flat(2),
   );
-  const now = Math.floor(application.now / 1000);
+  const now = Math.floor(input.now / 1000);
   return {
     type,
-    principals: principalsOf(application, type),
+    principals: principalsOf(input, type),
     validAfter: Math.max(0, now - role.not_before_duration),
-    validBefore: now + ttlOf(application),
+    validBefore: now + ttlOf(input),
     criticalOptions: withFlags(criticalOptionsOf(role, withFlags(options))),
-    extensions: withFlags(extensionsOf(application, extensions)),
+    extensions: withFlags(extensionsOf(input, extensions)),
   };
 }
 
-export function keyIdOf({ role, fields, displayName }: Application, keyHash: string): string {
+export function keyIdOf({ role, fields, displayName }: SigningInput, keyHash: string): string {
   const values = new Map([
     ['token_display_name', displayName],
     ['role_name', fields.role],
@@ -69,10 +73,10 @@ export function keyIdOf({ role, fields, displayName }: Application, keyHash: str
   return fields.key_id || format.replace(/\{\{(\w+)\}\}/g, (whole, name) => values.get(name) ?? whole);
 }
 
-export function warningsOf(application: Application): readonly string[] {
-  const { role, fields } = application;
+export function warningsOf(input: SigningInput): readonly string[] {
+  const { role, fields } = input;
   if (Object.keys(fields.extensions ?? {}).length > 0) return [];
-  return beyond(role.default_extensions, Object.keys(extensionsOf(application, {}))).map(
+  return beyond(role.default_extensions, Object.keys(extensionsOf(input, {}))).map(
     (name) => `The certificate lacks the extension "${name}": its template needs a token with an entity.`,
   );
 }
@@ -89,27 +93,27 @@ export function checkKey({ allowed_user_key_lengths: allowed }: CaRole, key: Key
 }
 
 function checkTexts(texts: readonly string[]): void {
-  if (texts.reduce((sum, text) => sum + text.length, 0) > ASKED_LETTERS_MAX) {
+  if (texts.reduce((sum, text) => sum + text.length, 0) > REQUEST_LENGTH_MAX) {
     throw badRequest(
-      `key id, principals, options and extensions have more than ${ASKED_LETTERS_MAX} characters`,
+      `key id, principals, options and extensions have more than ${REQUEST_LENGTH_MAX} characters`,
     );
   }
-  // A reader in C would see the name end there.
+  // A C program would end the name at the NUL.
   if (texts.some((text) => text.includes('\0')))
     throw badRequest('a certificate cannot contain the character NUL');
 }
 
-function principalsOf(application: Application, type: Terms['type']): readonly string[] {
-  const { role, identity } = application;
+function principalsOf(input: SigningInput, type: Terms['type']): readonly string[] {
+  const { role, identity } = input;
   const list = type === 'user' ? 'allowed_users' : 'allowed_domains';
-  const principals = [...new Set(itemsOf(askedPrincipals(application, type)))].sort();
+  const principals = [...new Set(itemsOf(requestedPrincipals(input, type)))].sort();
   if (principals.length > PRINCIPALS_MAX)
     throw badRequest(`a certificate has at most ${PRINCIPALS_MAX} principals`);
   if (principals.length === 0) {
     if (role.allow_empty_principals) return principals;
     throw badRequest('empty valid principals not allowed by role');
   }
-  // Only the role's own star allows all: one that a template gives is a name like any other.
+  // Only a "*" in the role itself allows all; one that a template produces is an ordinary name.
   if (role[list] === '*') return principals;
   const names = role[`${list}_template`] ? renderedNames(role, role[list], identity) : role[list];
   const allowed = new Set(itemsOf(names));
@@ -121,9 +125,9 @@ function principalsOf(application: Application, type: Terms['type']): readonly s
   return principals;
 }
 
-function askedPrincipals({ role, fields, identity }: Application, type: Terms['type']): string {
+function requestedPrincipals({ role, fields, identity }: SigningInput, type: Terms['type']): string {
   const given = fields.valid_principals?.join() ?? '';
-  // Clients send an empty text for a parameter that their user left out.
+  // Clients send an empty string for a parameter that their user omitted.
   if (itemsOf(given).length > 0 || type === 'host') return given;
   return role.default_user_template ? renderedNames(role, role.default_user, identity) : role.default_user;
 }
@@ -133,26 +137,26 @@ function isAllowedHost(role: CaRole, domains: ReadonlySet<string>, name: string)
   return role.allow_subdomains && [...domains].some((domain) => name.endsWith(`.${domain}`));
 }
 
-function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Application): number {
-  const asked = secondsOf('ttl', fields.ttl);
+function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: SigningInput): number {
+  const requested = secondsOf('ttl', fields.ttl);
   const max = role.max_ttl || Math.floor(maxLeaseTtlMs / 1000);
-  if (asked > max) throw badRequest(`ttl is larger than maximum allowed ${max}`);
-  return Math.min(max, asked || role.ttl || Math.floor(defaultLeaseTtlMs / 1000));
+  if (requested > max) throw badRequest(`ttl is larger than maximum allowed ${max}`);
+  return Math.min(max, requested || role.ttl || Math.floor(defaultLeaseTtlMs / 1000));
 }
 
-function criticalOptionsOf(role: CaRole, asked: Options): Options {
-  if (Object.keys(asked).length === 0) return role.default_critical_options;
+function criticalOptionsOf(role: CaRole, requested: Options): Options {
+  if (Object.keys(requested).length === 0) return role.default_critical_options;
   const wrong =
-    role.allowed_critical_options === '' ? [] : beyond(asked, itemsOf(role.allowed_critical_options));
+    role.allowed_critical_options === '' ? [] : beyond(requested, itemsOf(role.allowed_critical_options));
   if (wrong.length > 0) throw badRequest(`critical options not on allowed list: [${wrong.join(' ')}]`);
-  return asked;
+  return requested;
 }
 
-function extensionsOf({ role, identity }: Application, asked: Options): Options {
-  if (Object.keys(asked).length > 0) {
-    const wrong = role.allowed_extensions === '*' ? [] : beyond(asked, itemsOf(role.allowed_extensions));
+function extensionsOf({ role, identity }: SigningInput, requested: Options): Options {
+  if (Object.keys(requested).length > 0) {
+    const wrong = role.allowed_extensions === '*' ? [] : beyond(requested, itemsOf(role.allowed_extensions));
     if (wrong.length > 0) throw badRequest(`extensions [${wrong.join(' ')}] are not on allowed list`);
-    return asked;
+    return requested;
   }
   if (!role.default_extensions_template) return role.default_extensions;
   const known = Object.entries(role.default_extensions).filter(

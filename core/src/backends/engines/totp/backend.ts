@@ -1,4 +1,4 @@
-/** Codes that change with the time: the server stands in for an authenticator app, or for the service that asks. */
+/** The TOTP secrets engine: generates codes like an authenticator app, or validates them for a service. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { keyEvents } from '../../../model/logical/mount-events.ts';

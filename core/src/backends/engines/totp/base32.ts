@@ -8,7 +8,7 @@ export function toBase32(bytes: Bytes): string {
   return bits.replace(/.{1,5}/g, (five) => DIGITS.charAt(Number.parseInt(five.padEnd(5, '0'), 2)));
 }
 
-/** The bytes, or the place where the text stops being base32. Services show keys in small letters and in groups. */
+/** Decodes base32. Returns the bytes, or the offset at which the text is invalid. Services show keys in lower case and in groups. */
 export function fromBase32(given: string): Bytes | number {
   const wrong = given.search(/[^a-zA-Z2-7\s=]|=\s*[^=\s]/);
   if (wrong >= 0) return wrong;

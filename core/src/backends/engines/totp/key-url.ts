@@ -1,4 +1,4 @@
-/** The `otpauth://` address in which a key travels to an authenticator app. */
+/** The `otpauth://` URL that transfers a key to an authenticator app. */
 import type { Fields } from '@holdfast/api';
 import type { totpKey } from '@holdfast/api/endpoints/totp';
 import { badRequest } from '../../../base/refusal.ts';
@@ -13,7 +13,7 @@ export function keyUrl(key: Key, secret: string): string {
   return `otpauth://totp/${label}?${settings}&period=${key.periodSeconds}&secret=${secret}`;
 }
 
-/** `given` with what the address says. Refusal 400, without a word of it, when it cannot be read. */
+/** Returns `given` with the URL's settings applied. Throws Refusal 400, without quoting the URL, if it is malformed. */
 export function withUrl(given: Given, url: string): Given {
   const [, kind = '', path = '', query = ''] = /^(?:\w+:\/\/([^/?]*))?\/?([^?]*)\??([^#]*)/.exec(url) ?? [];
   if (kind.toLowerCase() === 'hotp')

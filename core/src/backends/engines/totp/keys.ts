@@ -18,7 +18,7 @@ import { deleteSpent } from './spent.ts';
 type Call = Context<typeof totpKey>;
 
 /** More than any QR code holds. */
-const TEXT_LETTERS_MAX = 8192;
+const TEXT_LENGTH_MAX = 8192;
 
 export const keysRoute = route(totpKeys, { list: namesIn(KEYS) });
 
@@ -59,8 +59,8 @@ async function remove({ view, fields }: Call): Promise<Response> {
 
 function checkTexts(given: Given): void {
   for (const name of ['key', 'url', 'issuer', 'account_name'] as const) {
-    if ((given[name] ?? '').length > TEXT_LETTERS_MAX)
-      throw badRequest(`the ${name} value is longer than ${TEXT_LETTERS_MAX} characters`);
+    if ((given[name] ?? '').length > TEXT_LENGTH_MAX)
+      throw badRequest(`the ${name} value is longer than ${TEXT_LENGTH_MAX} characters`);
   }
   for (const name of ['key', 'url'] as const) {
     if (given.generate && given[name]) throw badRequest(`a ${name} should not be passed if generate is true`);

@@ -7,7 +7,7 @@ import { HASHES, type Key } from './key.ts';
 
 type Generator = Omit<Key, 'issuer' | 'accountName'>;
 
-const TYPED_LETTERS_MAX = 64;
+const TYPED_LENGTH_MAX = 64;
 
 export function currentPeriod({ clock }: Env, { periodSeconds }: Generator): number {
   return Math.floor(clock.now() / 1000 / periodSeconds);
@@ -18,7 +18,7 @@ export function currentPeriod({ clock }: Env, { periodSeconds }: Generator): num
  * makes a code valid twice.
  */
 export async function matchingPeriods(env: Env, key: Generator, code: string): Promise<readonly number[]> {
-  const typed = utf8(code.slice(0, TYPED_LETTERS_MAX).replace(/\s/g, ''));
+  const typed = utf8(code.slice(0, TYPED_LENGTH_MAX).replace(/\s/g, ''));
   const period = currentPeriod(env, key);
   const matching: number[] = [];
   for (let at = Math.max(0, period - key.skew); at <= period + key.skew; at++) {

@@ -6,11 +6,11 @@ import { crcOf } from '../../../base/crc.ts';
 import type { Steps } from '../../../base/pace.ts';
 
 const SIGNATURE = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
-/** Bit depth 1, greyscale, deflate, the one method of filters, no interlace. */
+/** Bit depth 1, grayscale, deflate, the only filter method, no interlace. */
 const FORMAT = [1, 0, 0, 0, 0];
 const NO_FILTER = 0;
 const ZLIB_HEADER = 0x7801;
-/** The stream may be cut into chunks anywhere. The sum of one chunk is a step. */
+/** The stream may be split into chunks anywhere. The checksum of one chunk is one step. */
 const CHUNK_BYTES = 16_384;
 const ADLER_MODULUS = 65_521;
 

@@ -1,4 +1,4 @@
-/** Lost keys, and codes that the former primary had accepted. */
+/** Put-back of lost keys, and of codes that the former primary had accepted. */
 
 import {
   copyRows,

@@ -1,4 +1,4 @@
-/** A text as the picture of a QR code. */
+/** Renders text as a QR code image. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -7,15 +7,15 @@ import { badRequest } from '../../../base/refusal.ts';
 import { blackAndWhitePng } from './png.ts';
 
 const PIXELS_MAX = 2048;
-/** Eight times a usual address. */
-const LETTERS_MAX = 1024;
-/** Light modules that readers want on each side. */
+/** Eight times the length of a typical URL. */
+const LENGTH_MAX = 1024;
+/** The quiet zone that scanners need on each side, in modules. */
 const QUIET_MODULES = 4;
 
 /** A PNG of `pixels` by `pixels`. Refusal 400 when the text, which is ASCII, does not fit. */
 export async function qrCode(env: Env, text: string, pixels: number): Promise<Bytes> {
   if (pixels > PIXELS_MAX) throw badRequest(`the qr_size value must be at most ${PIXELS_MAX}`);
-  if (text.length > LETTERS_MAX)
+  if (text.length > LENGTH_MAX)
     throw badRequest('key, issuer and account name are too long for a QR code; set qr_size=0');
   const data = await env.libraries.qrModules(text);
   const size = data.length;

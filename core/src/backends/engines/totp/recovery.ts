@@ -1,4 +1,4 @@
-/** Keys and mounts from a snapshot. A key that was replaced stays so, and a code that was accepted stays spent. */
+/** Recovery of keys and mounts from a snapshot. A replaced key stays replaced, and an accepted code stays spent. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import {
@@ -53,14 +53,14 @@ const KEY: Recoverable = {
   },
 };
 
-export const carrySpent: RecoverKey = async (at, key) => {
+export const recoverSpent: RecoverKey = async (at, key) => {
   const spent = await spentAt(at, key);
   if (spent.length > 0) putJson(at.view, key, spent);
 };
 
-export const carryKey: RecoverKey = async (at, key, value) => {
+export const recoverKey: RecoverKey = async (at, key, value) => {
   await asLastReplaced(at, key, value);
-  if (!at.later.isKnown) await carrySpent(at, SPENT + key.slice(KEYS.length), undefined);
+  if (!at.later.isKnown) await recoverSpent(at, SPENT + key.slice(KEYS.length), undefined);
 };
 
 export const totpRecovery: Recovery = {

@@ -26,15 +26,24 @@ const NAMES_PER_STEP_MAX = 128;
 
 const MISSED: Slot<{ names: ReadonlySet<string> }> = { create: () => ({ names: new Set() }) };
 
-type Place = Pick<Context, 'view' | 'env'>;
+type MountStorage = Pick<Context, 'view' | 'env'>;
 
-export async function getSpent({ view, env }: Place, name: string, key: Key): Promise<readonly number[]> {
+export async function getSpent(
+  { view, env }: MountStorage,
+  name: string,
+  key: Key,
+): Promise<readonly number[]> {
   const owner = isSplit(view) ? await getJson<string>(view, SPENT_FOR + name) : undefined;
   if (owner !== undefined && owner !== hashOf(env, key)) return [];
   return (await getJson<readonly number[]>(view, SPENT + name)) ?? [];
 }
 
-export function putSpent({ view, env }: Place, name: string, key: Key, periods: readonly number[]): void {
+export function putSpent(
+  { view, env }: MountStorage,
+  name: string,
+  key: Key,
+  periods: readonly number[],
+): void {
   putJson(view, SPENT + name, periods.slice(-SPENT_MAX));
   if (isSplit(view)) putJson(view, SPENT_FOR + name, hashOf(env, key));
 }
@@ -44,7 +53,10 @@ export function deleteSpent(view: Tx, name: string): void {
   if (isSplit(view)) view.delete(SPENT_FOR + name);
 }
 
-/** Removes what is left of absent keys, one pass after it has missed them: a lost key may return while its codes are valid. */
+/**
+ * Removes the entries of absent keys, one pass after first finding them absent: a lost key may be put back while its codes are
+ * valid.
+ */
 export const spentCleanup: BackendJob = {
   name: 'cleanup of used TOTP codes',
   intervalMs: 3_600_000,

@@ -3,7 +3,7 @@
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { KEYS } from './key.ts';
 import { keyPutBack, spentPutBack } from './put-back.ts';
-import { carryKey, carrySpent } from './recovery.ts';
+import { recoverKey, recoverSpent } from './recovery.ts';
 import { SPENT, SPENT_FOR } from './spent.ts';
 
 export const totpKeys: KeyTable = keyTable([
@@ -13,9 +13,9 @@ export const totpKeys: KeyTable = keyTable([
     keyPath: 'keys/',
     describedAt: ['keys/{name}'],
     putBack: [keyPutBack],
-    carry: carryKey,
+    carry: recoverKey,
   },
-  { keys: SPENT, class: 'revocation', isLocal: true, putBack: [spentPutBack], carry: carrySpent },
+  { keys: SPENT, class: 'revocation', isLocal: true, putBack: [spentPutBack], carry: recoverSpent },
   // If it named a replaced key, the spent codes of the new one would not count.
   { keys: SPENT_FOR, class: 'index', isLocal: true, path: 'code', carry: 'omit' },
 ]);

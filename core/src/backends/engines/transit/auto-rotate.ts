@@ -8,10 +8,10 @@ import { ItemFailure } from './failure.ts';
 import { getKey, getVersions, type Key, listKeys } from './key.ts';
 import { nextVersion, putNext } from './rotate.ts';
 
-/** Keys that one transaction looks at. */
+/** The number of keys that one transaction checks. */
 const KEYS_PER_STEP_MAX = 256;
 
-/** Rotations come one at a time, and wait behind no request of their mount. */
+/** The queue for rotations: they run one at a time, and never wait behind a request of their mount. */
 const TURN = 'rotation of transit keys';
 
 /** Whether the latest version of `key` has to be replaced. */
@@ -53,7 +53,7 @@ async function rotateIfDue({ instance, env, signal }: JobContext, name: string):
     await store.transact(async (tx) => {
       const view = await instance.view(tx);
       const key = await getKey(view, name);
-      // Somebody else rotated, changed or deleted it meanwhile.
+      // Another request rotated, changed or deleted it meanwhile.
       if (key === undefined || !sameJson(key, found)) return;
       putNext(view, key, version);
     });

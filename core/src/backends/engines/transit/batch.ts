@@ -1,6 +1,6 @@
 /**
- * Requests that bring many items, and those that bring one. Each item succeeds or fails by itself; the work goes on in
- * steps, so that a large batch leaves room for other requests.
+ * Batch and single-item requests. Each item succeeds or fails by itself. The work proceeds in steps, so that a large batch does
+ * not block other requests.
  */
 
 import type { Env, Signal } from '../../../base/env.ts';
@@ -11,41 +11,41 @@ import type { Request, Response } from '../../../model/logical/request.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
 import type { KeyType } from './key-type.ts';
 
-/** Items and letters of one step: some 5 ms of work on the main thread. */
+/** The maximum items and characters of one step: about 5 ms of work on the main thread. */
 const STEP_ITEMS_MAX = 128;
-const STEP_LETTERS_MAX: number = 1024 * 1024;
-const LARGE_LETTERS_MIN: number = 256 * 1024;
+const STEP_LENGTH_MAX: number = 1024 * 1024;
+const LARGE_LENGTH_MIN: number = 256 * 1024;
 
-/** What an item says, by member; `reference` comes back with the answer. */
+/** One item's fields, by name. `reference` is returned in the response. */
 export type Item = {
   readonly texts: Readonly<Record<string, string | undefined>>;
   readonly keyVersion: number;
   readonly reference: string;
 };
 
-/** One item of the request's own fields. */
+/** Builds a batch of one item from the request's own fields. */
 export function single(texts: Item['texts'], keyVersion = 0): readonly Item[] {
   return [{ texts, keyVersion, reference: '' }];
 }
 
 type Needed = { readonly name: string; readonly missing: string };
 
-/** The items of `batch_input`, of which every one needs `required`. Fails in Vault's words for one of another shape. */
+/** Parses `batch_input`, in which every item needs the field `required`. Fails with Vault's message for a malformed item. */
 export function batchItems(
   env: Env,
   input: unknown,
   names: readonly string[],
   required?: Needed,
 ): Promise<readonly Item[]> {
-  return readItems(env, input, names, (member) => member, required);
+  return readItems(env, input, names, (field) => field, required);
 }
 
-/** `understood` gives what a member of an item counts as. */
+/** Parses a list of items. `coerce` converts the value of each field. */
 async function readItems(
   env: Env,
   input: unknown,
   names: readonly string[],
-  understood: (member: unknown, name: string) => unknown,
+  coerce: (field: unknown, name: string) => unknown,
   required?: Needed,
 ): Promise<readonly Item[]> {
   if (!Array.isArray(input)) throw unreadable(`source data must be an array or slice, got ${goType(input)}`);
@@ -58,19 +58,19 @@ async function readItems(
     const members = value as Readonly<Record<string, unknown>>;
     const texts: Record<string, string> = {};
     for (const name of known) {
-      const member = understood(members[name], name);
-      if (typeof member === 'string') texts[name] = member;
-      else if (member === null && name === 'plaintext') {
-        // It would come back from decryption as an empty text.
+      const field = coerce(members[name], name);
+      if (typeof field === 'string') texts[name] = field;
+      else if (field === null && name === 'plaintext') {
+        // It would come back from decryption as an empty string.
         mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '<nil>'`);
-      } else if (member !== undefined && member !== null) {
-        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(member)}'`);
+      } else if (field !== undefined && field !== null) {
+        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(field)}'`);
       }
     }
     if (required !== undefined && !(required.name in members)) {
       mistakes.push(`'[${i}].${required.name}' ${required.missing}`);
     }
-    const keyVersion = understood(members['key_version'], 'key_version') ?? 0;
+    const keyVersion = coerce(members['key_version'], 'key_version') ?? 0;
     if (!Number.isSafeInteger(keyVersion)) {
       mistakes.push(
         `'[${i}].key_version' expected type 'int', got unconvertible type '${goType(keyVersion)}'`,
@@ -79,19 +79,19 @@ async function readItems(
     return { texts, keyVersion: Number(keyVersion), reference: texts['reference'] ?? '' };
   });
   if (mistakes.length > 0) {
-    const list = mistakes.slice(0, MISTAKES_TOLD_MAX).map((mistake) => `* ${mistake}`);
+    const list = mistakes.slice(0, ERRORS_REPORTED_MAX).map((mistake) => `* ${mistake}`);
     throw unreadable(`${mistakes.length} error(s) decoding:\n\n${list.join('\n')}`);
   }
   return items;
 }
 
 /**
- * The items of sign, verify and hmac, which Vault reads as maps of texts. A number counts as its digits, and the
- * `key_version` of an item has no effect.
+ * Parses the items of sign, verify and hmac, which Vault reads as maps of strings. A number counts as its digits, and an item's
+ * `key_version` has no effect.
  */
 export function textItems(env: Env, input: unknown, names: readonly string[]): Promise<readonly Item[]> {
-  return readItems(env, input, names, (member, name) =>
-    name === 'key_version' ? 0 : (digitsOf(member) ?? member),
+  return readItems(env, input, names, (field, name) =>
+    name === 'key_version' ? 0 : (digitsOf(field) ?? field),
   );
 }
 
@@ -99,13 +99,13 @@ function digitsOf(value: unknown): string | undefined {
   return typeof value === 'number' ? String(value) : exactNumberText(value);
 }
 
-const MISTAKES_TOLD_MAX = 10;
+const ERRORS_REPORTED_MAX = 10;
 
 function unreadable(why: string): ItemFailure {
   return internalError(`failed to parse batch input: ${why}`);
 }
 
-/** What Go calls the type of a JSON value. */
+/** Returns Go's name for the type of a JSON value. */
 function goType(value: unknown): string {
   if (value === null) return 'nil';
   if (Array.isArray(value)) return '[]interface {}';
@@ -117,7 +117,7 @@ function goType(value: unknown): string {
       : 'string';
 }
 
-/** The result of `work`, or the failure that it ends with; what is no failure of the item ends all. */
+/** Returns the result of `work`, or its ItemFailure. Any other error fails the whole request. */
 export function attempt<T>(work: () => T): T | ItemFailure {
   try {
     return work();
@@ -128,8 +128,8 @@ export function attempt<T>(work: () => T): T | ItemFailure {
 }
 
 /**
- * `work` for each item at the same time, with the failures of items in their places. Other requests get turns between
- * the starts: deriving a key pair takes half a millisecond of the main thread.
+ * Runs `work` for all items concurrently, with each item's failure in its position. It yields to other requests between starts:
+ * deriving a key pair takes half a millisecond of the main thread.
  */
 export async function attemptAll<I, T>(
   env: Env,
@@ -154,7 +154,7 @@ export async function attemptAll<I, T>(
   });
 }
 
-/** `work` over all items in steps, results in order. Ends early when nobody waits for them any more. */
+/** Runs `work` over all items in steps, and returns the results in order. Stops early if the request is aborted. */
 export async function inSteps<T>(
   env: Env,
   items: readonly Item[],
@@ -166,9 +166,9 @@ export async function inSteps<T>(
   while (done.length < items.length) {
     if (signal?.aborted) throw new Refusal(503, 'the operation was cancelled');
     let end = done.length;
-    let letters = 0;
-    while (end < items.length && end - done.length < STEP_ITEMS_MAX && letters < STEP_LETTERS_MAX) {
-      letters += lettersOf(items[end] as Item);
+    let characters = 0;
+    while (end < items.length && end - done.length < STEP_ITEMS_MAX && characters < STEP_LENGTH_MAX) {
+      characters += lengthOf(items[end] as Item);
       end += 1;
     }
     done.push(...(await work(items.slice(done.length, end), done.length)));
@@ -180,11 +180,11 @@ export async function inSteps<T>(
 /** Whether these items keep the threads busy for more than a moment. */
 export function isLarge(items: readonly Item[]): boolean {
   return (
-    items.length > STEP_ITEMS_MAX || items.reduce((sum, item) => sum + lettersOf(item), 0) > LARGE_LETTERS_MIN
+    items.length > STEP_ITEMS_MAX || items.reduce((sum, item) => sum + lengthOf(item), 0) > LARGE_LENGTH_MIN
   );
 }
 
-/** The operations of a private key that take about a millisecond together. With other types one takes longer. */
+/** The number of private key operations that take about a millisecond together. With other types a single one takes longer. */
 const BRIEF_ITEMS_MAX: { readonly [type in KeyType]?: number } = {
   ed25519: 32,
   'ecdsa-p256': 32,
@@ -197,27 +197,27 @@ export function usesPrivateKeyLong(type: KeyType, items: readonly Item[]): boole
   return items.length > (BRIEF_ITEMS_MAX[type] ?? 0) || isLarge(items);
 }
 
-/** Whether a request is large by the count of its items alone, which shows before anybody reads them. */
+/** Whether a request is large by its item count alone, which is known before the items are parsed. */
 export function hasManyItems({ body }: Request): boolean {
   const input = body['batch_input'];
   return Array.isArray(input) && input.length > STEP_ITEMS_MAX;
 }
 
-function lettersOf({ texts }: Item): number {
-  let letters = 0;
-  for (const name in texts) letters += texts[name]?.length ?? 0;
-  return letters;
+function lengthOf({ texts }: Item): number {
+  let characters = 0;
+  for (const name in texts) characters += texts[name]?.length ?? 0;
+  return characters;
 }
 
-/** How a batch is answered when items failed. */
+/** The response status of a batch in which items failed. */
 export type Strictness =
-  /** With 200; the items tell. */
+  /** 200; the items carry the errors. */
   | 'lenient'
-  /** With 400 or 500, or with the status that the caller wants when others succeeded. */
+  /** 400 or 500, or the status that the caller requested if other items succeeded. */
   | { readonly partialFailureCode: number | undefined };
 
-/** The answer for one item, or for a batch. `without` is what an item that failed has besides its error. */
-export async function answerItems(
+/** Builds the response for one item, or for a batch. `without` is what a failed item has besides its error. */
+export async function itemsResponse(
   env: Env,
   isBatch: boolean,
   items: readonly Item[],
@@ -231,7 +231,7 @@ export async function answerItems(
     return { data: { ...result } };
   }
   const batch_results = await mapPaced(results, paceOf(env), (result, i) => {
-    // A field behind a spread takes V8 several times as long.
+    // A field after a spread takes V8 several times as long.
     const shown: Record<string, unknown> = {};
     Object.assign(shown, result instanceof ItemFailure ? { ...without, error: result.text } : result);
     shown['reference'] = items[i]?.reference ?? '';

@@ -1,4 +1,4 @@
-/** <mount>/byok-export/{destination}/{source}: keys on their way to another mount, encrypted. */
+/** <mount>/byok-export/{destination}/{source}: exports keys, wrapped for import into another mount. */
 import { transitByokExport, transitByokExportVersion } from '@holdfast/api/endpoints/transit-keys';
 import { type Bytes, fromBase64 } from '../../../base/bytes.ts';
 import { type Context, route } from '../../../model/logical/context.ts';

@@ -16,16 +16,16 @@ import { type Work, working } from './working.ts';
 export const keyCsrRoute = route(transitKeyCsr, { update: working(requestCertificate) });
 export const keySetCertificateRoute = route(transitKeySetCertificate, { update: setCertificate });
 
-/** The key that a certificate can be for. */
+/** Returns the key version that a certificate is for. */
 async function certifiedKey(
   view: Context['view'],
   name: string,
-  asked: number | undefined,
+  requested: number | undefined,
 ): Promise<{ readonly key: Key; readonly number: number; readonly version: KeyVersion | undefined }> {
   const key = await requireKey(view, name, `key with provided name '${name}' not found`);
   if (!KEY_TYPES[key.type].signs) throw userError(`key type '${key.type}' does not support signing`);
   if (key.derived) throw userError('operation not supported for keys with derivation enabled');
-  const number = asked ?? key.latestVersion;
+  const number = requested ?? key.latestVersion;
   const isUsable = number >= key.minDecryptionVersion;
   return {
     key,
@@ -81,7 +81,7 @@ function ecdsa(hash: 'sha2-256' | 'sha2-384' | 'sha2-512', algorithm: string): S
 
 type Template = { readonly subject: Bytes; readonly attributes: Bytes };
 
-/** Subject and attributes of another request, as they stand there; those of an empty one without it. */
+/** Returns the subject and attributes of a template CSR verbatim, or empty ones without a template. */
 function templateOf(text: string): Template {
   if (text === '') return { subject: element(SEQUENCE), attributes: element(CONTEXT_0) };
   const [block, more] = pemBlocks(text).filter(({ label }) => label.endsWith('REQUEST'));

@@ -28,7 +28,7 @@ export type Ring = { readonly key: Key; readonly versions: Versions };
 
 export type Encrypted = { readonly ciphertext: string; readonly key_version: number };
 
-/** The bytes of one of an item's texts; none when it is missing. */
+/** Decodes one of an item's fields; empty if it is missing. */
 function bytesOf(item: Item, name: string): Bytes {
   const text = item.texts[name];
   return text === undefined || text === '' ? EMPTY : base64Bytes(text);
@@ -56,7 +56,7 @@ const MISSING_CONTEXT =
 /** The decoded secrets of the versions that one step of a batch has used. */
 type Secrets = Map<KeyVersion, Bytes>;
 
-/** `length` bytes of key for `context`; a key that is not derived is the same for all. */
+/** Derives `length` bytes of key for `context`. A key that is not derived is the same for every context. */
 export function keyFor(
   env: Env,
   key: Key,
@@ -95,15 +95,15 @@ function convergentVersion(key: Key, version: KeyVersion): number {
   return key.convergent ? (version.convergentVersion ?? key.convergentVersion) : 0;
 }
 
-/** The version that new data gets. Fails for one that may not be used for it. */
-export function versionFor(use: 'encryption' | 'signing', key: Key, asked: number): number {
-  if (asked === 0) return key.latestVersion;
+/** Returns the version to use for new data. Fails if the requested one is not allowed. */
+export function versionFor(use: 'encryption' | 'signing', key: Key, requested: number): number {
+  if (requested === 0) return key.latestVersion;
   const failure = use === 'signing' ? internalError : userError;
   const refused = (why: string) => failure(`requested version for ${use} is ${why}`);
-  if (asked < 0) throw refused('negative');
-  if (asked > key.latestVersion) throw refused('higher than the latest key version');
-  if (asked < key.minEncryptionVersion) throw refused('less than the minimum encryption key version');
-  return asked;
+  if (requested < 0) throw refused('negative');
+  if (requested > key.latestVersion) throw refused('higher than the latest key version');
+  if (requested < key.minEncryptionVersion) throw refused('less than the minimum encryption key version');
+  return requested;
 }
 
 /** An item that may be encrypted with the version `number`. */
@@ -168,7 +168,7 @@ function nonceFor(
   );
 }
 
-/** Encrypts the `plaintext` of each item; `from` is the place of the first within its batch. */
+/** Encrypts the `plaintext` of each item; `from` is the index of the first within its batch. */
 export async function encryptItems(
   env: Env,
   ring: Ring,
@@ -182,7 +182,7 @@ export async function encryptItems(
   return encryptMessages(env, ring, items, messages, from);
 }
 
-/** The same with plaintexts that are no base64 any more. */
+/** Like `encryptItems`, with plaintexts that are already decoded. */
 export async function encryptMessages(
   env: Env,
   ring: Ring,
@@ -248,7 +248,7 @@ async function encryptWithRsa(
   }
 }
 
-/** `vault:v<version>:<rest>`, as `what` has it. Fails in Vault's words. */
+/** Parses `vault:v<version>:<rest>`. `what` names the value in Vault's error message. */
 export function versioned(text: string, what: string): { readonly number: number; readonly rest: string } {
   const whole = text.trim();
   if (!whole.startsWith(PREFIX)) throw userError(`invalid ${what}: no prefix`);
@@ -261,11 +261,11 @@ export function versioned(text: string, what: string): { readonly number: number
   return { number: Number(digits), rest: whole.slice(colon + 1) };
 }
 
-/** Which versions the `name` of all items was made with, as far as they say it. */
+/** Returns the key versions that the field `name` of the items refers to. */
 export function versionsNamed(key: Key, items: readonly Item[], name: string): ReadonlySet<number> {
   const numbers = new Set<number>();
   for (const { texts } of items) {
-    const found = /^\s*vault:v\+?(\d{1,15}):/.exec((texts[name] ?? '').slice(0, HEAD_LETTERS_MAX));
+    const found = /^\s*vault:v\+?(\d{1,15}):/.exec((texts[name] ?? '').slice(0, HEAD_LENGTH_MAX));
     if (found !== null) numbers.add(Math.max(1, Number(found[1])));
   }
   return new Set(
@@ -273,7 +273,7 @@ export function versionsNamed(key: Key, items: readonly Item[], name: string): R
   );
 }
 
-const HEAD_LETTERS_MAX = 100;
+const HEAD_LENGTH_MAX = 100;
 
 export const TOO_OLD = 'ciphertext or signature version is disallowed by policy (too old)';
 
@@ -295,7 +295,7 @@ function opening(env: Env, ring: Ring, item: Item, index: number, secrets: Secre
   const aad = associatedData(item, key, index);
   if (!encrypts) throw userError(`message decryption not supported for key type ${key.type}`);
   const { number: named, rest } = versioned(text, 'ciphertext');
-  // The first ciphertexts of Vault counted from zero.
+  // Vault's earliest ciphertexts counted versions from zero.
   const number = named === 0 ? 1 : named;
   if (number > key.latestVersion) throw userError('invalid ciphertext: version is too new');
   if (number < key.minDecryptionVersion) throw userError(TOO_OLD);
@@ -313,7 +313,7 @@ function opening(env: Env, ring: Ring, item: Item, index: number, secrets: Secre
   return { version, message, padding, task: { kind: 'open', cipher, key: derived, nonce, aad, message } };
 }
 
-/** The plaintext of each item's `ciphertext`. */
+/** Decrypts each item's `ciphertext`. */
 export async function decryptItems(
   env: Env,
   ring: Ring,

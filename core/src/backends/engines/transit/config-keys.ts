@@ -1,4 +1,4 @@
-/** <mount>/config/keys: what holds for all keys of the mount. */
+/** <mount>/config/keys: settings for all keys of the mount. */
 import { transitConfigKeys } from '@holdfast/api/endpoints/transit-keys';
 import { route } from '../../../model/logical/context.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -8,7 +8,7 @@ export type Config = { readonly disableUpsert: boolean };
 
 const ENTRY = 'config/keys';
 
-/** Whether encrypting with an unknown key fails instead of making it. */
+/** Whether encrypting with an unknown key fails instead of creating it. */
 export async function upsertDisabled(view: ReadTx): Promise<boolean> {
   return (await getJson<Config>(view, ENTRY))?.disableUpsert ?? false;
 }

@@ -46,12 +46,15 @@ async function configure(call: Call): Promise<Response> {
   return { ...shown, warnings: ['since Vault 0.3, transit key numbering starts at 1; forcing minimum to 1'] };
 }
 
-/** The oldest version for one of the two uses, as it was when nothing is asked. */
-function versionLimit(key: Key, use: 'decryption' | 'encryption', asked: number | undefined): number {
-  if (asked === undefined) return use === 'decryption' ? key.minDecryptionVersion : key.minEncryptionVersion;
-  if (asked < 0) throw userError(`min ${use} version cannot be negative`);
-  if (asked <= key.latestVersion) return asked;
-  throw userError(`cannot set min ${use} version of ${asked}, latest key version is ${key.latestVersion}`);
+/** Returns the minimum version for decryption or encryption, unchanged if none is requested. */
+function versionLimit(key: Key, use: 'decryption' | 'encryption', requested: number | undefined): number {
+  if (requested === undefined)
+    return use === 'decryption' ? key.minDecryptionVersion : key.minEncryptionVersion;
+  if (requested < 0) throw userError(`min ${use} version cannot be negative`);
+  if (requested <= key.latestVersion) return requested;
+  throw userError(
+    `cannot set min ${use} version of ${requested}, latest key version is ${key.latestVersion}`,
+  );
 }
 
 function checkLimits({ minEncryptionVersion: encryption, minDecryptionVersion: decryption }: Key): void {

@@ -1,4 +1,4 @@
-/** Making a key: what its type allows, and the first version. */
+/** Creates a key: validates its settings against its type, and generates the first version. */
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { internalError, userError } from './failure.ts';
 import { type Key, type KeyVersion, putKey, putVersion } from './key.ts';
@@ -16,7 +16,7 @@ export type NewKey = {
   readonly keySize?: number;
 };
 
-export type Made = { readonly key: Key; readonly version: KeyVersion };
+export type GeneratedKey = { readonly key: Key; readonly version: KeyVersion };
 
 const HOUR_MS = 3_600_000;
 
@@ -27,9 +27,9 @@ export function autoRotatePeriod(ms: number | undefined): number {
   throw userError('auto rotate period must be 0 to disable or at least an hour');
 }
 
-/** Settings of a key without versions. Fails when its type cannot have them. */
-export function blankKey(wanted: NewKey): Key {
-  const { name, type, derived, convergent } = wanted;
+/** Returns a key's settings without versions. Fails if its type does not support them. */
+export function blankKey(requested: NewKey): Key {
+  const { name, type, derived, convergent } = requested;
   const { derives, converges } = KEY_TYPES[type];
   if (!derives && (derived || convergent)) {
     throw internalError(`key derivation and convergent encryption not supported for keys of type ${type}`);
@@ -44,27 +44,27 @@ export function blankKey(wanted: NewKey): Key {
     kdf: 'hkdf',
     convergent,
     convergentVersion: convergent ? -1 : 0,
-    exportable: wanted.exportable ?? false,
-    allowPlaintextBackup: wanted.allowPlaintextBackup ?? false,
+    exportable: requested.exportable ?? false,
+    allowPlaintextBackup: requested.allowPlaintextBackup ?? false,
     deletionAllowed: false,
     latestVersion: 0,
     minAvailableVersion: 0,
     minDecryptionVersion: 1,
     minEncryptionVersion: 0,
-    autoRotatePeriodMs: wanted.autoRotatePeriodMs ?? 0,
-    ...(wanted.keySize !== undefined && { keySize: wanted.keySize }),
+    autoRotatePeriodMs: requested.autoRotatePeriodMs ?? 0,
+    ...(requested.keySize !== undefined && { keySize: requested.keySize }),
     imported: false,
     allowImportedRotation: false,
   };
 }
 
-/** A key with its first version, stored nowhere yet. */
-export async function makeKey(maker: Maker, wanted: NewKey): Promise<Made> {
-  const blank = blankKey(wanted);
-  return { key: { ...blank, latestVersion: 1 }, version: await makeVersion(maker, blank) };
+/** Generates a key with its first version, without storing it. */
+export async function generateKey(context: Maker, requested: NewKey): Promise<GeneratedKey> {
+  const blank = blankKey(requested);
+  return { key: { ...blank, latestVersion: 1 }, version: await makeVersion(context, blank) };
 }
 
-export function putMade(view: Tx, { key, version }: Made): void {
+export function putGenerated(view: Tx, { key, version }: GeneratedKey): void {
   putKey(view, key);
   putVersion(view, key.name, key.latestVersion, version);
 }

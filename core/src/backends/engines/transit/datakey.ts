@@ -26,7 +26,7 @@ async function datakey({ env, view, fields }: Context<typeof transitDatakey>): P
   }
   const key = await requireKey(view, fields.name, 'encryption key not found');
   if (!BITS.includes(bits)) throw userError('invalid bit length');
-  // Vault words these refusals differently here, where no batch can be.
+  // Vault words these errors differently here, where there are no batches.
   paddingNamed(padding_scheme, key.type, 'padding_scheme argument');
   if (associated_data !== '' && KEY_TYPES[key.type].cipher === undefined) {
     throw userError(`'associated_data' provided for non-AEAD cipher suite ${key.type}`);

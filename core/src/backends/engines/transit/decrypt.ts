@@ -4,7 +4,15 @@ import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { answerItems, batchItems, type Item, inSteps, isLarge, single, usesPrivateKeyLong } from './batch.ts';
+import {
+  batchItems,
+  type Item,
+  inSteps,
+  isLarge,
+  itemsResponse,
+  single,
+  usesPrivateKeyLong,
+} from './batch.ts';
 import { decryptItems, type Ring, versionsNamed } from './cipher.ts';
 import { requireSameContext } from './encrypt.ts';
 import { ItemFailure, userError } from './failure.ts';
@@ -40,7 +48,7 @@ async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): P
         ),
       );
       return withAmbiguity(
-        await answerItems(env, isBatch, items, results, strictness, { plaintext: '' }),
+        await itemsResponse(env, isBatch, items, results, strictness, { plaintext: '' }),
         ring,
         items,
       );
@@ -48,7 +56,7 @@ async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): P
   };
 }
 
-/** The private half of an RSA key takes its time. */
+/** Whether decryption is too slow for a transaction, as with an RSA private key. */
 export function decryptsSlowly(ring: Ring, items: readonly Item[]): boolean {
   const { type } = ring.key;
   return hasRecovered(ring) || (KEY_TYPES[type].cipher ? isLarge(items) : usesPrivateKeyLong(type, items));
@@ -65,7 +73,7 @@ export async function decryptionRing(
   return chosenRing({ key, versions }, recoveredKey);
 }
 
-/** `from` is the place of the first item within its batch. */
+/** Decrypts the items. `from` is the index of the first within its batch. */
 export function plaintextsOf(
   env: Env,
   ring: Ring,

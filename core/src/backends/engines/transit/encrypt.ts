@@ -1,4 +1,4 @@
-/** <mount>/encrypt/{name}: an unknown key is made on the way when the policy allows "create" here. */
+/** <mount>/encrypt/{name}. An unknown key is created if the policy allows "create" on this path. */
 
 import { transitEncrypt } from '@holdfast/api/endpoints/transit';
 import { mapPaced, paceOf } from '../../../base/pace.ts';
@@ -11,18 +11,18 @@ import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { base64Bytes } from './base64.ts';
 import {
-  answerItems,
   attempt,
   batchItems,
   hasManyItems,
   type Item,
   inSteps,
   isLarge,
+  itemsResponse,
   single,
 } from './batch.ts';
 import { encryptItems, type Ring } from './cipher.ts';
 import { upsertDisabled } from './config-keys.ts';
-import { type Made, makeKey, type NewKey, putMade } from './create.ts';
+import { type GeneratedKey, generateKey, type NewKey, putGenerated } from './create.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { getKey, getVersions, type Key, usableKey } from './key.ts';
 import { isKeyType, KEY_TYPES } from './key-type.ts';
@@ -33,15 +33,15 @@ type Call = Context<typeof transitEncrypt>;
 
 const NAMES = ['plaintext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
 
-type Question = {
-  /** The key to encrypt with, or the one to be made first. */
+type EncryptInput = {
+  /** The key to encrypt with, or the one to create first. */
   readonly with: Ring | NewKey;
   readonly items: readonly Item[];
   readonly isBatch: boolean;
   readonly partialFailureCode: number | undefined;
 };
 
-type Finding = { readonly made: Made | undefined; readonly response: Response };
+type EncryptResult = { readonly made: GeneratedKey | undefined; readonly response: Response };
 
 export const encryptRoute = route(
   transitEncrypt,
@@ -52,24 +52,24 @@ export const encryptRoute = route(
       handle: finish,
       async tryLocal(call) {
         if (hasManyItems(call.request)) return undefined;
-        const question = await read(call);
-        return isLong(question) ? undefined : finish(call, await encrypt(question, makerOf(call)));
+        const input = await read(call);
+        return isLong(input) ? undefined : finish(call, await encrypt(input, makerOf(call)));
       },
     }),
   },
   async ({ view, fields }) => (await getKey(view, fields.name)) !== undefined,
 );
 
-/** A new RSA key takes seconds; encrypting with one takes no time. */
-function isLong({ with: key, items }: Question): boolean {
+/** Whether the request is too slow for a transaction. Generating an RSA key takes seconds; encrypting with one is fast. */
+function isLong({ with: key, items }: EncryptInput): boolean {
   return ('type' in key && KEY_TYPES[key.type].cipher === undefined) || isLarge(items);
 }
 
-async function read(call: Call): Promise<Question> {
+async function read(call: Call): Promise<EncryptInput> {
   const { env, view, fields, request } = call;
   const isBatch = fields.batch_input !== undefined;
   const { context, nonce, associated_data, padding_scheme } = fields;
-  // Go's clients send null for a nil slice of bytes, and Vault encrypts it as the empty text.
+  // Go's clients send null for a nil slice of bytes, and Vault encrypts it as the empty string.
   const plaintext = request.body['plaintext'] === null ? '' : fields.plaintext;
   if (!isBatch && plaintext === undefined) throw userError('missing plaintext to encrypt');
   const items = isBatch
@@ -88,34 +88,34 @@ async function read(call: Call): Promise<Question> {
   };
 }
 
-async function encrypt(question: Question, maker: Maker): Promise<Finding> {
+async function encrypt(input: EncryptInput, maker: Maker): Promise<EncryptResult> {
   const { env, signal } = maker;
-  const { with: key, items, isBatch, partialFailureCode } = question;
-  const made = 'type' in key ? await makeKey(maker, key) : undefined;
-  const ring = 'type' in key ? ringOf(made as Made) : key;
+  const { with: key, items, isBatch, partialFailureCode } = input;
+  const made = 'type' in key ? await generateKey(maker, key) : undefined;
+  const ring = 'type' in key ? ringOf(made as GeneratedKey) : key;
   const results = await inSteps(env, items, signal, (step, from) => encryptItems(env, ring, step, from));
-  return { made, response: await answerItems(env, isBatch, items, results, { partialFailureCode }) };
+  return { made, response: await itemsResponse(env, isBatch, items, results, { partialFailureCode }) };
 }
 
 function makerOf({ env, mount }: Call): Maker {
   return { env, turn: mountPrefix(mount) };
 }
 
-function ringOf({ key, version }: Made): Ring {
+function ringOf({ key, version }: GeneratedKey): Ring {
   return { key, versions: new Map([[key.latestVersion, version]]) };
 }
 
-/** Stores a key that was made. When another request was faster, its key counts. */
-async function finish(call: Call, { made, response }: Finding): Promise<Response> {
+/** Stores a newly generated key. If another request created it first, that key is used. */
+async function finish(call: Call, { made, response }: EncryptResult): Promise<Response> {
   if (made === undefined) return response;
   if ((await getKey(call.view, made.key.name)) !== undefined) {
     return (await encrypt(await read(call), makerOf(call))).response;
   }
-  putMade(call.view, made);
+  putGenerated(call.view, made);
   return response;
 }
 
-/** Contexts stand in all items or in none: they decide whether a key that is made derives others. */
+/** Requires a context in all items or in none, because it decides whether a newly created key is derived. */
 export function requireSameContext(items: readonly Item[]): void {
   const hasContext = ({ texts }: Item): boolean => (texts['context'] ?? '') !== '';
   if (items.some(hasContext) && !items.every(hasContext)) {
@@ -139,7 +139,7 @@ async function newKey({ env, tx, view, mount, fields }: Call, items: readonly It
   if (type.startsWith('ecdsa-')) throw userError(`key type ${type} not supported for this operation`);
   if (!isKeyType(type) || !KEY_TYPES[type].encrypts) throw userError(`unknown key type ${type}`);
   if (await upsertDisabled(view)) throw userError('encryption key not found');
-  // Input that cannot be read leaves no key behind.
+  // Malformed input must not leave a key behind.
   const read = (item: Item, index: number) =>
     attempt(() => {
       base64Bytes(item.texts['plaintext'] ?? '');
@@ -148,7 +148,7 @@ async function newKey({ env, tx, view, mount, fields }: Call, items: readonly It
   const mistakes = await mapPaced(items, paceOf(env), read);
   const [first] = mistakes;
   if (first instanceof ItemFailure && mistakes.every((one) => one instanceof ItemFailure)) throw first;
-  // Now, since a request that has begun its long work is not forwarded.
+  // Checked now, since a request that has started its slow work is not forwarded.
   if (!(await isWritable(tx, mount))) throw new SharedWrite();
   return { name, type, derived, convergent };
 }

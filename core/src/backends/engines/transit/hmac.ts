@@ -5,7 +5,7 @@ import type { HashAlgorithm } from '../../../base/keys.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { base64Bytes } from './base64.ts';
-import { answerItems, attempt, type Item, inSteps, isLarge, single, textItems } from './batch.ts';
+import { attempt, type Item, inSteps, isLarge, itemsResponse, single, textItems } from './batch.ts';
 import { PREFIX, versioned, versionsNamed } from './cipher.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, requireKey, type Versions } from './key.ts';
@@ -35,7 +35,7 @@ async function hmac({ env, view, fields }: Call): Promise<Work> {
           mac instanceof ItemFailure ? mac : { hmac: `${PREFIX}${number}:${toBase64(mac)}` },
         );
       });
-      return answerItems(env, isBatch, items, results, 'lenient');
+      return itemsResponse(env, isBatch, items, results, 'lenient');
     },
   };
 }
@@ -118,7 +118,7 @@ export async function verifyHmacs(
           });
         }),
       );
-      return answerItems(env, isBatch, items, results, 'lenient');
+      return itemsResponse(env, isBatch, items, results, 'lenient');
     },
   };
 }

@@ -8,7 +8,14 @@ import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { deleteUnknownItem } from '../../../replication/lost-items.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
-import { autoRotatePeriod, blankKey, type Made, makeKey, type NewKey, putMade } from './create.ts';
+import {
+  autoRotatePeriod,
+  blankKey,
+  type GeneratedKey,
+  generateKey,
+  type NewKey,
+  putGenerated,
+} from './create.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { deleteKey, getKey, keyName, listKeys } from './key.ts';
 import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType } from './key-type.ts';
@@ -25,7 +32,7 @@ export const keyRoute = route(transitKey, {
   read,
   update: withExternalCall({
     prepare: wantedKey,
-    call: async (wanted, external) => wanted && (await makeKey(external, wanted)),
+    call: async (wanted, external) => wanted && (await generateKey(external, wanted)),
     handle: create,
   }),
   delete: remove,
@@ -65,11 +72,11 @@ async function wantedKey({ view, fields }: Call): Promise<NewKey | undefined> {
   return wanted;
 }
 
-async function create(call: Call, made: Made | undefined): Promise<Response> {
+async function create(call: Call, made: GeneratedKey | undefined): Promise<Response> {
   const before = await getKey(call.view, call.fields.name);
   if (before !== undefined) return shownKey(call, before);
   if (made === undefined) throw changed();
-  putMade(call.view, made);
+  putGenerated(call.view, made);
   return shownKey(call, made.key);
 }
 

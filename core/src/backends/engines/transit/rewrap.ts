@@ -1,7 +1,7 @@
 /** <mount>/rewrap/{name}: decrypts and encrypts again, and shows no plaintext. */
 import { transitRewrap } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { answerItems, batchItems, inSteps, single } from './batch.ts';
+import { batchItems, inSteps, itemsResponse, single } from './batch.ts';
 import { encryptMessages } from './cipher.ts';
 import { decryptionRing, decryptsSlowly, plaintextsOf } from './decrypt.ts';
 import { encryptionRing, requireSameContext } from './encrypt.ts';
@@ -35,7 +35,7 @@ async function rewrap({ env, view, fields }: Context<typeof transitRewrap>): Pro
         const messages = await plaintextsOf(env, before, step, from);
         return encryptMessages(env, after, step, messages, from);
       });
-      return withAmbiguity(await answerItems(env, isBatch, items, results, 'lenient'), before, items);
+      return withAmbiguity(await itemsResponse(env, isBatch, items, results, 'lenient'), before, items);
     },
   };
 }

@@ -1,7 +1,7 @@
 /** <mount>/sign/{name}, with the hash in the path or not. */
 import { transitSign, transitSignAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { answerItems, attemptAll, inSteps, single, textItems, usesPrivateKeyLong } from './batch.ts';
+import { attemptAll, inSteps, itemsResponse, single, textItems, usesPrivateKeyLong } from './batch.ts';
 import { getVersions, requireKey } from './key.ts';
 import { checkOptions, signatureOptions, signItem } from './signature.ts';
 import { type Work, working } from './working.ts';
@@ -29,7 +29,7 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
           return isBatch ? { ...signed, publickey: publicKey } : { ...signed, public_key: publicKey };
         }),
       );
-      return answerItems(env, isBatch, items, results, 'lenient', { key_version: 0 });
+      return itemsResponse(env, isBatch, items, results, 'lenient', { key_version: 0 });
     },
   };
 }

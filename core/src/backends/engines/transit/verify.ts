@@ -1,7 +1,7 @@
 /** <mount>/verify/{name}: signatures and HMACs, with the hash in the path or not. */
 import { transitVerify, transitVerifyAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { answerItems, attemptAll, type Item, inSteps, isLarge, single, textItems } from './batch.ts';
+import { attemptAll, type Item, inSteps, isLarge, itemsResponse, single, textItems } from './batch.ts';
 import { versionsNamed } from './cipher.ts';
 import { userError } from './failure.ts';
 import { isValid, verifyHmacs } from './hmac.ts';
@@ -37,7 +37,7 @@ async function verify({ env, view, fields }: Call): Promise<Work> {
           }),
         ),
       );
-      return answerItems(env, isBatch, items, results, 'lenient', { valid: false });
+      return itemsResponse(env, isBatch, items, results, 'lenient', { valid: false });
     },
   };
 }

@@ -9,7 +9,7 @@ import {
   getCatalog,
   isHeld,
   type NamedKey,
-  type Place,
+  type PkiStorage,
 } from '../../../backends/engines/pki/catalog.ts';
 import { addKey, withKey } from '../../../backends/engines/pki/catalog-changes.ts';
 import { onlyBlock } from '../../../backends/engines/pki/encoding.ts';
@@ -42,7 +42,7 @@ export const pkiKeyRoute = withSubject(
 );
 
 async function privateKey(
-  place: Place,
+  place: PkiStorage,
   id: string,
   pem: string,
   held: NamedKey | undefined,

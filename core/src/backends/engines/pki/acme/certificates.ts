@@ -11,12 +11,12 @@ import { allowsCommonName } from '../allowed-names.ts';
 import { authorityFor } from '../authority.ts';
 import { chainDers, chainOf, findIssuer, getCatalog } from '../catalog.ts';
 import { checkedRequest } from '../csr.ts';
-import { PEM_CERTIFICATES, pemOf, rawAnswer, serialHex } from '../encoding.ts';
+import { PEM_CERTIFICATES, pemOf, rawResponse, serialHex } from '../encoding.ts';
 import { planLeaf } from '../leaf.ts';
 import { lifetimeOf } from '../lifetime.ts';
-import type { Wish } from '../naming.ts';
+import type { CertificateFields } from '../naming.ts';
 import { revokeCertificate } from '../revocation.ts';
-import { brought } from '../revoke.ts';
+import { storeSupplied } from '../revoke.ts';
 import type { Role } from '../role.ts';
 import { getCertificate, getRevocation } from '../stored.ts';
 import { textAt } from './jws.ts';
@@ -34,7 +34,7 @@ function comparable(name: string): string {
 }
 
 /** Builds the certificate request. The names come from the order, and the CSR must request exactly these. */
-function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): Wish {
+function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): CertificateFields {
   const ordered = order.authorizations.map(({ identifier }) => identifier);
   const { dnsNames, ipAddresses, emailAddresses, uris } = csr.alternativeNames;
   const { commonName } = csr.subjectNames;
@@ -104,7 +104,10 @@ export function orderedCertificate(message: Message): Promise<Response> {
     const catalog = await getCatalog(view);
     const issuer = findIssuer(catalog, issued.issuerId);
     const chain = await chainDers(view, issuer ? chainOf(catalog, issuer) : []);
-    return rawAnswer(PEM_CERTIFICATES, [certificate.der, ...chain].map((der) => `${pemOf(der)}\n`).join(''));
+    return rawResponse(
+      PEM_CERTIFICATES,
+      [certificate.der, ...chain].map((der) => `${pemOf(der)}\n`).join(''),
+    );
   });
 }
 
@@ -120,7 +123,7 @@ export function revokeOrdered(message: Message): Promise<Response> {
     if (!REASONS.includes(payload?.['reason'] ?? 0))
       throw problem('badRevocationReason', `the reason must be one of ${REASONS.join(', ')}`);
     const place = { view, env: external.env };
-    const certificate = await brought(place, given);
+    const certificate = await storeSupplied(place, given);
     const serial = serialHex(certificate.serial);
     const isOwner = account
       ? (await view.get(ownerKey(account.id, serial))) !== undefined

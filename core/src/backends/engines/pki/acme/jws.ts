@@ -5,9 +5,9 @@ import type { Env } from '../../../../base/env.ts';
 import { JWS_ALGORITHMS, jsonObject } from '../../../../base/jws.ts';
 import type { Key } from '../../../../base/keys.ts';
 import type { Json } from '../../../../model/logical/request.ts';
-import { DOCUMENT_LETTERS_MAX } from '../encoding.ts';
+import { DOCUMENT_LENGTH_MAX } from '../encoding.ts';
 import { RSA_BITS_MIN } from '../new-key.ts';
-import { membersOf } from '../role.ts';
+import { objectFields } from '../role.ts';
 import { problem } from './problem.ts';
 import type { Account } from './records.ts';
 
@@ -30,10 +30,10 @@ export function textAt(object: Json | undefined, name: string): string {
 /** Parses a JWS, and checks its form and that it was meant for `url`. */
 export function readJws(given: unknown, url: string): Jws {
   const [head = '', body = '', signed = ''] = ['protected', 'payload', 'signature'].map((name) =>
-    textAt(membersOf(given), name),
+    textAt(objectFields(given), name),
   );
-  if (head.length + body.length + signed.length > DOCUMENT_LETTERS_MAX)
-    throw problem('malformed', `the JWS is longer than ${DOCUMENT_LETTERS_MAX} bytes`);
+  if (head.length + body.length + signed.length > DOCUMENT_LENGTH_MAX)
+    throw problem('malformed', `the JWS is longer than ${DOCUMENT_LENGTH_MAX} bytes`);
   const [header, payload, signature] = [jsonObject(head), jsonObject(body), fromBase64(signed)];
   if (!header || !signature || (body !== '' && !payload) || header['crit'] !== undefined)
     throw problem('malformed', 'expected a flattened JWS with "protected", "payload" and "signature"');
@@ -47,7 +47,7 @@ const PUBLIC_FIELDS = ['crv', 'e', 'kty', 'n', 'x', 'y'];
 
 export function clientKey({ crypto }: Env, given: unknown): ClientKey {
   const key = crypto.keys.readJwk(
-    Object.fromEntries(PUBLIC_FIELDS.map((name) => [name, textAt(membersOf(given), name)])),
+    Object.fromEntries(PUBLIC_FIELDS.map((name) => [name, textAt(objectFields(given), name)])),
   );
   if (key === undefined || (key.kind === 'rsa' && key.bits < RSA_BITS_MIN))
     throw problem(

@@ -8,7 +8,7 @@ import { rfc3339 } from '../../../../base/time.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { allowsAddress, allowsName, asciiHost } from '../allowed-names.ts';
-import { membersOf, type Role } from '../role.ts';
+import { objectFields, type Role } from '../role.ts';
 import { wholeSeconds } from '../settings.ts';
 import { textAt } from './jws.ts';
 import { asAccount, type Exchange, type Message } from './message.ts';
@@ -84,7 +84,9 @@ export function newOrder(message: Message): Promise<Response> {
     if (!Array.isArray(identifiers) || identifiers.length === 0 || identifiers.length > IDENTIFIERS_MAX)
       throw problem('malformed', `an order has 1 to ${IDENTIFIERS_MAX} identifiers`);
     const distinct = new Map(
-      identifiers.map((one) => identifierIn(directory.role, membersOf(one))).map((one) => [one.value, one]),
+      identifiers
+        .map((one) => identifierIn(directory.role, objectFields(one)))
+        .map((one) => [one.value, one]),
     );
     const order: Order = {
       id: uuid(env.entropy),

@@ -1,4 +1,4 @@
-/** Accounts and orders in storage. An order holds its authorizations, so one entry tells its whole state. */
+/** Accounts and orders in storage. An order holds its authorizations, so one entry holds its whole state. */
 
 import { EMPTY } from '../../../../base/bytes.ts';
 import type { Jwk } from '../../../../base/keys.ts';
@@ -9,7 +9,7 @@ import { isPlainName } from '../settings.ts';
 
 export type Account = {
   readonly id: string;
-  /** Below the mount: `roles/web/acme/`. An account is known in this directory alone. */
+  /** The directory's path relative to the mount, such as `roles/web/acme/`. An account exists only in this directory. */
   readonly directory: string;
   readonly jwk: Jwk;
   /** RFC 7638. */
@@ -18,7 +18,7 @@ export type Account = {
   readonly contact: readonly string[];
   /** Id of the external account key that admitted it. */
   readonly externalId: string | undefined;
-  /** Its creation, its latest change of status, or the end of its latest certificate: tidy counts from here. */
+  /** The time of its creation, its latest status change, or the expiry of its latest certificate. Tidy counts from here. */
   readonly activeTime: number;
 };
 
@@ -57,7 +57,7 @@ function thumbprintKey({ directory, thumbprint }: AccountKey): string {
   return `acme/thumbprint/${directory}${thumbprint}`;
 }
 
-/** The entry is there when the account ordered that certificate. */
+/** Returns the key of the entry that records that an account ordered a certificate. */
 export function ownerKey(accountId: string, serial: string): string {
   return `acme/issued/${accountId}/${serial}`;
 }

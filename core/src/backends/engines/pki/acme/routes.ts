@@ -1,4 +1,7 @@
-/** Every ACME request runs once, outside of the kernel's transaction: it spends a nonce, and may look at another host. */
+/**
+ * The ACME routes. Every request runs once, outside the kernel's transaction, because it consumes a nonce and may contact another
+ * host.
+ */
 import { pkiAcmeMessage, pkiAcmeStart } from '@holdfast/api/endpoints/pki-acme';
 import { assert } from '../../../../base/assert.ts';
 import { EMPTY } from '../../../../base/bytes.ts';
@@ -6,7 +9,7 @@ import { Refusal } from '../../../../base/refusal.ts';
 import { type Context, type Handler, type Route, routes } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
-import { rawAnswer } from '../encoding.ts';
+import { rawResponse } from '../encoding.ts';
 import type { Call } from '../settings.ts';
 import { changeAccount, changeKey, newAccount } from './accounts.ts';
 import { finalizeOrder, orderedCertificate, revokeOrdered } from './certificates.ts';
@@ -36,7 +39,7 @@ export const acmeRoutes: readonly Route[] = [
     read: exchanging(async ({ directory }, { request }: Call<typeof pkiAcmeStart>) =>
       path.endsWith('directory')
         ? shownDirectory(directory)
-        : { ...rawAnswer('application/json', EMPTY), status: request.method === 'HEAD' ? 200 : 204 },
+        : { ...rawResponse('application/json', EMPTY), status: request.method === 'HEAD' ? 200 : 204 },
     ),
   })),
   ...routes(pkiAcmeMessage, (path) => {
@@ -65,16 +68,16 @@ function shownDirectory({ url, config }: Directory): Response {
 
 type AcmeEndpoint = (typeof pkiAcmeStart | typeof pkiAcmeMessage)[number];
 
-/** `answer` gets the call for its request and fields; its transaction is over. */
+/** Builds a handler. `respond` gets the call only for its request and fields; its transaction has ended. */
 function exchanging<E extends AcmeEndpoint>(
-  answer: (exchange: Exchange, call: Context<E>) => Promise<Response>,
+  respond: (exchange: Exchange, call: Context<E>) => Promise<Response>,
 ): Handler<E> {
   const answered = async (call: Context<E>, external: ExternalContext): Promise<Response> => {
     const { env, defaultLeaseTtlMs, maxLeaseTtlMs, request, mount } = call;
     // Both endpoints have these parameters.
     const directory = await external.read((view) => directoryAt(view, call.fields as DirectoryParameters));
     const url = directory.url + request.path.slice(mount.path.length + directory.path.length);
-    const response = await answer(
+    const response = await respond(
       { world: external, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url },
       call,
     );
@@ -93,7 +96,7 @@ function exchanging<E extends AcmeEndpoint>(
 function problemResponse(failure: unknown): Response {
   if (!(failure instanceof Refusal)) throw failure;
   return {
-    ...rawAnswer('application/problem+json', JSON.stringify(problemDocument(failure))),
+    ...rawResponse('application/problem+json', JSON.stringify(problemDocument(failure))),
     status: failure.status,
   };
 }

@@ -1,4 +1,4 @@
-/** Certificates as OpenSSH's PROTOCOL.certkeys has them. */
+/** SSH certificates, in the format of OpenSSH's PROTOCOL.certkeys. */
 import { BinaryWriter } from '../../../../base/binary.ts';
 import { type Bytes, concat, toBase64, toHex } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
@@ -9,7 +9,7 @@ import { mpint, strings } from './wire.ts';
 
 export type Options = Readonly<Record<string, string>>;
 
-/** What a certificate says of its key. */
+/** The fields of a certificate other than its key. */
 export type Terms = {
   readonly type: 'user' | 'host';
   readonly keyId: string;
@@ -40,7 +40,7 @@ const NONCE_BYTES = 32;
 const SERIAL_BYTES = 8;
 const USUAL_BYTES = 1536;
 
-/** The line of a -cert.pub file, and the serial number in hex. */
+/** Signs a certificate. Returns the line of a -cert.pub file, and the serial number in hex. */
 export async function certify(
   env: Env,
   signer: Signer,
@@ -62,7 +62,7 @@ export async function certify(
   return { line: `${algorithm} ${toBase64(certificate)}\n`, serial: toHex(serial).replace(/^0+(?=.)/, '') };
 }
 
-/** Sorted by name. A value is a string within a string, and a flag has none. */
+/** Encodes options, sorted by name. A value is a string within a string, and a flag has none. */
 function packed(options: Options): Bytes {
   return strings(
     Object.keys(options)

@@ -1,4 +1,4 @@
-/** Files of private keys: PEM, and the format of OpenSSH's PROTOCOL.key. */
+/** Private key files: PEM, and the format of OpenSSH's PROTOCOL.key. */
 import { BinaryReader, BinaryWriter, MalformedBinary } from '../../../../base/binary.ts';
 import {
   type Bytes,
@@ -45,7 +45,7 @@ export function readPrivateKey(keys: Keys, file: string): KeyPair {
   return pairOf(keys, key.privateKey);
 }
 
-/** In the oldest form that has the key, which most libraries read. */
+/** Encodes a private key in the oldest format that supports it, which most libraries read. */
 export function privateKeyFile(keys: Keys, { privateKey, publicKey }: KeyPair): string {
   const { family, algorithm, parts } = publicKey;
   if (family !== 'ed25519') return keys.toPem(privateKey, family === 'rsa' ? 'pkcs1' : 'sec1');

@@ -3,11 +3,11 @@ import { type BinaryReader, BinaryWriter, MalformedBinary } from '../../../../ba
 import { type Bytes, concat, EMPTY, utf8 } from '../../../../base/bytes.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 
-/** The file of a private RSA key of 16,384 bits has 13,000. */
-const KEY_LETTERS_MAX = 32_768;
+/** The maximum length of a key. The file of a 16,384-bit RSA private key has 13,000 characters. */
+const KEY_LENGTH_MAX = 32_768;
 const NAME_BYTES_MAX = 64;
 
-/** Each part behind its length. */
+/** Encodes each part prefixed with its length. */
 export function strings(parts: readonly (Bytes | string)[]): Bytes {
   const encoded = parts.map((part) => (typeof part === 'string' ? utf8(part) : part));
   const writer = new BinaryWriter(encoded.reduce((sum, { length }) => sum + 4 + length, 0));
@@ -15,12 +15,12 @@ export function strings(parts: readonly (Bytes | string)[]): Bytes {
   return writer.finish();
 }
 
-/** The name of an algorithm. */
+/** Reads the name of an algorithm. */
 export function readName(reader: BinaryReader): string {
   return String.fromCharCode(...reader.bytes32().subarray(0, NAME_BYTES_MAX));
 }
 
-/** A number without zeros before it. */
+/** Strips the leading zeros of a number. */
 export function unsigned(number: Bytes): Bytes {
   const first = number.findIndex((byte) => byte !== 0);
   return first < 0 ? EMPTY : number.subarray(first);
@@ -32,9 +32,9 @@ export function mpint(number: Bytes): Bytes {
   return (digits[0] ?? 0) > 127 ? concat(Uint8Array.of(0), digits) : digits;
 }
 
-/** What `read` makes of a key that a client gave. Refusal 400 that begins with `failed` when it is malformed. */
+/** Parses a client's key with `read`. If it is malformed, throws Refusal 400 with a message that begins with `failed`. */
 export function givenKey<T>(failed: string, given: string, read: (given: string) => T): T {
-  if (given.length > KEY_LETTERS_MAX) throw badRequest(`${failed}: it is longer than any key`);
+  if (given.length > KEY_LENGTH_MAX) throw badRequest(`${failed}: it is longer than any key`);
   try {
     return read(given);
   } catch (error) {
