@@ -53,7 +53,10 @@ test('every recommended command works', async (t) => {
   const failures = outcomes.filter(({ kind }) => kind === 'failed');
   assert.ok(
     failures.length === 0,
-    failures.map(({ file, line, text }) => `${file}\n  ${line}\n  ${text}`).join('\n'),
+    [
+      ...failures.map(({ file, line, text }) => `${file}\n  ${line}\n  ${text}`),
+      'A recommended command may need its state in tools/advice/preparations.ts, or a value in placeholders.ts. One that cannot run there needs a row in exceptions.ts.',
+    ].join('\n'),
   );
   if (only !== undefined) return;
   for (const place of [
