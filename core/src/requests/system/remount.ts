@@ -1,4 +1,4 @@
-/** sys/remount: moves a mount. The move is done when it answers; its record is kept for those who ask how it went. */
+/** sys/remount: moves a mount. The move is complete when the request returns; its record is kept for status queries. */
 
 import { sysRemount } from '@holdfast/api/endpoints/sys-remount';
 import { uuid } from '../../base/ids.ts';
@@ -40,7 +40,7 @@ type Call = SystemContext<typeof sysRemount>;
 /** A move to another namespace begins no further round of revocations after this time. */
 const REVOKING_MS_MAX = 10_000;
 
-/** The latest moves, so that the record of them stays small. */
+/** Only this many of the latest moves are recorded. */
 const MIGRATIONS_MAX = 64;
 
 const SHARED = 'shared/core/mount-migrations/';
@@ -59,8 +59,8 @@ export async function listMigrations(tx: ReadTx): Promise<readonly Migration[]> 
   );
 }
 
-/** Keeps room for one more record. Ids are random, so which of the old ones goes is left to chance. */
-async function makeRoom(tx: Tx, prefix: string): Promise<void> {
+/** Deletes an old record to make space for a new one. IDs are random, so the choice is random too. */
+async function evictOldRecord(tx: Tx, prefix: string): Promise<void> {
   const kept = await tx.scan(prefix, MIGRATIONS_MAX);
   const [first] = kept;
   if (first !== undefined && kept.length === MIGRATIONS_MAX) tx.delete(first);
@@ -88,37 +88,37 @@ async function move(call: Call): Promise<Response> {
     time: env.clock.now(),
   };
   const prefix = moved.local && (await isInSet(tx)) ? LOCAL : SHARED;
-  await makeRoom(tx, prefix);
+  await evictOldRecord(tx, prefix);
   putJson(tx, prefix + migration.id, migration);
   return { data: { migration_id: migration.id }, topLevel: true, ...(warnings.length > 0 && { warnings }) };
 }
 
-/** The secrets that must end before the move: no lease follows its mount into another namespace. */
-async function ask(call: Call) {
+/** Finds the secrets that must be revoked before the move: no lease follows its mount into another namespace. */
+async function prepare(call: Call) {
   const { entry, staysInNamespace } = await admittedMove(call);
   return { core: call.core, entry, secrets: staysInNamespace ? [] : await awaitedOfMount(call.tx, entry) };
 }
 
 async function revokeFirst(
-  { core, entry, secrets: first }: Awaited<ReturnType<typeof ask>>,
-  world: ExternalContext,
+  { core, entry, secrets: first }: Awaited<ReturnType<typeof prepare>>,
+  external: ExternalContext,
 ): Promise<true> {
-  const { clock } = world.env;
+  const { clock } = external.env;
   const deadline = clock.monotonic() + REVOKING_MS_MAX;
   for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline; ) {
     const due = secretsOutliveMove(core, entry)
-      ? await world.writeAll((tx) => unreleased(core, tx, secrets))
+      ? await external.writeAll((tx) => unreleased(core, tx, secrets))
       : secrets;
-    await revokeAwaited({ core, secrets: due }, world, async ({ id }, failure) => {
-      await world.writeAll((tx) => noteRevokeError(tx, id, failure));
+    await revokeAwaited({ core, secrets: due }, external, async ({ id }, failure) => {
+      await external.writeAll((tx) => noteRevokeError(tx, id, failure));
       throw badRequest(`the mount was not moved: failed to revoke lease: ${revokeErrorOf(failure)}`);
     });
-    secrets = await world.readAll((tx) => awaitedOfMount(tx, entry));
+    secrets = await external.readAll((tx) => awaitedOfMount(tx, entry));
   }
   return true;
 }
 
-/** Releases the leases, and returns those whose secrets must be revoked all the same. */
+/** Releases the leases, and returns those whose secrets must be revoked anyway. */
 async function unreleased(
   core: Core,
   tx: Tx,
@@ -135,8 +135,8 @@ async function unreleased(
 const update = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
   tryLocal: async (context) =>
-    (await ask(context as Call)).secrets.length > 0 ? undefined : move(context as Call),
-  prepare: (context) => ask(context as Call),
+    (await prepare(context as Call)).secrets.length > 0 ? undefined : move(context as Call),
+  prepare: (context) => prepare(context as Call),
   call: revokeFirst,
   handle: (context) => move(context as Call),
 });

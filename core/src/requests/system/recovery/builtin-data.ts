@@ -22,7 +22,7 @@ import { mountsOfNamespace } from './comparison.ts';
 import { recoveringOf } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { copyKeys, pagesOf, type StagedWrite } from './staged.ts';
-import type { Run } from './task.ts';
+import type { RecoveryRun } from './task.ts';
 import { accessorIn } from './whole-mount.ts';
 
 export type BuiltinData = {
@@ -36,7 +36,7 @@ type Source = { readonly type: BuiltinType; readonly mounts: Pair<MountEntry>; r
 const PASSCODES_UNKNOWN =
   'It is unknown which MFA passcodes were used last, so those that are valid now are refused.';
 
-export async function builtinData(run: Run, pair: Pair<NamespaceEntry>): Promise<BuiltinData> {
+export async function builtinData(run: RecoveryRun, pair: Pair<NamespaceEntry>): Promise<BuiltinData> {
   const renamed = await accessorRenaming(run, pair);
   const sources: Source[] = [];
   let remarks: readonly Required<Remark>[] = [];
@@ -63,12 +63,16 @@ export async function builtinData(run: Run, pair: Pair<NamespaceEntry>): Promise
   };
 }
 
-async function recovering(run: Run, tx: Tx, { mounts, later }: Source): Promise<MountRecoveryContext> {
+async function recovering(
+  run: RecoveryRun,
+  tx: Tx,
+  { mounts, later }: Source,
+): Promise<MountRecoveryContext> {
   return { ...(await recoveringOf(run, tx, mounts, later)), isCopy: false };
 }
 
 async function copyEntries(
-  run: Run,
+  run: RecoveryRun,
   source: Source,
   all: readonly string[],
   renamed: (text: string) => string,
@@ -113,7 +117,7 @@ async function copyEntries(
 
 /** Replaces the accessors of its auth methods wherever they occur: in aliases, enforcements and templates. */
 async function accessorRenaming(
-  run: Run,
+  run: RecoveryRun,
   { past, now }: Pair<NamespaceEntry>,
 ): Promise<(text: string) => string> {
   const accessors = new Map<string, string>();

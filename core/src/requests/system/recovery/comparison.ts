@@ -15,7 +15,7 @@ import { eachKey } from '../../../storage/barrier/listing.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, type Store, type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
-import { type Owner, viewOfOwner } from '../replication/stranded/lost-changes.ts';
+import { type KeyOwner, viewOfOwner } from '../replication/stranded/lost-changes.ts';
 
 export type Comparison = {
   readonly core: Core;
@@ -93,7 +93,7 @@ export async function* servedChildren(
  * Describes a mount as the put-back rules expect it. With `isLocal`, it selects what a shared mount stores locally on this
  * cluster.
  */
-export function ownerFor({ backends }: Core, mount: MountEntry, isLocal = false): Owner {
+export function ownerFor({ backends }: Core, mount: MountEntry, isLocal = false): KeyOwner {
   const prefix = SINGLETON_TYPES.has(mount.type) ? '' : (isLocal ? localPrefix : mountPrefix)(mount);
   return { mount, backend: backendAt(backends, mount), prefix };
 }

@@ -21,14 +21,14 @@ import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LedgerTransaction } from '../../../storage/ledger/ledger.ts';
 import { counterpart, type Pair, type Tenant } from '../../kernel/snapshots/counterparts.ts';
-import { keyOfOwner, type Owner } from '../replication/stranded/lost-changes.ts';
+import { type KeyOwner, keyOfOwner } from '../replication/stranded/lost-changes.ts';
 import { type Comparison, mountsOfNamespace, ownerFor, servedChildren, viewFor } from './comparison.ts';
 import { recordedDeletion } from './deletion-times.ts';
 import { COMPARED, type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
 import { STAYS_REVOKED } from './later-changes.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
-import { hasDefaults, settingOrder } from './settings.ts';
+import { hasDefaults, settingRecovery } from './settings.ts';
 import { MOUNT_KEEPS, tunedOf, tuning } from './system-items.ts';
 import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
@@ -237,7 +237,7 @@ async function differenceOf(
   const order =
     item?.rule.kind === found.kind
       ? { mounts, rule: item.rule, from: item.name, to: item.name }
-      : settingOrder(core, mounts, entry);
+      : settingRecovery(core, mounts, entry);
   if (order === undefined) return { ...found, stays: whyItStays(entry) };
   const { rule, from: name } = order;
   let { change } = found;
@@ -264,7 +264,7 @@ async function differenceOf(
 async function traceOf(
   { core, live }: Comparison,
   mount: MountEntry,
-  owner: Owner,
+  owner: KeyOwner,
   { path, key, writer }: EntryChange,
 ): Promise<DeletionTrace | undefined> {
   // The entry of a collection may have outlived this item.

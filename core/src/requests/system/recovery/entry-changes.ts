@@ -13,7 +13,7 @@ import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import { digestOf } from '../replication/put-back/items.ts';
-import { apiPath, Rules } from '../replication/put-back/rules.ts';
+import { apiPath, PutBackRules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { ownerFor } from './comparison.ts';
 
@@ -56,7 +56,7 @@ export function familiesOf(
 
 /** Returns the comparison function for a mount. Rules that find a name in another entry read it in `view`. */
 export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): EntryChanges {
-  const [rules, related, owner] = [new Rules(core), new RelatedRows(), ownerFor(core, mount)];
+  const [rules, related, owner] = [new PutBackRules(core), new RelatedRows(), ownerFor(core, mount)];
   const table = keyTableOf(core.backends, mount);
   const place = { env: core.env, tx: inNamespace(tx, mount.namespace), view, mount };
   return async (key, before, after) => {

@@ -46,7 +46,7 @@ import { inAncestors } from '../../../model/namespaces/lineage.ts';
 import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
-import { absorb, isOfLogin, nameOfEntity } from '../replication/put-back/of-identity.ts';
+import { isCreatedByLogin, mergeSuccessors, nameOfEntity } from '../replication/put-back/of-identity.ts';
 
 type Lookup<T> = (tx: ReadTx, name: string, pace: Pace) => Promise<T | undefined>;
 type MemberList = 'memberEntityIds' | 'memberGroupIds';
@@ -137,7 +137,7 @@ async function planEntity(
     remarks,
     rejoinedGroups: joined,
     async apply() {
-      await absorb(
+      await mergeSuccessors(
         tx,
         { lost: { ...entity, lastUpdateTime: env.clock.now() }, here, successors },
         paceOf(env),
@@ -197,7 +197,7 @@ async function aliasesOf(at: RecoveryContext, past: Entity, here: Entity | undef
 
 async function isSuccessor({ past, rights }: RecoveryContext, entity: Entity): Promise<boolean> {
   const isNew = (await past.view.get(entityKey(entity.id))) === undefined;
-  return isNew && isOfLogin(entity) && rights.mayRecover(`entity/id/${entity.id}`);
+  return isNew && isCreatedByLogin(entity) && rights.mayRecover(`entity/id/${entity.id}`);
 }
 
 /**

@@ -27,7 +27,7 @@ import { WAL_IS_INCOMPLETE } from './later-writes.ts';
 import { type Permit, Permits } from './permits.ts';
 import { admitLaterWrites } from './provenance.ts';
 import { systemRecovery } from './system-items.ts';
-import type { Outcome, Run, Task } from './task.ts';
+import type { Outcome, RecoveryRun, Task } from './task.ts';
 
 export type Item = { readonly rule: Recoverable; readonly name: string };
 
@@ -100,7 +100,7 @@ export async function recoveringOf(
     note,
     caller,
     planned,
-  }: Comparison & Pick<Run, 'note' | 'caller'> & Partial<Pick<Run, 'planned'>>,
+  }: Comparison & Pick<RecoveryRun, 'note' | 'caller'> & Partial<Pick<RecoveryRun, 'planned'>>,
   tx: Tx,
   mounts: Pair<MountEntry>,
   later: Later,

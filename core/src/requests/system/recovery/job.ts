@@ -15,7 +15,7 @@ import { LaterWrites } from './later-writes.ts';
 import { Permits } from './permits.ts';
 import { planRecovery, type RecoveryRequest, type TaskPlan } from './plan.ts';
 import { Report } from './report.ts';
-import type { Outcome, Run, Task } from './task.ts';
+import type { Outcome, RecoveryRun, Task } from './task.ts';
 
 /** The request that starts a job. */
 export type JobOrigin = Pick<Context, 'request' | 'mount'>;
@@ -113,7 +113,7 @@ export class RecoveryJob {
     const { guard } = core.replication;
     // The first steps assume that clients write.
     const writes = new WriteLoad(core.env.clock, core.barrier.ledger, CONTENDED_WRITES_PER_SECOND, 1);
-    const run: Run = {
+    const run: RecoveryRun = {
       ...comparison,
       isDry: this.order.dry_run,
       isMissingOnly: this.order.missing_only,
@@ -168,7 +168,11 @@ export class RecoveryJob {
   }
 
   /** Adds a task's outcome to the report. A remark that another path stays unchanged is left out if that path has a task too. */
-  #count({ path, to, kind }: Task, { result, reason = '', remarks = [] }: Outcome, { planned }: Run): void {
+  #count(
+    { path, to, kind }: Task,
+    { result, reason = '', remarks = [] }: Outcome,
+    { planned }: RecoveryRun,
+  ): void {
     this.#progress.done += 1;
     if (result !== undefined) this.#report.item({ path, to, kind, result, reason });
     for (const remark of remarks)
@@ -178,7 +182,12 @@ export class RecoveryJob {
 }
 
 /** Runs one task. Its refusal stops no other task, unless it `isEssential`. */
-async function attempt(run: Run, permits: Permits, task: Task, isEssential: boolean): Promise<Outcome> {
+async function attempt(
+  run: RecoveryRun,
+  permits: Permits,
+  task: Task,
+  isEssential: boolean,
+): Promise<Outcome> {
   try {
     if (!(await permits.allow(task.permits))) {
       if (isEssential)

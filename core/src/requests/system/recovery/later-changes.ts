@@ -17,13 +17,13 @@ import { findMount } from '../../../model/mounts/table.ts';
 import { childNamespace } from '../../../model/namespaces/registry.ts';
 import { mayForbid } from '../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { Rules } from '../replication/put-back/rules.ts';
+import { PutBackRules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { keysBelow, ownerFor } from './comparison.ts';
 import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { Permits } from './permits.ts';
 import { recoveredValue, sameEntry } from './recovered-value.ts';
-import type { Run } from './task.ts';
+import type { RecoveryRun } from './task.ts';
 
 type Remarks = AsyncGenerator<Required<Remark>>;
 
@@ -56,7 +56,10 @@ const UNVERIFIED_NAMED_MAX = 1000;
  * write only under constraints. Under a new name, the recovery undoes no deletion that the caller was entrusted with, so it needs
  * the right to write each such path.
  */
-export async function laterChanges(run: Run, at: MountRecoveryContext): Promise<readonly Required<Remark>[]> {
+export async function laterChanges(
+  run: RecoveryRun,
+  at: MountRecoveryContext,
+): Promise<readonly Required<Remark>[]> {
   const { mount, later } = at;
   const { namespace } = mount;
   const permits = new Permits(run.core, run.caller);
@@ -103,7 +106,7 @@ export async function laterChanges(run: Run, at: MountRecoveryContext): Promise<
   return remarks;
 }
 
-async function* guardingChanges(run: Run, at: MountRecoveryContext): Remarks {
+async function* guardingChanges(run: RecoveryRun, at: MountRecoveryContext): Remarks {
   const { mount, later } = at;
   const table = keyTableOf(run.core.backends, mount);
   const changesOf = entryChanges(run.core, run.live, at.past.view, mount);
@@ -136,7 +139,7 @@ async function* guardingChanges(run: Run, at: MountRecoveryContext): Remarks {
 }
 
 /** Reports the entries whose later change a restore has undone. From a stranded set, a recovery takes only the revocations. */
-async function* undoneChanges(run: Run, at: MountRecoveryContext): Remarks {
+async function* undoneChanges(run: RecoveryRun, at: MountRecoveryContext): Remarks {
   if (!at.later.isKnown) return;
   const table = keyTableOf(run.core.backends, at.mount);
   const changesOf = entryChanges(run.core, run.live, at.past.view, at.mount);
@@ -150,8 +153,8 @@ async function* undoneChanges(run: Run, at: MountRecoveryContext): Remarks {
 }
 
 /** Reports data that is newer than the snapshot: secrets, and the mounts and children of a namespace. */
-async function* newerData(run: Run, { mount, past, isCopy }: MountRecoveryContext): Remarks {
-  const [rules, owner] = [new Rules(run.core), ownerFor(run.core, mount)];
+async function* newerData(run: RecoveryRun, { mount, past, isCopy }: MountRecoveryContext): Remarks {
+  const [rules, owner] = [new PutBackRules(run.core), ownerFor(run.core, mount)];
   for (const key of isCopy ? [] : run.history.namesOf(past.mount)) {
     await run.pace();
     if (mount.type !== 'system') {
@@ -171,7 +174,7 @@ async function* newerData(run: Run, { mount, past, isCopy }: MountRecoveryContex
 }
 
 /** Reports disabled entities whose users could log in to a copy, because under another accessor every login gets a new entity. */
-async function* escapedEntities({ pace }: Run, { tx, mount, past }: MountRecoveryContext): Remarks {
+async function* escapedEntities({ pace }: RecoveryRun, { tx, mount, past }: MountRecoveryContext): Remarks {
   if (mount.table !== 'auth' || mount.accessor === past.mount.accessor) return;
   for await (const key of keysBelow(tx, factorKey(past.mount.accessor, ''))) {
     const entity = await getEntity(tx, (await getJson<string>(tx, key)) ?? '');
@@ -188,7 +191,7 @@ async function* escapedEntities({ pace }: Run, { tx, mount, past }: MountRecover
 }
 
 /** What returns although its later writes are unknown, credentials first. The settings of an auth method hold the keys that it trusts. */
-async function* unverified(run: Run, at: MountRecoveryContext): AsyncGenerator<EntryChange> {
+async function* unverified(run: RecoveryRun, at: MountRecoveryContext): AsyncGenerator<EntryChange> {
   const { mount, past } = at;
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
   const table = keyTableOf(run.core.backends, mount);
@@ -205,7 +208,10 @@ async function* unverified(run: Run, at: MountRecoveryContext): AsyncGenerator<E
 }
 
 /** Yields the paths of the roles, users, policies and identities in the snapshot. */
-async function* grantingPaths(run: Run, { mount, past }: MountRecoveryContext): AsyncGenerator<string> {
+async function* grantingPaths(
+  run: RecoveryRun,
+  { mount, past }: MountRecoveryContext,
+): AsyncGenerator<string> {
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
   for (const family of familiesOf(run.core, mount, mount.table === 'auth' ? ACCESS_CLASSES : ['grant'])) {
     // Such as secret IDs, which do not return without their later writes.

@@ -43,7 +43,7 @@ import { ReusedPolicies } from '../replication/put-back/reused-policies.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
 import { ACCESS_CLASSES } from './later-changes.ts';
-import { readStranded, type Taker, undoneKeys } from './stranded-writes.ts';
+import { readStranded, undoneKeys, type WriteConsumer } from './stranded-writes.ts';
 import { restrictionLacking } from './undone-snapshot.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
@@ -310,7 +310,7 @@ export class LaterWrites {
     }
   }
 
-  #takerOfRevocation(key: string): Taker | undefined {
+  #takerOfRevocation(key: string): WriteConsumer | undefined {
     const { followed, below } = this.#locate(key);
     if (followed === undefined || !familyOf(followed.keys, below)?.revokes) return undefined;
     return (value, index) => {

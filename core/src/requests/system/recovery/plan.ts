@@ -11,7 +11,7 @@ import type { Differences } from './differences.ts';
 import { EXISTS, notInSnapshot } from './item.ts';
 import { mountPermit, namespacePermit, Permits } from './permits.ts';
 import { Report } from './report.ts';
-import { select } from './selection.ts';
+import { selectRecovery } from './selection.ts';
 import type { Task } from './task.ts';
 
 export type RecoveryRequest = Required<
@@ -42,7 +42,7 @@ export async function planRecovery(comparison: Comparison, input: PlanInput): Pr
   const permits = new Permits(comparison.core, input.caller);
   const tenant = await tenantOf(comparison, input.namespace);
   if (tenant === undefined) throw notInSnapshot();
-  const selected = await select(comparison, tenant, path, to).catch(async (error: unknown) => {
+  const selected = await selectRecovery(comparison, tenant, path, to).catch(async (error: unknown) => {
     // The error would reveal what the snapshot contains.
     throw (await hasAnyAccess(input, permits)) ? error : deniedByPolicy();
   });

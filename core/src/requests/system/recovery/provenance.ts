@@ -1,4 +1,4 @@
-/** Presents what a recovery brings back to the rule of kernel/provenance.ts. */
+/** Applies the rule of kernel/provenance.ts to the data that a recovery brings back. */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { namespacePath } from '../../../base/namespace.ts';
@@ -17,15 +17,15 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { AFTER_MOVE, authorizeReturn, type Requester, type ReturningData } from '../../kernel/provenance.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { policiesIn, policiesNamedIn, policiesOfGroups } from '../replication/put-back/login-policies.ts';
-import { Rules } from '../replication/put-back/rules.ts';
+import { PutBackRules } from '../replication/put-back/rules.ts';
 import { type Comparison, ownerFor, rolledBack, viewFor } from './comparison.ts';
 import type { RuleChange } from './later-writes.ts';
-import type { Run } from './task.ts';
+import type { RecoveryRun } from './task.ts';
 
-type Asking = Comparison & Pick<Run, 'caller'>;
-type Following = Asking & Pick<Run, 'history'>;
+type CallerContext = Comparison & Pick<RecoveryRun, 'caller'>;
+type HistoryContext = CallerContext & Pick<RecoveryRun, 'history'>;
 
-/** Its path below the mount, and its recovery. */
+/** An item's path below the mount, and the function that plans its recovery. */
 type Item = { readonly below: string; readonly planIn: (tx: Tx) => Promise<RecoveryPlan> };
 
 const LATER_KEYS =
@@ -36,9 +36,9 @@ const OF_REUSED = 'give that policy another name, or ask an administrator';
 const OF_EARLIER = 'choose the time of that recovery, or ask an administrator';
 const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
 
-/** The path of a recovery is its destination, unless it is the path that the snapshot has. */
+/** Checks the provenance rule for a recovery, whose path names its destination unless it is the path that the snapshot has. */
 export function admitRecovery(
-  { core, caller }: Asking,
+  { core, caller }: CallerContext,
   data: ReturningData,
   more: Partial<Requester> = {},
 ): Promise<void> {
@@ -53,8 +53,11 @@ export function admitRecovery(
   });
 }
 
-/** The restrictions of the snapshot's time may be missing here: a failover or a restore has lost them, or a recovery has undone them. */
-export async function admitSnapshot(run: Following, now: MountEntry, below?: string): Promise<void> {
+/**
+ * Checks that the restrictions of the snapshot's time are in force here. A failover or a restore may have lost them, or a
+ * recovery may have undone them.
+ */
+export async function admitSnapshot(run: HistoryContext, now: MountEntry, below?: string): Promise<void> {
   if (run.caller.acl.root) return;
   const data = { origins: [now], destination: now, below };
   await admitRecovery(run, { ...data, lacks: await run.history.lacks() }, { remedy: REPEAT });
@@ -76,9 +79,9 @@ async function recoveredEarlier(
   return undefined;
 }
 
-/** For what a recovery takes from the writes that followed the snapshot. `item` is absent for the whole mount. */
+/** Checks what a recovery takes from the writes that followed the snapshot. `item` is absent for the whole mount. */
 export async function admitLaterWrites(
-  run: Following,
+  run: HistoryContext,
   mounts: Pair<MountEntry>,
   later: Later,
   item?: Item,
@@ -92,9 +95,9 @@ export async function admitLaterWrites(
   if (below === undefined) await admitLaterKeys(run, mounts, later);
 }
 
-/** The keys and credentials that were written after the snapshot come along, and their mount may have been elsewhere then. */
+/** Checks where the later keys and credentials were written. They are recovered too, and their mount may have been elsewhere then. */
 async function admitLaterLocations(
-  run: Following,
+  run: HistoryContext,
   { past, now }: Pair<MountEntry>,
   later: Later,
 ): Promise<void> {
@@ -103,7 +106,7 @@ async function admitLaterLocations(
   for (const { origins } of run.history.copiedWrites(past, later)) {
     await run.pace();
     const name = JSON.stringify(origins);
-    // What may be done with the data of the snapshot is checked by itself.
+    // The rights over the snapshot's own data are checked separately.
     if (admitted.has(name) || origins.some((origin) => sameLocation(origin, past))) continue;
     const isRenamed = mountRequestPath(now) !== mountRequestPath(past);
     await admitRecovery(
@@ -116,17 +119,17 @@ async function admitLaterLocations(
 }
 
 /**
- * A user or a role keeps its last credential, and gets the policies of the snapshot. If its name was given to somebody else
- * meanwhile, that person would get them. `below` narrows the check to one item.
+ * Checks for a change of holder. A user or a role keeps its last credential, and gets the policies of the snapshot. If its name
+ * was given to somebody else meanwhile, that person would get them. `below` narrows the check to one item.
  */
 async function admitLaterHolders(
-  run: Asking,
+  run: CallerContext,
   { past, now }: Pair<MountEntry>,
   later: Later,
   below?: string,
 ): Promise<void> {
   if (past.table !== 'auth') return;
-  const [rules, owner] = [new Rules(run.core), ownerFor(run.core, now)];
+  const [rules, owner] = [new PutBackRules(run.core), ownerFor(run.core, now)];
   const view = await viewFor(run.core, run.past, past);
   const name = below?.slice(below.lastIndexOf('/'));
   for (const [key, writes] of later.writes) {
@@ -144,9 +147,9 @@ async function admitLaterHolders(
   }
 }
 
-/** Without the history, a new credential may be that of another holder. */
+/** Checks for a change of holder when the history is unknown: a new credential may then belong to another holder. */
 async function admitUnknownHolder(
-  run: Asking,
+  run: CallerContext,
   { now }: Pair<MountEntry>,
   { below, planIn }: Item,
 ): Promise<void> {
@@ -157,8 +160,12 @@ async function admitUnknownHolder(
   await admitRecovery(run, { origins: [now], destination: now, below, lacks }, { remedy: AFTER_CHANGE });
 }
 
-/** A login gets whichever policy has the name now. */
-async function admitPolicyNames(run: Following, { past, now }: Pair<MountEntry>, item?: Item): Promise<void> {
+/** Checks for reused policy names: a login gets whichever policy has the name now. */
+async function admitPolicyNames(
+  run: HistoryContext,
+  { past, now }: Pair<MountEntry>,
+  item?: Item,
+): Promise<void> {
   const { core, history, pace } = run;
   if (now.table !== 'auth' && now.type !== 'identity') return;
   const names = item
@@ -200,9 +207,12 @@ function hasMorePolicies(document: Bytes | undefined, than: Bytes): boolean {
   return policiesIn(document).some((policy) => !held.includes(policy));
 }
 
-/** A whole mount gets its later keys, but the roles of the snapshot. With its namespace it also gets the policies of the snapshot. */
+/**
+ * Checks that no later key returns under older, wider rules. A whole mount gets its later keys, but the roles of the snapshot.
+ * With its namespace it also gets the policies of the snapshot.
+ */
 export async function admitLaterKeys(
-  run: Following,
+  run: HistoryContext,
   { past, now }: Pair<MountEntry>,
   later: Later,
 ): Promise<void> {
@@ -214,7 +224,7 @@ export async function admitLaterKeys(
     await run.pace();
     if (change.firstIndex >= newest || !(await mayRestrict(run, change))) continue;
     const { mount, key, value } = change;
-    const { path } = new Rules(run.core).ruling({
+    const { path } = new PutBackRules(run.core).ruling({
       owner: ownerFor(run.core, mount),
       key,
       value: () => value,

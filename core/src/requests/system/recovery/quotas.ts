@@ -1,4 +1,7 @@
-/** The quotas that were deleted with a mount or a namespace return with their last limits, in the commit that recovers it. Today's quotas stay as they are. */
+/**
+ * The quotas that were deleted with a mount or a namespace return with their last limits, in the commit that recovers it.
+ * Existing quotas are not changed.
+ */
 
 import { type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -11,11 +14,11 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { conflictingQuota, storeQuota } from '../quotas/scope.ts';
 import { Permits } from './permits.ts';
-import type { Run } from './task.ts';
+import type { RecoveryRun } from './task.ts';
 
-/** Without `mounts`, those of the namespace itself and of its built-in mounts. */
+/** Recovers the quotas of `mounts`, or without it those of the namespace itself and of its built-in mounts. */
 export async function recoverQuotas(
-  run: Run,
+  run: RecoveryRun,
   tx: Tx,
   home: Pair<Namespace | undefined>,
   mounts?: Pair<MountEntry>,

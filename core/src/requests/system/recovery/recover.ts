@@ -11,10 +11,10 @@ import { checkedPath } from './selection.ts';
 
 type Call = SystemContext<typeof sysRecoveryRecover>;
 
-/** Most recoveries end within this time, and their clients need not poll. */
+/** How long the request waits for its job. Most recoveries end within this time, so their clients need not poll. */
 const WAIT_MS = 5000;
 
-async function ask(call: Call) {
+async function prepare(call: Call) {
   const { snapshot_id, dry_run, missing_only, plan_id } = call.fields;
   const path = checkedPath('path', call.fields.path);
   const to = checkedPath('to', call.fields.to || path);
@@ -28,7 +28,7 @@ async function ask(call: Call) {
 
 const update = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  prepare: (context) => ask(context as Call),
+  prepare: (context) => prepare(context as Call),
   async call({ asker, order, planId, origin }, { env, signal }) {
     const job = startJob(asker, order, planId, origin);
     await Promise.race([job.ended, env.timers.sleep(WAIT_MS, signal)]);

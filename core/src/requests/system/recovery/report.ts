@@ -1,10 +1,10 @@
-/** What a recovery or its dry run tells its caller. Paths arrive as the root namespace names them. */
+/** The report of a recovery or its dry run. Paths are passed in relative to the root namespace. */
 
 import type { LeftOut, Recovery, RecoveryItem, Regained } from '@holdfast/api/recovery';
 import { type Namespace, relativeTo } from '../../../base/namespace.ts';
 import type { Remark } from '../../../model/logical/recovery.ts';
 
-export type Reported = Required<
+export type ReportFields = Required<
   Pick<Recovery, 'counts' | 'items' | 'notes' | 'regains' | 'regains_count' | 'left_out' | 'left_out_counts'>
 >;
 
@@ -20,7 +20,7 @@ export class Report {
   readonly #items: RecoveryItem[] = [];
   readonly #notes = new Set<string>();
   readonly #remarkCounts = { regains: 0, newer: 0, kept: 0, unrecoverable: 0 };
-  /** Those that are shown, by effect and path. */
+  /** The remarks that are shown, by effect and path. */
   readonly #remarks = new Map<string, Required<Remark>>();
 
   /** It begins with the remarks of `earlier`. */
@@ -54,7 +54,7 @@ export class Report {
     return this.#remarks.size > 0;
   }
 
-  fields(): Reported {
+  fields(): ReportFields {
     const { regains: regains_count, ...left_out_counts } = this.#remarkCounts;
     const [regains, left_out]: [Regained[], LeftOut[]] = [[], []];
     for (const { effect, path, kind, reason } of this.#remarks.values()) {

@@ -1,4 +1,4 @@
-/** What the `path` and `to` of a recovery mean. */
+/** Resolves the `path` and `to` of a recovery to an item, a folder, a mount or a namespace. */
 
 import { utf8 } from '../../../base/bytes.ts';
 import { PATH_BYTES_MAX } from '../../../base/limits.ts';
@@ -38,7 +38,7 @@ import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 import { namespaceTasks } from './whole-namespace.ts';
 
-export type Selected =
+export type RecoverySelection =
   | { readonly kind: 'item'; readonly task: Task }
   /** The first task is the mount or the namespace itself. */
   | { readonly kind: 'whole'; readonly tasks: AsyncIterable<Task> | Iterable<Task> }
@@ -46,7 +46,7 @@ export type Selected =
 
 const ADMINISTRATIVE = /^sys\/(?:mounts\/|namespaces\/|(?=auth\/))(?=.)(?!.+\/tune$)/;
 
-/** Refusal 400 for a path that no request could have. */
+/** Validates a path. Throws Refusal 400 for one that no request could have. */
 export function checkedPath(field: string, given: string): string {
   const path = given.replace(/^\//, '');
   const segments = path.replace(/\/$/, '').split('/');
@@ -59,13 +59,13 @@ export function checkedPath(field: string, given: string): string {
   return path;
 }
 
-/** Both paths are inside `tenant`. Refusal 404 when the snapshot lacks the mount. */
-export async function select(
+/** Resolves what to recover. Both paths are inside `tenant`. Throws Refusal 404 if the snapshot lacks the mount. */
+export async function selectRecovery(
   comparison: Comparison,
   tenant: Tenant,
   typed: string,
   typedTo: string,
-): Promise<Selected> {
+): Promise<RecoverySelection> {
   const [path, to] = [typed.replace(ADMINISTRATIVE, ''), typedTo.replace(ADMINISTRATIVE, '')];
   const [name = ''] = path.split('/');
   const past = isNamespaceName(name) ? await childNamespace(comparison.past, tenant.past, name) : undefined;
@@ -81,7 +81,7 @@ export async function select(
         `the namespace ${quoted(`${name}/`)} of the snapshot was deleted: recover the whole namespace`,
       );
     if (!to.startsWith(`${name}/`)) throw badRequest('the new name must be in the same namespace');
-    return select(comparison, child, rest, to.slice(name.length + 1));
+    return selectRecovery(comparison, child, rest, to.slice(name.length + 1));
   }
   const newName = to.replace(/\/$/, '');
   checkNamespaceName(newName);
@@ -95,7 +95,7 @@ async function selectInMount(
   tenant: Tenant,
   path: string,
   to: string,
-): Promise<Selected> {
+): Promise<RecoverySelection> {
   const { core, live } = comparison;
   const here = await findMount(inNamespace(live, tenant.now), path);
   const then = await findMount(inNamespace(comparison.past, tenant.past), path);
@@ -136,7 +136,10 @@ async function selectInMount(
     : { kind: 'item', task: itemTask(order) };
 }
 
-/** The canonical path below `mount`. So no copy of an item leaves its tenant, or its paths filter. */
+/**
+ * Returns the canonical path below `mount`, and refuses any other, so that no copy of an item leaves its tenant or its paths
+ * filter.
+ */
 export function inSameMount(comparison: Comparison, mount: MountEntry, path: string): Promise<string> {
   const base = pathInNamespace(mount);
   if (!path.startsWith(base)) throw badRequest('an item is recovered only within its mount');

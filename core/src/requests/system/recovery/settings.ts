@@ -27,8 +27,11 @@ const SETTINGS: readonly KeyClass[] = ['setting', 'grant'];
 const KEEPS_CREDENTIAL =
   'A credential in it was replaced later, and stays with the settings that it belongs to.';
 
-/** Undefined for a change of anything else. An audit device is none: even a dry run would open its file or socket. */
-export function settingOrder(
+/**
+ * Returns the recovery of a changed setting, or undefined for any other change. An audit device does not count, because even a
+ * dry run would open its file or socket.
+ */
+export function settingRecovery(
   core: Core,
   mounts: Pair<MountEntry>,
   change: EntryChange,
@@ -73,7 +76,7 @@ export async function settingAt(
       for (const change of await changesOf(key, value, undefined)) {
         // The large families have rules of their own.
         if (itemAt(core, mounts.now, change.path.slice(base.length))) return undefined;
-        if (change.path === base + below) return settingOrder(core, mounts, change);
+        if (change.path === base + below) return settingRecovery(core, mounts, change);
       }
       await pace();
     }
@@ -125,7 +128,7 @@ async function planEntry(
   );
 }
 
-/** The live value is the last of the later writes, also when the others are unknown. */
+/** Adds the live value as the last of the later writes, even if the others are unknown. */
 async function withPresent(at: RecoveryContext, key: string): Promise<RecoveryContext> {
   const value = await at.view.get(key);
   if (value === undefined || sameValue(value, lastStored(at.later, key, await at.past.view.get(key))))

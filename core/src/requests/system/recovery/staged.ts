@@ -9,20 +9,26 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { roleChangeRefusal } from '../../kernel/bulkheads/external-runner.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
-import type { Run } from './task.ts';
+import type { RecoveryRun } from './task.ts';
 
 /** Runs a transaction, unless the purge may have begun. */
 export type StagedWrite = <T>(work: (tx: Tx) => Promise<T>) => Promise<T>;
 
-/** A transaction ends behind the key that reaches one of these. That leaves room for a transit key with all its versions. */
+/**
+ * A transaction ends after the key that reaches one of these limits. That leaves enough capacity for a transit key with all its
+ * versions.
+ */
 const WRITES_MAX = 64;
 const BYTES_MAX = 256 * 1024;
-/** Their transactions share a commit, unless clients write. */
+/** The keys of one page. Their transactions share a commit, unless clients are writing. */
 const PAGE_KEYS_MAX = 4 * WRITES_MAX;
 
-/** `mount` enters them into the table, in the commit that ends the staging. After a failure they are purged. */
+/**
+ * Fills the storage of `mounts`, then calls `steps.mount` to enter them into the table, in the commit that ends the staging.
+ * After a failure they are purged.
+ */
 export async function stage(
-  run: Run,
+  run: RecoveryRun,
   mounts: readonly MountEntry[],
   steps: { readonly fill: (write: StagedWrite) => Promise<void>; readonly mount: (tx: Tx) => Promise<void> },
 ): Promise<void> {
@@ -50,7 +56,7 @@ export async function stage(
       for (const mount of mounts) await beginStaging(tx, core.env, mount);
     });
     await steps.fill(write);
-    // The keys in it are as durable as the mount asks before a client can use them.
+    // The staged keys must be as durable as the mount requires before a client can use them.
     await guard.confirm(demands);
     await write(async (tx) => {
       for (const mount of mounts) await endStaging(tx, mount);
@@ -61,8 +67,12 @@ export async function stage(
   }
 }
 
-/** The keys below `prefix`, which count as progress once the caller is through with them. */
-export async function* pagesOf(run: Run, view: ReadTx, prefix = ''): AsyncGenerator<readonly string[]> {
+/** Yields the keys below `prefix` in pages. A page counts as progress once the caller has processed it. */
+export async function* pagesOf(
+  run: RecoveryRun,
+  view: ReadTx,
+  prefix = '',
+): AsyncGenerator<readonly string[]> {
   for (
     let keys = await view.scan(prefix, PAGE_KEYS_MAX);
     keys.length > 0;
@@ -74,9 +84,9 @@ export async function* pagesOf(run: Run, view: ReadTx, prefix = ''): AsyncGenera
   }
 }
 
-/** `begin` gives the function that stores one key in a transaction. */
+/** Copies `keys` in bounded, throttled transactions. `begin` returns the function that stores one key in a transaction. */
 export async function copyKeys(
-  { core: { env }, throttle, writes }: Run,
+  { core: { env }, throttle, writes }: RecoveryRun,
   write: StagedWrite,
   keys: readonly string[],
   begin: (tx: Tx) => Promise<(key: string) => Promise<void>>,

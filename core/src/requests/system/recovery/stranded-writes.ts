@@ -8,10 +8,10 @@ import { listStranded } from '../../../replication/skeleton/stranded/set.ts';
 import type { Core } from '../../kernel/core.ts';
 import { lostChanges } from '../replication/stranded/lost-changes.ts';
 
-/** Takes the plaintext of a write, or undefined for a deletion. */
-export type Taker = (value: Bytes | undefined, index: number) => void;
+/** Receives the plaintext of a write, or undefined for a deletion. */
+export type WriteConsumer = (value: Bytes | undefined, index: number) => void;
 
-const KEEPER_IS_AWAY =
+const HOLDER_UNREACHABLE =
   'the former primary keeps stranded writes, which may hold revocations, and is not connected: reconnect it, or give it up with "holdfast write sys/replication/dr/primary/revoke-secondary id=ID"';
 const DROP =
   'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID" (with -dr-token on a DR secondary)';
@@ -25,13 +25,16 @@ export async function* undoneKeys({ barrier }: Core, index: number): AsyncGenera
   }
 }
 
-/** False when there may be more than any cluster has reported. Refusal 503 when a known stranded set cannot be read. */
+/**
+ * Passes the stranded writes to their consumers. Returns false if there may be more than any cluster has reported. Throws Refusal
+ * 503 if a known stranded set cannot be read.
+ */
 export async function readStranded(
   core: Core,
-  takerOf: (key: string) => Taker | undefined,
+  takerOf: (key: string) => WriteConsumer | undefined,
 ): Promise<boolean> {
   const { sets, awaitsFormerPrimary, lacksReportedSet } = await core.replication.surveyStranded();
-  if (lacksReportedSet) throw new Refusal(503, KEEPER_IS_AWAY);
+  if (lacksReportedSet) throw new Refusal(503, HOLDER_UNREACHABLE);
   for (const kept of sets) {
     let isPurge = false;
     await lostChanges(core, kept, {

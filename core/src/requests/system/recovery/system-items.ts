@@ -57,12 +57,15 @@ function aclPolicy(core: Core): Recoverable {
   };
 }
 
-/** The settings that a recovery sets back. */
+/** The settings of a mount that a recovery restores. */
 export function tunedOf({ description, config: { durability: _kept, ...config } }: MountEntry) {
   return { description, config };
 }
 
-/** The name is the path of the mount and `tune`. A mount keeps its versions, and the durability that the cluster's operators chose. */
+/**
+ * The recovery rule for the tuning of mounts. An item's name is the path of the mount and `tune`. A mount keeps its versions, and
+ * the durability that the cluster's operators chose.
+ */
 export function tuning(core: Core, table: MountEntry['table']): Recoverable {
   return {
     kind: 'tune',

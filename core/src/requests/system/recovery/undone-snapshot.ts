@@ -6,8 +6,8 @@ import { lostRestrictions } from '../replication/revived.ts';
 import type { Comparison } from './comparison.ts';
 
 const UNDONE = 'a failover or a restore has undone the chosen time';
-/** These concern only their own item, which a recovery sets back anyway. */
-const OF_ITEMS = ['secret', 'metadata', 'overwrite', 'lease', 'certificate', 'revocation'];
+/** Restrictions of these kinds concern only their own item, which a recovery reverts anyway. */
+const ITEM_KINDS = ['secret', 'metadata', 'overwrite', 'lease', 'certificate', 'revocation'];
 
 /** See `Return.lacks`. Undefined for a snapshot of this cluster's history, and once the lost restrictions are in force. */
 export async function restrictionLacking(comparison: Comparison): Promise<string | undefined> {
@@ -19,7 +19,7 @@ export async function restrictionLacking(comparison: Comparison): Promise<string
   for (const kept of covering) {
     const { restrictions, isKnown } = await lostRestrictions(core, kept);
     if (!isKnown) return `${UNDONE}, and some of the lost restrictions are unknown`;
-    const lost = restrictions.find(({ kind }) => !OF_ITEMS.includes(kind));
+    const lost = restrictions.find(({ kind }) => !ITEM_KINDS.includes(kind));
     if (lost) return `${UNDONE}, and a lost restriction is not in force (${lost.kind} at ${lost.path})`;
   }
   return undefined;

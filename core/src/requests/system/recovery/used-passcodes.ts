@@ -6,18 +6,18 @@ import type { Env } from '../../../base/env.ts';
 import type { MfaSecret } from '../../../model/identity/mfa/secrets.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
-import type { Taker } from './stranded-writes.ts';
+import type { WriteConsumer } from './stranded-writes.ts';
 
 export class UsedPasscodes {
   readonly #env: Env;
-  /** By logical key, while they count. */
+  /** The passcode uses by logical key, until they expire. */
   readonly #uses = new Map<string, Use>();
 
   constructor(env: Env) {
     this.#env = env;
   }
 
-  takerOf(stored: string): Taker | undefined {
+  takerOf(stored: string): WriteConsumer | undefined {
     const key = logicalKey(stored)?.key;
     if (!key?.startsWith(USES)) return undefined;
     return (value) => {
@@ -27,7 +27,10 @@ export class UsedPasscodes {
     };
   }
 
-  /** `past` is that of the snapshot. Unless `isComplete`, every passcode that is valid now counts as used. */
+  /**
+   * Returns the used passcodes of a secret. `past` is its state in the snapshot. Unless `isComplete`, every passcode that is
+   * valid now counts as used.
+   */
   of(secret: MfaSecret, past: Use | undefined, isComplete: boolean): Use | undefined {
     const later = this.#uses.get(USES + secret.id);
     const known = later ? merged(past, later) : past;

@@ -64,12 +64,12 @@ import { mountPermit, refuseLocked } from './permits.ts';
 import { admitLaterWrites } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
-import { confirmPermits, type Run, type Task } from './task.ts';
+import { confirmPermits, type RecoveryRun, type Task } from './task.ts';
 
 /** Stems of the mounts that are being recovered. Two at once would not see each other's revocations. */
 const BUSY: Slot<Set<string>> = { create: () => new Set() };
 
-/** Of its former UUIDs a mount keeps the first, and so many of the latest. */
+/** Of its former UUIDs a mount keeps the first, and this many of the latest. */
 const LATEST_UUIDS_MAX = 7;
 
 type Prepared = {
@@ -78,14 +78,17 @@ type Prepared = {
   readonly recovery: Recovery;
 };
 
-/** In a namespace under a new name. It follows from the IDs, so the namespace's aliases can name it before it is mounted. */
+/**
+ * Returns the accessor of a mount in a namespace that is recovered under a new name. It is derived from the IDs, so the
+ * namespace's aliases can name it before it is mounted.
+ */
 export function accessorIn({ crypto }: Env, namespace: Namespace | undefined, past: MountEntry): string {
   if (namespacePath(namespace) === namespacePath(past.namespace)) return past.accessor;
   const digits = toHex(crypto.sha256(utf8(`${namespaceId(namespace)}/${past.accessor}`)).subarray(0, 4));
   return past.accessor.replace(/[^_]*$/, digits);
 }
 
-/** `within` are the permits of the namespace that it is recovered with. */
+/** Creates the task for a whole mount. `within` are the permits of the namespace that it is recovered with. */
 export function mountTask(
   core: Core,
   past: MountEntry,
@@ -136,7 +139,7 @@ function needsLater({ backends }: Core, mount: MountEntry): boolean {
   );
 }
 
-async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<Prepared> {
+async function prepare(run: RecoveryRun, past: MountEntry, target: MountEntry): Promise<Prepared> {
   const { core, live } = run;
   const recovery = recoveryOf(core, past);
   if (recovery === undefined || SINGLETON_TYPES.has(past.type))
@@ -169,7 +172,7 @@ async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<
 }
 
 async function mustAllowCopy(
-  { past, live }: Run,
+  { past, live }: RecoveryRun,
   mount: MountEntry,
   original: MountEntry,
   { accounts }: Recovery,
@@ -185,7 +188,11 @@ async function mustAllowCopy(
     );
 }
 
-async function checkRights(run: Run, { mounts, original }: Prepared, needed: Task['permits']): Promise<void> {
+async function checkRights(
+  run: RecoveryRun,
+  { mounts, original }: Prepared,
+  needed: Task['permits'],
+): Promise<void> {
   const { past, now } = mounts;
   const permits = await confirmPermits(run, needed);
   if (await permits.forbids(mountPermit(now.namespace, now), enablingBodies(now)))
@@ -221,8 +228,8 @@ function enablingBodies(mount: MountEntry): readonly Json[] {
   ];
 }
 
-/** Before the first write, and again in the commit that mounts it. */
-async function check(run: Run, whole: Tx, prepared: Prepared): Promise<void> {
+/** Checks that the mount may be recovered: before the first write, and again in the commit that mounts it. */
+async function check(run: RecoveryRun, whole: Tx, prepared: Prepared): Promise<void> {
   const { mounts, original } = prepared;
   const { past, now } = mounts;
   const tx = inNamespace(whole, now.namespace);
@@ -244,11 +251,15 @@ async function check(run: Run, whole: Tx, prepared: Prepared): Promise<void> {
   await refuseLocked(whole, original?.namespace);
   await refuseFilterEscape(whole, now, original ? [original] : [past]);
   if (now.table === 'auth') await checkEnforcements(run, tx, mounts);
-  await refuseSecondKeeper(run, prepared);
+  await refuseSecondManager(run, prepared);
 }
 
 /** Under another accessor a login has another entity, and escapes the enforcements that name either. */
-async function checkEnforcements(run: Run, tx: ReadTx, { past, now }: Pair<MountEntry>): Promise<void> {
+async function checkEnforcements(
+  run: RecoveryRun,
+  tx: ReadTx,
+  { past, now }: Pair<MountEntry>,
+): Promise<void> {
   const over = async (home: ReadTx) =>
     (await Promise.all([home, ...(await inAncestors(home))].map(allEnforcements))).flat();
   const names = ({ accessors }: Enforcement) => accessors.includes(past.accessor);
@@ -267,9 +278,9 @@ async function checkEnforcements(run: Run, tx: ReadTx, { past, now }: Pair<Mount
     run.note(mountRequestPath(now), 'An MFA login enforcement named it in the snapshot, and none does now.');
 }
 
-/** Somebody may have set up the accounts again in a new mount. */
-async function refuseSecondKeeper(
-  { core, past, live, pace }: Run,
+/** Refuses if another mount manages the same external accounts, which an operator may have set up again. */
+async function refuseSecondManager(
+  { core, past, live, pace }: RecoveryRun,
   { mounts, recovery: { accounts } }: Prepared,
 ): Promise<void> {
   const own = new Set(await accounts?.(await viewFor(core, past, mounts.past)));
@@ -287,7 +298,12 @@ async function refuseSecondKeeper(
 }
 
 /** A mount that returns at another path than its last one has moved, as far as its stranded writes are concerned. */
-async function recordReturn(run: Run, tx: Tx, { past, now }: Pair<MountEntry>, later: Later): Promise<void> {
+async function recordReturn(
+  run: RecoveryRun,
+  tx: Tx,
+  { past, now }: Pair<MountEntry>,
+  later: Later,
+): Promise<void> {
   const { core, history } = run;
   const last = later.isKnown
     ? history.lastOf(past)
@@ -297,7 +313,7 @@ async function recordReturn(run: Run, tx: Tx, { past, now }: Pair<MountEntry>, l
 }
 
 async function recoverMount(
-  run: Run,
+  run: RecoveryRun,
   prepared: Prepared,
   later: Later,
   permits: Task['permits'],

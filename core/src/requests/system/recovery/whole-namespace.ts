@@ -44,10 +44,13 @@ import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permi
 import { admitLaterKeys, admitSnapshot } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { type StagedWrite, stage } from './staged.ts';
-import { confirmPermits, type Outcome, type Run, type Task } from './task.ts';
+import { confirmPermits, type Outcome, type RecoveryRun, type Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 
-/** Those that its identity data and policies may need. A restore may have ended their use on this cluster. */
+/**
+ * The storage features that a namespace's identity data and policies may need. A restore may have ended their use on this
+ * cluster.
+ */
 const FEATURES_OF_DATA: readonly Feature[] = [
   'login-mfa',
   'group-aliases-local',
@@ -61,7 +64,10 @@ const NEW_ID =
 
 const LOCKED_LATER = 'It was locked after the snapshot, and returns locked.';
 
-/** A namespace that an interrupted recovery has left gets what it lacks. It serves, so its lock and the policies on its paths apply. */
+/**
+ * Yields the tasks for a whole namespace. One that an interrupted recovery has left behind gets only what it lacks. It is already
+ * served, so its lock and the policies on its paths apply.
+ */
 export async function* namespaceTasks(
   comparison: Comparison,
   past: NamespaceEntry,
@@ -113,7 +119,7 @@ export async function* namespaceTasks(
 }
 
 async function check(
-  run: Run,
+  run: RecoveryRun,
   tx: Tx,
   { past, now }: Pair<NamespaceEntry>,
   parent: Namespace | undefined,
@@ -136,8 +142,11 @@ async function successorOf(tx: Tx, past: NamespaceEntry): Promise<NamespaceEntry
   return now && isSameTenant(past, now) ? now : undefined;
 }
 
-/** Once the namespace has returned, its policies are the present ones, and would govern a mount that is recovered by itself. */
-async function admitKeysIn(run: Run, past: NamespaceEntry, path: string): Promise<void> {
+/**
+ * Checks the later keys of the namespace's mounts now. Once the namespace has returned, its policies are the current ones, and
+ * would govern a mount that is recovered by itself.
+ */
+async function admitKeysIn(run: RecoveryRun, past: NamespaceEntry, path: string): Promise<void> {
   if (run.caller.acl.root) return;
   for await (const mount of mountsOfNamespace(run.past, past, run.pace)) {
     if (SINGLETON_TYPES.has(mount.type)) continue;
@@ -153,12 +162,15 @@ async function admitKeysIn(run: Run, past: NamespaceEntry, path: string): Promis
 }
 
 /** The lock that it had when it was deleted. The WAL since the snapshot may be incomplete. */
-async function lastLock({ history, live, pace }: Run, past: NamespaceEntry): Promise<string | undefined> {
+async function lastLock(
+  { history, live, pace }: RecoveryRun,
+  past: NamespaceEntry,
+): Promise<string | undefined> {
   return history.isKnown ? history.locks.get(past.id) : lockAtDeletion(live, past, pace);
 }
 
 async function recoverNamespace(
-  run: Run,
+  run: RecoveryRun,
   pair: Pair<NamespaceEntry>,
   parent: Namespace | undefined,
   permits: Task['permits'],

@@ -8,7 +8,7 @@ import { hasSudo } from '../../../backends/auth/token/deps.ts';
 import { permissionDenied } from '../../../base/refusal.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
+import { atRekey, atRotate, type RekeyHandler } from './path-styles.ts';
 import { rekeyResponse } from './update.ts';
 
 const read: RekeyHandler<typeof sysRekeyInit> = async (_context, rekey) => ({ bare: await rekey.status() });
@@ -38,7 +38,7 @@ const updateOrIssueFirst: RekeyHandler<typeof sysRekeyInit> = async (context, re
 
 const cancel: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
   const { fields, request } = context;
-  // Says no on a node that is not open.
+  // Throws on a node that is not unsealed.
   await rekey.status();
   rekey.cancel({ nonce: fields.nonce, remoteAddress: request.remoteAddress });
   return NO_CONTENT;

@@ -9,7 +9,7 @@ import type { Response } from '../../../model/logical/request.ts';
 import type { RekeyResult, RekeyStatus } from '../../../storage/seal/ceremonies.ts';
 import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
+import { atRekey, atRotate, type RekeyHandler } from './path-styles.ts';
 
 const update: RekeyHandler<typeof sysRekeyUpdate> = async (context, rekey) => {
   const { fields, request } = context;

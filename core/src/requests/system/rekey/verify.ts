@@ -7,7 +7,7 @@ import {
 import { wipe } from '../../../base/bytes.ts';
 import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
+import { atRekey, atRotate, type RekeyHandler } from './path-styles.ts';
 
 const read: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({
   bare: await rekey.verification(),

@@ -1,4 +1,4 @@
-/** sys/remount/status/<id>: how a move went. */
+/** sys/remount/status/<id>: the result of a move. */
 import { sysRemountStatus } from '@holdfast/api/endpoints/sys-remount';
 import { notFound } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';

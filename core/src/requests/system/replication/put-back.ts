@@ -1,3 +1,4 @@
+/** The put-back endpoints: list the stranded sets, compare one with this cluster, and apply its lost writes. */
 import {
   sysReplicationPerformancePutBack,
   sysReplicationPerformancePutBackSet,
@@ -16,20 +17,20 @@ import { keepLostFilter } from '../../../replication/performance/filters/lost-fi
 import { incompleteText, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, type SystemContext, systemRoutes } from '../../kernel/core.ts';
-import { Admission, type Choice } from './put-back/admission.ts';
-import { Left } from './put-back/left.ts';
+import { type Choice, PutBackAdmission } from './put-back/admission.ts';
 import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
-import { casOf, type LostWrite, type Plan, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
+import { casOf, type LostWrite, planOf, reasonOf, rowsOf, type WritePlan } from './put-back/plan.ts';
 import { inWalOrder } from './put-back/prerequisites.ts';
 import type { LostRestriction } from './put-back/revived-access.ts';
+import { SkippedChanges } from './put-back/skipped.ts';
 import { lostRestrictions } from './revived.ts';
-import { deniedTo, inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
-import { setJson, wholeId } from './stranded.ts';
+import { type ApplyOutcome, applyEach, deniedTo, inBatches, mustChoose } from './stranded/apply.ts';
+import { expandId, setJson } from './stranded.ts';
 
 type Call = Pick<SystemContext<typeof sysReplicationDrPutBackSet>, 'core' | 'fields' | 'caller'>;
 
-type Comparison = { readonly core: Core; readonly set: StrandedSet; readonly admission: Admission };
+type Comparison = { readonly core: Core; readonly set: StrandedSet; readonly admission: PutBackAdmission };
 
 const NOTHING = 'the set holds nothing for this path that can be put back';
 const ON_PRIMARY =
@@ -41,25 +42,29 @@ const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path
 
 async function findSet(core: Core, given: string): Promise<LocatedStrandedSet> {
   const { sets } = await core.replication.surveyStranded(given.trim().toLowerCase());
-  const id = wholeId(
+  const id = expandId(
     sets.map(({ set }) => set.id),
     given.trim().toLowerCase(),
   );
-  const kept = sets.find(({ set }) => set.id === id);
-  if (kept === undefined)
+  const stranded = sets.find(({ set }) => set.id === id);
+  if (stranded === undefined)
     throw new Refusal(
       404,
       `neither this cluster nor a connected secondary keeps the stranded set "${given}"`,
     );
-  return kept;
+  return stranded;
 }
 
 /** Whether a write that is otherwise ready would delete what a restore brought back. */
-async function isUndoneDeletion({ cause }: StrandedSet, { how }: LostWrite, plan: Plan): Promise<boolean> {
+async function isUndoneDeletion(
+  { cause }: StrandedSet,
+  { how }: LostWrite,
+  plan: WritePlan,
+): Promise<boolean> {
   if (cause !== 'restore' || plan.state !== 'ready' || plan.isPartial) return false;
   if (plan.action === 'delete' || plan.action === 'destroy') return true;
   if (how.kind !== 'secret' && how.kind !== 'key') return false;
-  // A write may carry one: a secret that was deleted and written again, or the soft deletion of a key.
+  // A write may include a deletion: a secret that was deleted and written again, or the soft deletion of a key.
   return (await plan.restrictions()).some(
     ({ kind = how.kind, danger }) => kind === 'secret' || danger !== undefined,
   );
@@ -69,8 +74,11 @@ function completeness(set: StrandedSet): Json {
   return { complete: set.complete, reason: set.complete ? '' : incompleteText(set) };
 }
 
-/** `isReady` says whether `all` also puts back a restriction that the write needs. */
-async function compared(
+/**
+ * Compares a lost write with this cluster, and returns its row of the list. `isReady` says whether `all` also puts back a
+ * restriction that the write needs.
+ */
+async function describeWrite(
   { core, set, admission }: Comparison,
   tx: Tx,
   write: LostWrite,
@@ -114,7 +122,7 @@ async function readyAmong(
       const { source } = restriction;
       if (!('mark' in source)) continue;
       const shown = await comparison.core.store.read((tx) =>
-        compared(comparison, withoutWrites(tx), source, (one) => ready.has(one)),
+        describeWrite(comparison, withoutWrites(tx), source, (one) => ready.has(one)),
       );
       if (shown?.['state'] !== 'ready') ready.delete(restriction);
     }
@@ -123,47 +131,50 @@ async function readyAmong(
 }
 
 async function compareSet({ core, fields }: Call): Promise<Response> {
-  const kept = await findSet(core, fields.id);
-  const left = new Left();
-  const mounts = await mountWrites(core, kept);
-  const writes = await lostWrites(core, kept, {
+  const stranded = await findSet(core, fields.id);
+  const left = new SkippedChanges();
+  const mounts = await mountWrites(core, stranded);
+  const writes = await lostWrites(core, stranded, {
     mounts,
     path: (path) => path.startsWith(fields.prefix),
     sees({ owner }, ruling) {
-      // What has no way back of its own comes with a lost mount.
+      // A change without a put-back rule of its own returns only with a lost mount.
       if (ruling.way === 'none' && !owner?.isLost) left.count(ruling.rule, ruling.path);
     },
   });
-  const lacking = await lostRestrictions(core, kept, mounts);
-  const comparison = { core, set: kept.set, admission: new Admission(core, kept, lacking) };
+  const lacking = await lostRestrictions(core, stranded, mounts);
+  const comparison = { core, set: stranded.set, admission: new PutBackAdmission(core, stranded, lacking) };
   const ready = await readyAmong(comparison, lacking.restrictions, writes);
   const all = await inBatches(core.env, writes, (write) =>
-    core.store.read((tx) => compared(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
+    core.store.read((tx) => describeWrite(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
   );
   const shown = all.filter((write) => write !== undefined);
   for (const [at, { how, path }] of writes.entries())
     if (all[at] === undefined) left.count({ kind: how.kind, reason: how.otherwise ?? GONE }, path);
   return {
     data: {
-      id: kept.set.id,
-      kept_by: kept.keeper,
+      id: stranded.set.id,
+      kept_by: stranded.keeper,
       writes: shown,
       other_changes: left.total(),
       left: left.rows(),
-      ...completeness(kept.set),
+      ...completeness(stranded.set),
     },
   };
 }
 
 type Chosen = Choice & { readonly given: string | undefined; readonly isShared: boolean };
 
-/** Where writes share a path, a cas is meant for the one that has it. */
+/**
+ * Applies one lost write if its state or its `cas` allows that. Where writes share a path, a `cas` applies only to the one that
+ * it matches.
+ */
 async function checkAndSet(
   { core, set, admission }: Comparison,
   tx: Tx,
   write: LostWrite,
   chosen: Chosen,
-): Promise<Outcome> {
+): Promise<ApplyOutcome> {
   const { given, isShared, isNamed } = chosen;
   const plan = await planOf(core, tx, write);
   if (plan === undefined) return { result: 'failed', reason: NOTHING };
@@ -188,11 +199,14 @@ async function checkAndSet(
   return { result: 'put-back', reason: '' };
 }
 
-/** Whichever writes are chosen, none may reach a secondary from which the former primary withheld it. */
-async function keepLostFilters(core: Core, kept: LocatedStrandedSet): Promise<void> {
+/**
+ * Applies the lost paths filters first. Whichever writes are chosen, none may reach a secondary from which the former primary
+ * withheld it.
+ */
+async function applyLostFilters(core: Core, stranded: LocatedStrandedSet): Promise<void> {
   const { performance } = core.replication;
-  if (performance.mode() !== 'primary' || kept.set.cause === 'restore') return;
-  for (const write of await lostWrites(core, kept, { rule: (rule) => rule === PATHS_FILTERS })) {
+  if (performance.mode() !== 'primary' || stranded.set.cause === 'restore') return;
+  for (const write of await lostWrites(core, stranded, { rule: (rule) => rule === PATHS_FILTERS })) {
     const lost = lostFilterIn(rowsOf(write));
     if (lost !== undefined) await keepLostFilter(performance.roles.deps, lost);
   }
@@ -202,32 +216,32 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
   const paths = new Set(fields.paths);
   const cas = new Map(Object.entries(fields.cas ?? {}));
   mustChoose('paths', paths.size, fields.all);
-  const kept = await findSet(core, fields.id);
-  if (kept.set.cause === 'performance' && core.replication.performance.mode() === 'secondary')
+  const stranded = await findSet(core, fields.id);
+  if (stranded.set.cause === 'performance' && core.replication.performance.mode() === 'secondary')
     throw badRequest(ON_PRIMARY);
-  const mounts = await mountWrites(core, kept);
-  const writes = await lostWrites(core, kept, {
+  const mounts = await mountWrites(core, stranded);
+  const writes = await lostWrites(core, stranded, {
     mounts,
     path: (path) => path.startsWith(fields.prefix) && (fields.all || paths.has(path)),
   });
   const counts = new Map<string, number>();
   for (const { path } of writes) counts.set(path, 1 + (counts.get(path) ?? 0));
-  const stranger = [...paths, ...cas.keys()].find((path) => !counts.has(path));
-  if (stranger !== undefined)
+  const unknownPath = [...paths, ...cas.keys()].find((path) => !counts.has(path));
+  if (unknownPath !== undefined)
     throw badRequest(
-      `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
+      `"${unknownPath}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
-  await keepLostFilters(core, kept);
-  const lacking = await lostRestrictions(core, kept, mounts);
-  const admission = new Admission(core, kept, lacking);
+  await applyLostFilters(core, stranded);
+  const lacking = await lostRestrictions(core, stranded, mounts);
+  const admission = new PutBackAdmission(core, stranded, lacking);
   const awaited = new Set(lacking.restrictions.map(({ source }) => 'mark' in source && source.mark));
   const to = fields.to ? mountPath(fields.to) : undefined;
-  const { outcomes, headers } = await mendEach(
+  const { outcomes, headers } = await applyEach(
     core,
     writes,
     async (tx, write, together) =>
       deniedTo(caller, write.path) ??
-      checkAndSet({ core, set: kept.set, admission }, tx, write, {
+      checkAndSet({ core, set: stranded.set, admission }, tx, write, {
         caller,
         to,
         together,
@@ -239,10 +253,10 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
   );
   const count = outcomes.filter(({ result }) => result === 'put-back').length;
   const { history } =
-    kept.set.cause === 'performance' ? core.replication.performanceMonitor : core.replication;
+    stranded.set.cause === 'performance' ? core.replication.performanceMonitor : core.replication;
   if (count > 0) history.record('put-back', 'info', `An operator put back stranded writes: ${count}.`);
-  const told = outcomes.filter(({ reason }) => !fields.all || reason !== NOTHING);
-  const results = await mapPaced(told, paceOf(core.env), ({ item, ...outcome }) => ({
+  const reported = outcomes.filter(({ reason }) => !fields.all || reason !== NOTHING);
+  const results = await mapPaced(reported, paceOf(core.env), ({ item, ...outcome }) => ({
     path: item.path,
     ...outcome,
   }));
@@ -250,7 +264,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
     core.replication.performance.mode() !== 'disabled' &&
     outcomes.some(({ item }) => ['namespace', 'mount'].includes(item.how.kind));
   return {
-    data: { results, put_back: count, ...completeness(kept.set) },
+    data: { results, put_back: count, ...completeness(stranded.set) },
     headers,
     ...(mayHaveLocalData && { warnings: [LOCAL_DATA] }),
   };

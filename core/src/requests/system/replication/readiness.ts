@@ -7,13 +7,13 @@ import {
   sysReplicationPerformanceVerdict,
 } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { systemRoutes } from '../../kernel/core.ts';
-import { shows } from './status.ts';
+import { statusHandler } from './status.ts';
 
 export const readinessRoutes = [
   ...systemRoutes([sysReplicationDrReadiness, sysReplicationDrVerdict], {
-    read: shows((replication) => replication.readiness()),
+    read: statusHandler((replication) => replication.readiness()),
   }),
   ...systemRoutes([sysReplicationPerformanceReadiness, sysReplicationPerformanceVerdict], {
-    read: shows(({ performanceMonitor }) => performanceMonitor.readiness()),
+    read: statusHandler(({ performanceMonitor }) => performanceMonitor.readiness()),
   }),
 ];

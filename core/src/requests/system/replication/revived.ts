@@ -19,23 +19,23 @@ import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
-import { Admission, givesNothing, type Lacking } from './put-back/admission.ts';
+import { type MissingRestrictions, onlyRemoves, PutBackAdmission } from './put-back/admission.ts';
 import { InterimRules } from './put-back/interim-rules.ts';
 import { lostWrites, type MountWrites, mountWrites } from './put-back/lost-writes.ts';
 import { movedTo } from './put-back/of-mounts.ts';
 import { isNameTaken } from './put-back/of-namespaces.ts';
-import { type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
-import { isOfLogin, type LostRestriction, policyOf } from './put-back/revived-access.ts';
-import { Rules } from './put-back/rules.ts';
+import { type LostWrite, planOf, reasonOf, type WritePlan } from './put-back/plan.ts';
+import { governsLogin, type LostRestriction, policyOf } from './put-back/revived-access.ts';
+import { PutBackRules } from './put-back/rules.ts';
 import { underlyingSets } from './put-back/underlying-sets.ts';
 import { Endings } from './revived/endings.ts';
 import { LOST_LEASE, lostSecret } from './revived/lost-secrets.ts';
 import {
+  type KeyOwner,
   keyOfOwner,
   type LostChange,
   lostChanges,
-  mendingOf,
-  type Owner,
+  putBackContextOf,
   viewOfOwner,
 } from './stranded/lost-changes.ts';
 import { hasMark, markKey, putMark } from './stranded/marks.ts';
@@ -49,38 +49,39 @@ type Found = RevivedCredential & {
   /** Why only an operator can decide whether to apply it. Absent when it is safe. */
   readonly doubt?: string;
   /** The write that applying it repeats, unless it can only take access away. */
-  readonly repeats?: { readonly write: LostWrite; readonly plan: Plan };
+  readonly repeats?: { readonly write: LostWrite; readonly plan: WritePlan };
 } & Pick<LostRestriction, 'closedMount' | 'closedNamespace'>;
 
+/** A revived credential or lost restriction, as `revived` lists it. */
 export type Revived = {
-  readonly owner: Owner;
+  readonly owner: KeyOwner;
   readonly item?: unknown;
   readonly shown: Json;
-  /** Undefined once it has ended here too. */
+  /** Finds it in a transaction. Undefined once it has ended here too. */
   readonly findIn: (tx: Tx) => Promise<Found | undefined>;
-  readonly admission: Admission;
-  /** Of the write that it repeats. */
+  readonly admission: PutBackAdmission;
+  /** The mark of the write that it repeats. */
   readonly mark: string | undefined;
 };
 
 /** A revived credential or a lost restriction, as it was found when the request began. */
-type Noted = LostRestriction &
+type SetFinding = LostRestriction &
   Pick<Revived, 'findIn' | 'item'> & { readonly id: string; readonly found: Found };
 
-/** What one set has, and why there may be more. */
-type OfSet = {
-  readonly noted: Map<string, Noted>;
-  /** They are not listed, because they take no access away. */
+/** The findings of one stranded set, and why there may be more. */
+type SetFindings = {
+  readonly noted: Map<string, SetFinding>;
+  /** Lost overwrites, which are not listed because they take no access away. */
   readonly overwrites: LostRestriction[];
   /** The writes of policies, logins and identities, which may also widen them. */
   readonly grants: LostWrite[];
-  /** See `Lacking`. */
+  /** See `MissingRestrictions`. */
   readonly policies: LostWrite[];
   readonly interim: InterimRules;
   readonly gaps: string[];
 };
 
-/** By id, and why there may be more. */
+/** The findings by ID, and why there may be more. */
 type Findings = { readonly revived: Map<string, Revived>; readonly gaps: string[] };
 
 const ID_DIGITS = 12;
@@ -97,8 +98,8 @@ export async function findRevived(core: Core): Promise<Findings> {
       'The former primary does not follow this cluster yet, and only it knows what it revoked last.',
     );
   const findings: Findings = { revived: new Map(), gaps };
-  for (const kept of sets) {
-    const ofSet = nothingFound(gaps);
+  for (const stranded of sets) {
+    const setFindings = nothingFound(gaps);
     let isKnown = true;
     const leaveOut = (error: unknown): undefined => {
       if (!(error instanceof Refusal)) throw error;
@@ -107,43 +108,51 @@ export async function findRevived(core: Core): Promise<Findings> {
       isKnown = false;
     };
     for (const search of [findCredentials, findRestrictions, findOpaque])
-      await search(core, kept, ofSet).catch(leaveOut);
-    const lacking = await withUnderlying(core, kept, ofSet).catch(leaveOut);
-    const admission = new Admission(
+      await search(core, stranded, setFindings).catch(leaveOut);
+    const lacking = await withUnderlying(core, stranded, setFindings).catch(leaveOut);
+    const admission = new PutBackAdmission(
       core,
-      kept,
+      stranded,
       lacking && isKnown ? lacking : { ...nothingFound([]), restrictions: [], isKnown: false },
     );
-    await addFindings(core, kept, ofSet, admission, findings);
-    const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
-    if (!kept.set.complete && kept.set.cause !== 'damage')
-      gaps.push(`The log of the set ${kept.set.id} does not go back to ${start}.`);
+    await addFindings(core, stranded, setFindings, admission, findings);
+    const start = stranded.set.cause === 'restore' ? 'the restore point' : 'the failover';
+    if (!stranded.set.complete && stranded.set.cause !== 'damage')
+      gaps.push(`The log of the set ${stranded.set.id} does not go back to ${start}.`);
   }
   return findings;
 }
 
-function nothingFound(gaps: string[]): OfSet {
+function nothingFound(gaps: string[]): SetFindings {
   return { noted: new Map(), overwrites: [], grants: [], policies: [], interim: new InterimRules(), gaps };
 }
 
-/** What the writes of a set may have to wait for. Refusal when a set cannot be read. */
+/** Returns the restrictions that the writes of a set may have to wait for. Throws Refusal if a set cannot be read. */
 export async function lostRestrictions(
   core: Core,
-  kept: LocatedStrandedSet,
+  stranded: LocatedStrandedSet,
   mounts?: MountWrites,
-): Promise<Lacking> {
-  return withUnderlying(core, kept, await restrictionsIn(core, kept, mounts));
+): Promise<MissingRestrictions> {
+  return withUnderlying(core, stranded, await restrictionsIn(core, stranded, mounts));
 }
 
-async function restrictionsIn(core: Core, kept: LocatedStrandedSet, known?: MountWrites): Promise<OfSet> {
-  const mounts = known ?? (await mountWrites(core, kept));
-  const ofSet = nothingFound([]);
-  for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet, mounts);
-  return ofSet;
+async function restrictionsIn(
+  core: Core,
+  stranded: LocatedStrandedSet,
+  known?: MountWrites,
+): Promise<SetFindings> {
+  const mounts = known ?? (await mountWrites(core, stranded));
+  const setFindings = nothingFound([]);
+  for (const search of [findCredentials, findRestrictions]) await search(core, stranded, setFindings, mounts);
+  return setFindings;
 }
 
-async function withUnderlying(core: Core, { set }: LocatedStrandedSet, own: OfSet): Promise<Lacking> {
-  const all = ({ noted, overwrites }: OfSet) => [...noted.values(), ...overwrites];
+async function withUnderlying(
+  core: Core,
+  { set }: LocatedStrandedSet,
+  own: SetFindings,
+): Promise<MissingRestrictions> {
+  const all = ({ noted, overwrites }: SetFindings) => [...noted.values(), ...overwrites];
   const underlying = await underlyingSets(core, set);
   let restrictions: readonly LostRestriction[] = all(own);
   let { policies } = own;
@@ -167,16 +176,16 @@ export function completeness({ gaps }: Findings): Json {
 
 async function findCredentials(
   core: Core,
-  kept: LocatedStrandedSet,
-  findings: OfSet,
+  stranded: LocatedStrandedSet,
+  findings: SetFindings,
   mounts?: MountWrites,
 ): Promise<void> {
   const endings = new Endings(tokenDeps(core));
-  const rules = new Rules(core);
+  const rules = new PutBackRules(core);
   /** When the set disabled a mount, by its uuid. */
   const disabled = new Map<string, number>();
-  const { recovered } = mounts ?? (await mountWrites(core, kept));
-  const changes = await lostChanges(core, kept, {
+  const { recovered } = mounts ?? (await mountWrites(core, stranded));
+  const changes = await lostChanges(core, stranded, {
     recovered,
     wants: ({ owner, key }) =>
       owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : Boolean(owner?.backend?.revived),
@@ -193,21 +202,21 @@ async function findCredentials(
     // A restore often undoes a disable by mistake, and -revoke must not empty that mount again.
     if ((time ?? 0) >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
     const find = owner.backend?.revived;
-    const mark = markKey(core, kept.set.id, keyOfOwner(owner, key));
+    const mark = markKey(core, stranded.set.id, keyOfOwner(owner, key));
     const ruling = rules.ruling({ owner, key, value: () => change.value });
-    const marks = [mark, ...(ruling.way === 'rows' ? [markKey(core, kept.set.id, ruling.id)] : [])];
+    const marks = [mark, ...(ruling.way === 'rows' ? [markKey(core, stranded.set.id, ruling.id)] : [])];
     const findIn = async (tx: Tx) =>
       find === undefined
         ? ((await lostSecret(core, tx, change, marks)) ?? endings.revived(tx, change, mark))
-        : ofMount(core, tx, change, find, marks);
-    await note(core, findings, keyOfOwner(owner, key), change, findIn);
+        : revivedInMount(core, tx, change, find, marks);
+    await recordFinding(core, findings, keyOfOwner(owner, key), change, findIn);
   }
   if (endings.unfinishedPrefix)
     findings.gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
 }
 
-/** `marks`: its own, then that of the write that it is a row of. */
-async function ofMount(
+/** Finds a revived credential of a mount. `marks` has the change's own mark, then that of the write that it is a row of. */
+async function revivedInMount(
   core: Core,
   tx: Tx,
   change: LostChange,
@@ -215,7 +224,7 @@ async function ofMount(
   marks: readonly string[],
 ): Promise<Found | undefined> {
   const { owner, key, value, was } = change;
-  const at = await mendingOf(core, tx, owner, [change]);
+  const at = await putBackContextOf(core, tx, owner, [change]);
   if (at === undefined) return undefined;
   const [own, ofWrite] = marks;
   const marked = (found: Found): Found => ({
@@ -236,11 +245,11 @@ async function ofMount(
 
 async function findRestrictions(
   core: Core,
-  kept: LocatedStrandedSet,
-  findings: OfSet,
+  stranded: LocatedStrandedSet,
+  findings: SetFindings,
   mounts?: MountWrites,
 ): Promise<void> {
-  const writes = await lostWrites(core, kept, {
+  const writes = await lostWrites(core, stranded, {
     rule: (rule) => 'restrictions' in rule || 'restricts' in rule,
     carriesRows: false,
     sees: (op, ruling) => findings.interim.see(op, ruling),
@@ -251,17 +260,17 @@ async function findRestrictions(
   for (const write of writes) {
     const isPolicy = policyOf(write) !== undefined;
     if (isPolicy) findings.policies.push(write);
-    if (!write.isCollateral && (isPolicy || isOfLogin(write.owner.mount, write.how.kind)))
+    if (!write.isCollateral && (isPolicy || governsLogin(write.owner.mount, write.how.kind)))
       findings.grants.push(write);
   }
-  // A lost mount comes back with its restrictions, and a lost disable stands for all that it deleted.
+  // A lost mount comes back with its restrictions, and a lost disable covers all that it deleted.
   for (const write of writes.filter(({ owner, isCollateral }) => !owner.isLost && !isCollateral)) {
     for (const { kind } of await core.store.read((tx) =>
-      restrictionsOf(core, withoutWrites(tx), kept, write),
+      restrictionsOf(core, withoutWrites(tx), stranded, write),
     )) {
       const findIn = async (tx: Tx) =>
-        (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
-      await note(core, findings, `${write.id} ${kind}`, write, findIn);
+        (await restrictionsOf(core, tx, stranded, write)).find((one) => one.kind === kind);
+      await recordFinding(core, findings, `${write.id} ${kind}`, write, findIn);
     }
     const plan =
       write.how.kind === 'namespace' &&
@@ -279,8 +288,11 @@ async function findRestrictions(
   backdateDisables(findings, writes);
 }
 
-/** The disable of a mount, or the deletion of a namespace, also stands for the earlier restrictions of the items that it deleted. */
-function backdateDisables({ noted }: OfSet, writes: readonly LostWrite[]): void {
+/**
+ * Backdates the disable of a mount, or the deletion of a namespace, so that it also covers the earlier restrictions of the items
+ * that it deleted.
+ */
+function backdateDisables({ noted }: SetFindings, writes: readonly LostWrite[]): void {
   /** By the UUID of the mount, and by the path of each namespace that contains it. */
   const earliest = new Map<string, number>();
   for (const { owner, isCollateral, firstIndex = 0 } of writes) {
@@ -298,7 +310,10 @@ function backdateDisables({ noted }: OfSet, writes: readonly LostWrite[]): void 
   }
 }
 
-/** Whether it replaces an item by another of the same name. That every write of KV version 1 does so matters only to a move. */
+/**
+ * Whether a write replaces an item by another of the same name. Every write of KV version 1 does, which matters only if the mount
+ * moves.
+ */
 function isOverwrite({ owner, changes }: LostWrite, isMoved: boolean): boolean {
   const isAny = isMoved && backendOf(owner.mount) === 'kv-v1';
   return (
@@ -316,12 +331,12 @@ function asRestriction(core: Core, write: LostWrite): LostRestriction {
   return { kind: 'overwrite', path, owner, source: write, firstIndex, findIn };
 }
 
-/** Only a plugin can read its entries, so any lost one may be a restriction. */
-async function findOpaque(core: Core, kept: LocatedStrandedSet, { gaps }: OfSet): Promise<void> {
+/** Reports a gap for lost writes of plugins. Only a plugin can read its entries, so any of them may be a restriction. */
+async function findOpaque(core: Core, stranded: LocatedStrandedSet, { gaps }: SetFindings): Promise<void> {
   if (!core.barrier.ledger.features().includes('plugins')) return;
   const pace = paceOf(core.env);
   const paths = new Set<string>();
-  for (const { owner, key, value } of await lostChanges(core, kept, {
+  for (const { owner, key, value } of await lostChanges(core, stranded, {
     wants: (op) => op.owner?.mount.plugin !== undefined,
   })) {
     const here = await core.store.read(async (tx) => (await viewOfOwner(withoutWrites(tx), owner)).get(key));
@@ -330,7 +345,7 @@ async function findOpaque(core: Core, kept: LocatedStrandedSet, { gaps }: OfSet)
   }
   if (paths.size > 0)
     gaps.push(
-      `The set ${kept.set.id} has writes of the plugins at ${[...paths].join(', ')}, which may have revoked or restricted access: find them in the audit log, repeat them, and drop the set.`,
+      `The set ${stranded.set.id} has writes of the plugins at ${[...paths].join(', ')}, which may have revoked or restricted access: find them in the audit log, repeat them, and drop the set.`,
     );
 }
 
@@ -365,7 +380,7 @@ async function restrictionsOf(
       changedSince: plan.isTouched && plan.state === 'conflict' && !isCertain,
       ...(doubt !== '' && { doubt }),
       ...(!isCertain &&
-        !givesNothing(write, plan) &&
+        !onlyRemoves(write, plan) &&
         how.kind !== 'namespace' && { repeats: { write, plan } }),
       ...(how.kind === 'mount' && { closedMount: plan.mount }),
       ...(how.kind === 'namespace' && { closedNamespace: plan.name }),
@@ -379,11 +394,11 @@ async function restrictionsOf(
   return found;
 }
 
-async function note(
+async function recordFinding(
   core: Core,
-  { noted }: OfSet,
+  { noted }: SetFindings,
   name: string,
-  source: Noted['source'],
+  source: SetFinding['source'],
   findIn: Revived['findIn'],
 ): Promise<void> {
   const found = await core.store.read((tx) => findIn(withoutWrites(tx)));
@@ -407,12 +422,12 @@ async function note(
 
 async function addFindings(
   core: Core,
-  kept: LocatedStrandedSet,
-  { noted }: OfSet,
-  admission: Admission,
+  stranded: LocatedStrandedSet,
+  { noted }: SetFindings,
+  admission: PutBackAdmission,
   { revived }: Findings,
 ): Promise<void> {
-  const { set } = kept;
+  const { set } = stranded;
   const certain = new Set<LostRestriction>(
     [...noted.values()].filter(({ found }) => found.doubt === undefined),
   );

@@ -7,7 +7,7 @@ import type { ReplicationControl } from '../../../replication/control.ts';
 import { hasValidToken } from '../../kernel/authorization/status-reader.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 
-/** A listener with `disable_replication_status_endpoints` answers only callers with a valid token. */
+/** A listener with `disable_replication_status_endpoints` serves only callers with a valid token. */
 export async function checkListener({
   core,
   request,
@@ -17,7 +17,7 @@ export async function checkListener({
 }
 
 /** The handler of a status endpoint without fields. */
-export function shows(read: (replication: ReplicationControl) => Promise<Json>) {
+export function statusHandler(read: (replication: ReplicationControl) => Promise<Json>) {
   return async (call: Pick<SystemContext, 'request' | 'core'>): Promise<Response> => {
     await checkListener(call);
     return { data: await read(call.core.replication) };
@@ -26,11 +26,13 @@ export function shows(read: (replication: ReplicationControl) => Promise<Json>) 
 
 export const statusRoutes = [
   systemRoute(sysReplicationStatus, {
-    read: shows(async (replication) => ({
+    read: statusHandler(async (replication) => ({
       dr: await replication.status(),
       performance: await replication.performance.status(),
     })),
   }),
-  systemRoute(sysReplicationDrStatus, { read: shows((replication) => replication.status()) }),
-  systemRoute(sysReplicationPerformanceStatus, { read: shows(({ performance }) => performance.status()) }),
+  systemRoute(sysReplicationDrStatus, { read: statusHandler((replication) => replication.status()) }),
+  systemRoute(sysReplicationPerformanceStatus, {
+    read: statusHandler(({ performance }) => performance.status()),
+  }),
 ];

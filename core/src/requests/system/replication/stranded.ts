@@ -42,8 +42,11 @@ export function setJson(set: StrandedSet): Json {
   };
 }
 
-/** The one of `ids` that begins with `given`, as people shorten it; `given` when none does. Refusal 400 when several do. */
-export function wholeId(ids: readonly string[], given: string): string {
+/**
+ * Expands an abbreviated ID to the one of `ids` that begins with it, or returns `given` if none does. Throws Refusal 400 if
+ * several do.
+ */
+export function expandId(ids: readonly string[], given: string): string {
   if (ids.includes(given)) return given;
   const [found = given, another] = ids.filter((id) => id.startsWith(given));
   if (another === undefined) return found;
@@ -51,7 +54,7 @@ export function wholeId(ids: readonly string[], given: string): string {
 }
 
 export async function setId(core: Core, given: string): Promise<string> {
-  return wholeId(
+  return expandId(
     (await core.replication.strandedSets()).map(({ id }) => id),
     given,
   );

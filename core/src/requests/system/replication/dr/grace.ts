@@ -11,7 +11,7 @@ import { type Core, systemRoute } from '../../../kernel/core.ts';
 const LEASES_MAX = 10_000;
 const PAGE = 200;
 
-/** One more than LEASES_MAX when there are more. */
+/** Lists the leases in the grace period. Returns LEASES_MAX + 1 of them if there are more. */
 async function leasesIn({ env, store }: Core, grace: Grace): Promise<readonly Json[]> {
   const pace = paceOf(env);
   const leases: Json[] = [];

@@ -3,10 +3,10 @@ import {
   sysReplicationDrHooksTest,
 } from '@holdfast/api/endpoints/sys-replication-hooks';
 import { systemRoute } from '../../../kernel/core.ts';
-import { shows } from '../status.ts';
+import { statusHandler } from '../status.ts';
 
 export const hookRoutes = [
-  systemRoute(sysReplicationDrHooks, { read: shows(({ hooks }) => hooks.status()) }),
+  systemRoute(sysReplicationDrHooks, { read: statusHandler(({ hooks }) => hooks.status()) }),
   systemRoute(sysReplicationDrHooksTest, {
     update: async ({ core, fields }) => ({ data: await core.replication.hooks.test(fields.name) }),
   }),

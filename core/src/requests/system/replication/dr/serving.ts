@@ -11,7 +11,10 @@ export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
   },
 });
 
-/** People open a cluster under names that its peers do not know. So the id admits a page, and not its origin. */
+/**
+ * Users open a cluster under host names that its peers do not know. So a page is authorized by the cluster ID, and not by its
+ * origin.
+ */
 export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServingCluster, {
   async read(context) {
     await checkListener(context);

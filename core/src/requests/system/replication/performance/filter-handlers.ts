@@ -58,7 +58,7 @@ export async function listFilters({ core, tx }: Pick<SystemContext, 'core' | 'tx
   return { data: { keys: filters.map(({ id }) => id), key_info: Object.fromEntries(info) } };
 }
 
-/** Refusal 400 for a bad ID, and on any cluster but a performance primary. */
+/** Throws Refusal 400 for a bad ID, and on any cluster but a performance primary. */
 export function checkFilterRequest(core: Core, id: string): void {
   mustBePrimary(core);
   checkSecondaryId(id);

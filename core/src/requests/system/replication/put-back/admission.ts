@@ -1,4 +1,4 @@
-/** Presents each lost write to the rule of kernel/provenance.ts, for `put-back` and for `revived`. */
+/** Applies the rule of kernel/provenance.ts to each lost write, for `put-back` and for `revived`. */
 
 import { namespaceId, sameNamespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
@@ -16,33 +16,33 @@ import {
   type ReturningData,
   returnRestriction,
 } from '../../../kernel/provenance.ts';
+import { type ApplyOutcome, type CommitMarks, deniedTo } from '../stranded/apply.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
-import { deniedTo, type Outcome, type Together } from '../stranded/mend.ts';
 import type { InterimRules } from './interim-rules.ts';
 import { policiesIn, policiesNamedIn, policiesOfGroups } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
-import type { LostWrite, Plan } from './plan.ts';
+import type { LostWrite, WritePlan } from './plan.ts';
 import { Prerequisites } from './prerequisites.ts';
 import { undoneByRecovery } from './recovered-mounts.ts';
 import { ReusedPolicies } from './reused-policies.ts';
-import { groupsOf, isOfLogin, type LostRestriction, policyOf } from './revived-access.ts';
+import { governsLogin, groupsOf, type LostRestriction, policyOf } from './revived-access.ts';
 import { divergenceOf, WritesSince } from './writes-since.ts';
 
 /** How a request has chosen a write. */
 export type Choice = {
   readonly caller: Caller | undefined;
-  /** By its path or its ID, rather than as one of all. */
+  /** The request names the write by its path or its ID, rather than with `all`. */
   readonly isNamed: boolean;
   /** The path of the mount that the request names as the destination. */
   readonly to?: string | undefined;
-  readonly together: Together;
+  readonly together: CommitMarks;
 };
 
-/** Whether the same command also repeats a restriction, so that a list need not hold it against a write. */
+/** Whether the same command also puts back a restriction, so that a list need not show a write as waiting for it. */
 type IsPlanned = (restriction: LostRestriction) => boolean;
 
 /** The restrictions that preceded the writes of a set, or are among them, and that this cluster lacks. */
-export type Lacking = {
+export type MissingRestrictions = {
   readonly restrictions: readonly LostRestriction[];
   /** The set's writes of policies, logins and identities. */
   readonly grants: readonly LostWrite[];
@@ -53,14 +53,15 @@ export type Lacking = {
   readonly isKnown: boolean;
 };
 
-/** With what an operator can do about `lacks`, unless that is to repeat a restriction. */
+/** The data, and what an operator can do about `lacks`, unless that is to put back a restriction. */
 type Examined = ReturningData & { readonly remedy?: string };
 
 const OF_REUSED = 'give that policy another name, or have an administrator name this path';
 const UNKNOWN =
   'the restrictions before it are unknown, because a stranded set was dropped or cannot be read';
 
-export class Admission {
+/** Decides whether each lost write of one stranded set may be put back now. */
+export class PutBackAdmission {
   readonly #prerequisites: Prerequisites;
   readonly #core: Core;
   readonly #isKnown: boolean;
@@ -71,20 +72,20 @@ export class Admission {
 
   constructor(
     core: Core,
-    kept: LocatedStrandedSet,
-    { restrictions, grants, policies, interim, isKnown }: Lacking,
+    stranded: LocatedStrandedSet,
+    { restrictions, grants, policies, interim, isKnown }: MissingRestrictions,
   ) {
     this.#core = core;
     this.#isKnown = isKnown;
-    // What a repair has replaced is no history.
+    // Entries that a repair has replaced are not history, so they restrict nothing.
     this.#prerequisites = new Prerequisites(
       core,
-      kept.set.cause === 'damage' ? [] : restrictions,
+      stranded.set.cause === 'damage' ? [] : restrictions,
       grants,
       interim,
     );
-    this.#writesSince = new WritesSince(core, kept);
-    this.#reused = new ReusedPolicies(core, divergenceOf(core, kept));
+    this.#writesSince = new WritesSince(core, stranded);
+    this.#reused = new ReusedPolicies(core, divergenceOf(core, stranded));
     for (const write of policies) {
       const { name, lost } = policyOf(write) ?? {};
       this.#lostPolicies.set(`${namespaceId(write.owner.mount.namespace)} ${name}`, lost);
@@ -92,19 +93,19 @@ export class Admission {
   }
 
   /** Why the write waits, and what to do; undefined when it does not. */
-  async reason(tx: Tx, write: LostWrite, plan: Plan, isPlanned: IsPlanned): Promise<string | undefined> {
+  async reason(tx: Tx, write: LostWrite, plan: WritePlan, isPlanned: IsPlanned): Promise<string | undefined> {
     const data = await this.#returnOf(tx, write, plan, isPlanned);
     const objection = returnRestriction(data);
     return objection && `${objection}: ${remedyFor(write, data)}`;
   }
 
-  /** Undefined when the write may be applied in `tx`. */
+  /** Returns the outcome for a write that may not be applied in `tx`, or undefined if it may. */
   async refusal(
     tx: Tx,
     write: LostWrite,
-    plan: Plan,
+    plan: WritePlan,
     { caller, isNamed, to, together }: Choice,
-  ): Promise<Outcome | undefined> {
+  ): Promise<ApplyOutcome | undefined> {
     const data = await this.#returnOf(tx, write, plan, () => false, together);
     const destination = mountRequestPath(data.destination);
     // A path may also be that of a write which was made there, so it never names another location.
@@ -126,9 +127,9 @@ export class Admission {
   async #returnOf(
     tx: Tx,
     write: LostWrite,
-    plan: Plan,
+    plan: WritePlan,
     isPlanned: IsPlanned,
-    together?: Together,
+    together?: CommitMarks,
   ): Promise<Examined> {
     const { mount } = plan;
     const moved = movedTo(write.item);
@@ -136,7 +137,7 @@ export class Admission {
     // A move also takes along what clients have written to the mount on this cluster.
     const origins = moved && (await this.#writesSince.mayInclude(mount)) ? [mount] : write.origins;
     const data = { origins: origins ?? [destination], destination, below: write.below };
-    if (isDisplaced(data) || givesNothing(write, plan)) return data;
+    if (isDisplaced(data) || onlyRemoves(write, plan)) return data;
     if (!this.#isKnown) return { ...data, lacks: UNKNOWN };
     for await (const restriction of this.#prerequisites.missing(tx, write, destination, together)) {
       if (isPlanned(restriction)) continue;
@@ -164,12 +165,12 @@ export class Admission {
   async #policiesGiven(
     tx: Tx,
     write: LostWrite,
-    { mount, isTouched }: Plan,
+    { mount, isTouched }: WritePlan,
     destination: MountEntry,
   ): Promise<Iterable<string>> {
     const core = this.#core;
     const { how, owner, changes, item } = write;
-    if (!isOfLogin(destination, how.kind)) return [];
+    if (!governsLogin(destination, how.kind)) return [];
     const home = inNamespace(tx, destination.namespace);
     if (movedTo(item)) {
       if (sameNamespace(mount.namespace, destination.namespace)) return [];
@@ -191,7 +192,7 @@ export class Admission {
 }
 
 /** Whether a write only removes. A policy may have a denial, and a secret may be written and then deleted. */
-export function givesNothing({ how, changes, owner }: LostWrite, { action }: Plan): boolean {
+export function onlyRemoves({ how, changes, owner }: LostWrite, { action }: WritePlan): boolean {
   if (owner.isLost && how.kind === 'mount') return changes.length === 0;
   if (action === 'write' || action === 'undelete' || how.kind === 'policy') return false;
   return !changes.some(({ was, value }) => value !== undefined && !was);

@@ -4,8 +4,8 @@
  */
 
 import type { LostOp } from '../stranded/lost-changes.ts';
-import { isOfLogin } from './revived-access.ts';
-import type { Ruling } from './rules.ts';
+import { governsLogin } from './revived-access.ts';
+import type { RuleMatch } from './rules.ts';
 
 export class InterimRules {
   /** The WAL entry of its first change, by the ID of a policy or a login. */
@@ -13,11 +13,11 @@ export class InterimRules {
   #from = Number.POSITIVE_INFINITY;
   #until = 0;
 
-  /** Takes each operation of the set, in its order. */
-  see({ owner, record }: LostOp, ruling: Ruling): void {
+  /** Records each operation of the set, in order. */
+  see({ owner, record }: LostOp, ruling: RuleMatch): void {
     if (owner === undefined || record === undefined || ruling.way !== 'rows') return;
     const { kind } = ruling.rule;
-    if (kind !== 'policy' && !isOfLogin(owner.mount, kind)) return;
+    if (kind !== 'policy' && !governsLogin(owner.mount, kind)) return;
     const first = this.#firsts.get(ruling.id) ?? record.index;
     this.#firsts.set(ruling.id, first);
     if (first === record.index) return;

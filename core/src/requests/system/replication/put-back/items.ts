@@ -1,6 +1,6 @@
 /**
- * Which items of a collection the lost writes changed. While this cluster has not written the entry, it holds the state
- * before them, and the answer is exact. The first put-back does write it, so it stores that answer beside the marks.
+ * Determines which items of a collection the lost writes changed. Until this cluster writes the entry, it holds the state before
+ * them, and the result is exact. The first put-back does write it, so it stores that result beside the marks.
  */
 
 import { type Bytes, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -12,11 +12,11 @@ import { type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
-import { keyOfOwner, type LostChange, type Owner, storedHash } from '../stranded/lost-changes.ts';
+import { type KeyOwner, keyOfOwner, type LostChange, storedHash } from '../stranded/lost-changes.ts';
 import { markKey } from '../stranded/marks.ts';
 
 /** `was` is the digest of the item before the lost writes: '' when there was none, null when that is unknown. */
-type Noted = {
+type ChangedItem = {
   readonly id: string;
   readonly path: string;
   readonly was: string | null;
@@ -24,22 +24,25 @@ type Noted = {
   readonly isExact?: boolean;
 };
 
-export type LostItem = Noted & {
-  readonly owner: Owner;
+/** An item of a collection, such as one mount of a mount table, that the lost writes changed. */
+export type LostItem = ChangedItem & {
+  readonly owner: KeyOwner;
   readonly rule: Collection;
   readonly lost: unknown;
   /** As in the last `LostChange` of its collection. */
   readonly uuid: string;
   /** The earliest WAL entry that may have changed it. */
   readonly firstIndex: number | undefined;
-  /** The records that changed it, as far as they can be told. */
-  readonly records: readonly Moment[];
-  /** Call it in each transaction that puts the item back. */
+  /** The WAL entries that changed it, as far as they are known. */
+  readonly records: readonly WalPoint[];
+  /** Stores the result of the comparison. Call it in each transaction that puts the item back. */
   readonly remember: (tx: Tx) => Promise<void>;
 };
 
-export type Compared = Pick<LostItem, 'remember'> & { readonly items: readonly Omit<LostItem, 'remember'>[] };
-type Moment = Pick<LogRecord, 'index' | 'time'>;
+export type ComparedItems = Pick<LostItem, 'remember'> & {
+  readonly items: readonly Omit<LostItem, 'remember'>[];
+};
+type WalPoint = Pick<LogRecord, 'index' | 'time'>;
 type Items = ReadonlyMap<string, unknown>;
 
 /** A larger entry is compared only by its first and last state: a mount table may be written thousands of times. */
@@ -52,18 +55,18 @@ export function digestOf({ env }: Core, rule: Collection, item: unknown): string
 
 /** The lost changes of one collection. */
 export class ItemChanges {
-  readonly #owner: Owner;
+  readonly #owner: KeyOwner;
   readonly #rule: Collection;
   readonly #name: string;
   readonly #entries = new Map<string, { readonly first: LostChange; last: LostChange }>();
-  readonly #changedIn = new Map<string, Moment[]>();
-  #first: (Moment & { readonly keys: readonly string[] }) | undefined;
-  #last: Moment | undefined;
+  readonly #changedIn = new Map<string, WalPoint[]>();
+  #first: (WalPoint & { readonly keys: readonly string[] }) | undefined;
+  #last: WalPoint | undefined;
   #uuid = '';
-  /** False once a change was too large to tell its items. */
+  /** False once a change was too large to compare by item. */
   #isFollowed = true;
 
-  constructor(owner: Owner, rule: Collection, name: string) {
+  constructor(owner: KeyOwner, rule: Collection, name: string) {
     this.#owner = owner;
     this.#rule = rule;
     this.#name = name;
@@ -89,14 +92,14 @@ export class ItemChanges {
     }
   }
 
-  async items(core: Core, setId: string): Promise<Compared> {
+  async items(core: Core, setId: string): Promise<ComparedItems> {
     const firsts = [...this.#entries.values()].map(({ first }) => first);
     const early = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.first.value);
     const late = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.last.value);
     const key = markKey(core, setId, `${this.#name} ${firsts[0]?.was}`);
     const noted = await core.store.read(
       async (tx) =>
-        (await getJson<readonly Noted[]>(tx, key)) ??
+        (await getJson<readonly ChangedItem[]>(tx, key)) ??
         this.#compare(core, inNamespace(withoutWrites(tx), this.#owner.mount.namespace), firsts, early, late),
     );
     const remember = async (tx: Tx) => {
@@ -127,7 +130,7 @@ export class ItemChanges {
     firsts: readonly LostChange[],
     early: Items,
     late: Items,
-  ): Promise<readonly Noted[]> {
+  ): Promise<readonly ChangedItem[]> {
     const rule = this.#rule;
     const view = viewOf(tx, this.#owner.prefix);
     const stored = await this.#itemsOf(core, (key) => view.get(key));
@@ -138,7 +141,7 @@ export class ItemChanges {
     const base = untouched ? stored : wasEmpty ? await this.#itemsOf(core, async () => undefined) : undefined;
     const lastId = [...early.keys()].at(-1);
     const pace = paceOf(core.env);
-    const found: Noted[] = [];
+    const found: ChangedItem[] = [];
     for (const id of new Set([...(base ?? stored).keys(), ...early.keys(), ...late.keys()])) {
       await pace();
       const lost = late.get(id);

@@ -1,4 +1,4 @@
-/** The ACL policies that a login can lead to. Each answer errs towards more. */
+/** Computes the ACL policies that a login can get. When in doubt, each result includes more. */
 
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, tryText } from '../../../../base/bytes.ts';
@@ -17,7 +17,7 @@ import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { keyTableOf } from '../../storage-keys.ts';
 
-/** Names in one namespace. */
+/** Policy names in one namespace. */
 export type PolicyNames = readonly string[] | 'any';
 
 /** A key or a folder, and the policies that each of its entries leads to. */
@@ -30,12 +30,12 @@ type Source = {
 /** With more roles, users or aliases, an auth method is taken to lead to any policy. */
 const ENTRIES_MAX = 1000;
 
-/** The names in the stored document of a role, a user, a mapping or an entity. */
+/** The policy names in the stored document of a role, a user, a mapping or an entity. */
 export function policiesIn(stored: Bytes | undefined): readonly string[] {
   return stored && /olicies|"value"/.test(tryText(stored) ?? '') ? namesIn(parseJsonEntry(stored)) : [];
 }
 
-/** Those of these groups, and of the groups above them. `tx` is in their namespace. */
+/** The policies of these groups, and of the groups above them. `tx` is in their namespace. */
 export async function policiesOfGroups(tx: ReadTx, ids: readonly string[]): Promise<readonly string[]> {
   const names: string[] = [];
   for (const id of [...ids, ...(await groupsAbove(tx, ids))])
@@ -43,7 +43,7 @@ export async function policiesOfGroups(tx: ReadTx, ids: readonly string[]): Prom
   return names;
 }
 
-/** Those that any login to an auth method can have, by its roles and users, or by the entities and groups of its aliases. */
+/** The policies that any login to an auth method can have, by its roles and users, or by the entities and groups of its aliases. */
 export async function policiesOfMethod(
   core: Core,
   whole: Tx,
@@ -62,7 +62,7 @@ export async function policiesOfMethod(
   return policiesFrom([...entries, ...aliasesOf(tx, mount)], pace);
 }
 
-/** Those that a login to an auth method can have beside the ones of its own role or user. */
+/** The policies that a login to an auth method can have beside the ones of its own role or user. */
 export function policiesOfAliases(whole: Tx, mount: MountEntry, pace: Pace): Promise<PolicyNames> {
   return policiesFrom(aliasesOf(inNamespace(whole, mount.namespace), mount), pace);
 }
@@ -105,7 +105,7 @@ async function policiesFrom(sources: readonly Source[], pace: Pace): Promise<Pol
   return [...names];
 }
 
-/** Those that the roles, users and settings of an auth method name, however many they are. `view` is its storage. */
+/** The policies that the roles, users and settings of an auth method name, however many they are. `view` is its storage. */
 export async function policiesNamedIn(
   core: Core,
   view: ReadTx,
@@ -122,7 +122,7 @@ export async function policiesNamedIn(
   return names;
 }
 
-/** Where these policies may allow something, from the root namespace. `tx` is in their namespace. */
+/** The path ranges in which these policies may allow something, relative to the root namespace. `tx` is in their namespace. */
 export async function rangesOf(tx: ReadTx, names: PolicyNames, pace: Pace): Promise<readonly PathRange[]> {
   const base = namespacePath(tx.namespace);
   if (names === 'any' || names.includes('root')) return [{ ...ALL_PATHS, stem: base }];

@@ -1,4 +1,4 @@
-/** The changes of a stranded set by the paths that clients wrote. plan.ts compares each with this cluster. */
+/** Groups the changes of a stranded set by the API paths that clients wrote. plan.ts compares each with this cluster. */
 
 import { builtinUuid, type Namespace } from '../../../../base/namespace.ts';
 import { mapPaced, paceOf } from '../../../../base/pace.ts';
@@ -15,17 +15,17 @@ import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
 import {
-  type Fold,
+  type FoldOptions,
+  type KeyOwner,
   keyOfOwner,
   type LostChange,
   type LostOp,
   lostChanges,
-  mendingOf,
-  type Owner,
-  type Recovered,
+  putBackContextOf,
+  type RecoveredMount,
 } from '../stranded/lost-changes.ts';
 import { markKey } from '../stranded/marks.ts';
-import { type Compared, ItemChanges, type LostItem } from './items.ts';
+import { type ComparedItems, ItemChanges, type LostItem } from './items.ts';
 import { groupPutBack } from './of-identity.ts';
 import {
   asTune,
@@ -39,23 +39,24 @@ import {
 } from './of-mounts.ts';
 import { Origins, pathAsWritten } from './origins.ts';
 import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
-import { apiPath, Rules, type Ruling } from './rules.ts';
+import { apiPath, PutBackRules, type RuleMatch } from './rules.ts';
 import { underlyingSets } from './underlying-sets.ts';
 
-export type Choice = {
+/** Selects the lost writes to return. */
+export type WriteFilter = {
   readonly path?: (path: string) => boolean;
   readonly rule?: (rule: PutBack | Collection) => boolean;
   /** False leaves out the rows that come with a lost mount. */
   readonly carriesRows?: boolean;
-  /** Hears of every operation of the set, with the path at which it was written. */
-  readonly sees?: (op: LostOp, ruling: Ruling) => void;
+  /** Called for every operation of the set, with the path at which it was written. */
+  readonly sees?: (op: LostOp, ruling: RuleMatch) => void;
   /** Saves a pass over the set, if the request has made it already. */
   readonly mounts?: MountWrites | undefined;
 };
 
 export type MountWrites = {
   readonly drafts: readonly Draft[];
-  readonly recovered: readonly Recovered[];
+  readonly recovered: readonly RecoveredMount[];
   readonly origins: Origins;
 };
 
@@ -67,11 +68,11 @@ type Unplaced = Omit<LostWrite, 'origins' | 'below'>;
 /** The chosen writes: those to the mount tables, then the others in the order of the log. */
 export async function lostWrites(
   core: Core,
-  kept: LocatedStrandedSet,
-  { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees, mounts }: Choice,
+  stranded: LocatedStrandedSet,
+  { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees, mounts }: WriteFilter,
 ): Promise<readonly LostWrite[]> {
-  const rules = new Rules(core);
-  const { drafts: bare, recovered, origins } = mounts ?? (await mountWrites(core, kept));
+  const rules = new PutBackRules(core);
+  const { drafts: bare, recovered, origins } = mounts ?? (await mountWrites(core, stranded));
   // Rows are added to these, and other callers share the originals.
   const ofMounts = bare.map((draft) => ({ ...draft, changes: [...draft.changes] }));
   const lostMounts = ofMounts.filter(({ owner }) => owner.isLost);
@@ -81,17 +82,17 @@ export async function lostWrites(
       .map((write) => [write.owner.mount.uuid, write]),
   );
   const isOwnWrite = (
-    ruling: Ruling,
+    ruling: RuleMatch,
     { owner, uuid }: Pick<LostOp, 'owner' | 'uuid'>,
-  ): ruling is Ruling & { way: 'rows' } =>
+  ): ruling is RuleMatch & { way: 'rows' } =>
     ruling.way === 'rows' &&
     isWanted(ruling.rule) &&
     (ruling.rule.locate !== undefined ||
       isChosen(ruling.path) ||
       (owner !== undefined && origins.hasMoved(owner.mount, uuid)));
-  const carrierOf = ({ mount }: Owner, ruling: Ruling) =>
+  const carrierOf = ({ mount }: KeyOwner, ruling: RuleMatch) =>
     ruling.way !== 'rows' || ruling.rule.withMount ? carriers.get(mount.uuid) : undefined;
-  const collectionsOf = (ruling: Ruling) =>
+  const collectionsOf = (ruling: RuleMatch) =>
     ruling.way === 'items' && ruling.rules.some((rule) => !isOfMounts(rule) && isWanted(rule))
       ? ruling.rules
       : [];
@@ -101,7 +102,7 @@ export async function lostWrites(
   const disabled = new Map<string, number>();
   const lostUuids = new Set(lostMounts.map(({ owner }) => owner.mount.uuid));
   const halfRecovered = new Set<string>();
-  const changes = await lostChanges(core, kept, {
+  const changes = await lostChanges(core, stranded, {
     meets: (mount) => origins.load(mount),
     wants(op) {
       const { owner, key, uuid, record } = op;
@@ -119,7 +120,7 @@ export async function lostWrites(
     each: (change, record) => collected.add(collectionsOf(rulingOf(change)), change, record),
     sees({ ops, time }) {
       for (const uuid of removedBy(ops)) disabled.set(uuid, time);
-      // A recovery orders the deletion of its mount at its start, and takes that back at its end.
+      // A recovery schedules the deletion of its mount at its start, and cancels that at its end.
       for (const uuid of deletionsEndedBy(ops))
         if (lostUuids.has(uuid) && !disabled.delete(uuid)) halfRecovered.add(uuid);
     },
@@ -152,12 +153,12 @@ export async function lostWrites(
   const groups = [...drafts.values()].filter(({ how }) => how.kind === 'group');
   const ofGroups = await groupPutBack(
     core,
-    kept,
+    stranded,
     groups.flatMap((group) => group.changes),
   );
   const all = [
     ...ofMounts.filter(({ item }) => item && isWanted(item.rule) && !comesWithNamespace(item)),
-    ...(await collected.items(core, kept))
+    ...(await collected.items(core, stranded))
       .filter(({ rule }) => isWanted(rule))
       .map((item) => draftOf(core, item)),
     ...drafts.values(),
@@ -169,7 +170,7 @@ export async function lostWrites(
     const time = moments.reduce((last, one) => Math.max(last, one.time ?? 0), 0);
     const firstIndex = (draft.item ? [draft.item] : draft.changes)
       .map((one) => one.firstIndex)
-      .reduce<number>((first, index) => Math.min(first, index ?? 0), kept.set.to);
+      .reduce<number>((first, index) => Math.min(first, index ?? 0), stranded.set.to);
     return {
       ...draft,
       how: isHalfRecovered(draft, halfRecovered)
@@ -178,28 +179,31 @@ export async function lostWrites(
           ? ofGroups
           : draft.how,
       related: relatedOf(uuid),
-      fork: forkOf(kept),
-      mark: markKey(core, kept.set.id, draft.id),
+      fork: forkOf(stranded),
+      mark: markKey(core, stranded.set.id, draft.id),
       time: time || undefined,
       firstIndex: moments.length > 0 ? firstIndex : undefined,
       lastIndex: [...moments, ...draft.changes].reduce(
         (last, one) => Math.max(last, one.index ?? 0),
-        kept.set.from,
+        stranded.set.from,
       ),
       isCollateral: time >= (disabled.get(uuid) ?? Number.POSITIVE_INFINITY),
     };
   })) {
-    const placed = await placeOf(core, origins, write);
+    const placed = await locationOf(core, origins, write);
     if (isChosen(placed.path)) writes.push({ ...write, ...placed });
     await pace();
   }
   return writes;
 }
 
-/** They come first, in a pass of their own: the new mounts own other keys of the set. */
-export async function mountWrites(core: Core, kept: LocatedStrandedSet): Promise<MountWrites> {
-  const rules = new Rules(core);
-  const tables = (owner: Owner, key: string) =>
+/**
+ * Returns the lost writes to the mount tables. They are read first, in a separate pass, because the new mounts own other keys of
+ * the set.
+ */
+export async function mountWrites(core: Core, stranded: LocatedStrandedSet): Promise<MountWrites> {
+  const rules = new PutBackRules(core);
+  const tables = (owner: KeyOwner, key: string) =>
     rules
       .of(owner)
       .filter(
@@ -207,14 +211,14 @@ export async function mountWrites(core: Core, kept: LocatedStrandedSet): Promise
           'items' in rule && isOfMounts(rule) && rule.collectionOf(key) !== undefined,
       );
   const collected = new Collected();
-  const wants: Fold['wants'] = ({ owner, key }) =>
+  const wants: FoldOptions['wants'] = ({ owner, key }) =>
     owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0;
-  const underlying = await underlyingSets(core, kept.set);
-  const origins = new Origins(core, kept.set, underlying !== undefined);
+  const underlying = await underlyingSets(core, stranded.set);
+  const origins = new Origins(core, stranded.set, underlying !== undefined);
   for (const other of underlying ?? [])
     await lostChanges(core, other, { wants, each: (change) => origins.seeUnderlying(change) });
   const filledAt = new Map<string, number>();
-  await lostChanges(core, kept, {
+  await lostChanges(core, stranded, {
     sees({ ops, index }) {
       for (const uuid of deletionsEndedBy(ops)) filledAt.set(uuid, index);
     },
@@ -226,8 +230,8 @@ export async function mountWrites(core: Core, kept: LocatedStrandedSet): Promise
   });
   const drafts: Draft[] = [];
   const pace = paceOf(core.env);
-  const recovered: Recovered[] = [];
-  const items = await collected.items(core, kept);
+  const recovered: RecoveredMount[] = [];
+  const items = await collected.items(core, stranded);
   for (const item of items) {
     if (await isMoveOfThisCluster(core, origins, item)) continue;
     const mount = newMountOf(item);
@@ -255,7 +259,10 @@ export async function mountWrites(core: Core, kept: LocatedStrandedSet): Promise
   return { drafts: drafts.filter((draft) => !isUndone(draft)), recovered, origins };
 }
 
-/** Where both clusters have changed a table, a mount that only this one has moved also differs from the lost table. */
+/**
+ * Whether a difference is a move that only this cluster made. Where both clusters have changed a table, such a mount also differs
+ * from the lost table.
+ */
 async function isMoveOfThisCluster(core: Core, origins: Origins, item: LostItem): Promise<boolean> {
   const lost = item.was === null ? movedTo(item) : undefined;
   const here = lost && (await mountHere(core, origins, lost));
@@ -275,7 +282,10 @@ async function mountHere(
   return here;
 }
 
-/** `uuids` are those of mounts whose recovery began before the set. A namespace goes by its built-in mounts. */
+/**
+ * Whether a write belongs to a recovery that began before the set. `uuids` are the mounts of such recoveries. A namespace is
+ * identified by its built-in mounts.
+ */
 function isHalfRecovered({ owner, how, changes }: Draft, uuids: ReadonlySet<string>): boolean {
   const entry = how.kind === 'namespace' ? changes[0]?.value : undefined;
   return uuids.has(entry ? builtinUuid('system', parseJsonEntry<Namespace>(entry).id) : owner.mount.uuid);
@@ -314,7 +324,7 @@ function draftOf(core: Core, item: LostItem): Draft {
 }
 
 /** Where a write was made. A tune belongs to the mount that it changes. */
-async function placeOf(
+async function locationOf(
   core: Core,
   origins: Origins,
   write: Unplaced,
@@ -343,7 +353,7 @@ async function placeOf(
 
 function located(core: Core, write: Unplaced): Promise<string> {
   return core.store.read(async (tx) => {
-    const at = await mendingOf(core, withoutWrites(tx), write.owner, write.changes, write);
+    const at = await putBackContextOf(core, withoutWrites(tx), write.owner, write.changes, write);
     const below = at && (await write.how.locate?.(at, rowsOf(write)));
     return below === undefined ? write.path : apiPath(write.owner.mount, below);
   });
@@ -367,7 +377,7 @@ class Collected {
   async items(core: Core, { set }: LocatedStrandedSet): Promise<readonly LostItem[]> {
     const all: (readonly LostItem[])[] = [];
     for (const kinds of this.#entries.values()) {
-      const compared: Compared[] = [];
+      const compared: ComparedItems[] = [];
       for (const changes of kinds.values()) compared.push(await changes.items(core, set.id));
       // Putting back one kind, such as a tune, rewrites the entry that the others are compared with.
       const remember: LostItem['remember'] = async (tx) => {

@@ -1,4 +1,7 @@
-/** Lost changes of paths filters. One that would let more pass is a conflict: what it sends cannot be called back. */
+/**
+ * Put-back of paths filters. A lost change that would let more mounts pass is a conflict, because replicated data cannot be
+ * recalled.
+ */
 
 import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
@@ -57,12 +60,12 @@ export const PATHS_FILTERS: PutBack = {
       await noteLostFilter(at.tx, lost);
       await reviseFilter(at.tx, isWithheld ? { ...here, undecided: undefined } : merged);
     };
-    // Otherwise an operator has changed the filter who knew of this revision.
+    // Otherwise an operator who knew of this revision has changed the filter.
     return [{ apply, isCertain: isWithheld || !isKnown }];
   },
 };
 
-/** Undefined for a deletion. */
+/** Returns the filter in a lost write, or undefined for a deletion. */
 export function lostFilterIn(rows: LostRows): PathsFilter | undefined {
   const [, stored] = onlyRow(rows);
   return stored && withNewMounts(parseJsonEntry<PathsFilter>(stored));
@@ -76,7 +79,7 @@ async function compared({ tx, env }: PutBackContext, rows: LostRows) {
   return { here, lost, merged, isKnown: await isKnownFilter(tx, lost) };
 }
 
-/** A pause alone is not ended by a stranded set, which may be older than the failover. */
+/** Whether a filter is provisionally narrowed. A pause alone is not ended by a stranded set, which may be older than the failover. */
 function isNarrowed(filter: PathsFilter): boolean {
   const { undecided } = filter;
   return undecided !== undefined && !(undecided.pause && sameRule(filter, undecided.previous));

@@ -111,7 +111,7 @@ export const MEMBER_RULES: readonly LostRule[] = [
 /** Reads the set once more, for the lost entities among the members that `changes` of groups name. */
 export async function groupPutBack(
   core: Core,
-  kept: LocatedStrandedSet,
+  stranded: LocatedStrandedSet,
   changes: readonly LostChange[],
 ): Promise<PutBack> {
   const pace = paceOf(core.env);
@@ -124,12 +124,12 @@ export async function groupPutBack(
     await pace();
   }
   const entities =
-    wanted.size === 0 ? [] : await lostChanges(core, kept, { wants: ({ key }) => wanted.has(key) });
+    wanted.size === 0 ? [] : await lostChanges(core, stranded, { wants: ({ key }) => wanted.has(key) });
   const members = new Map([...entities].map(({ key, value }) => [key, value]));
   return { ...GROUP_PUT_BACK, plan: (at, rows) => planGroup(core, at, rows, members) };
 }
 
-/** The name that a first login gives to an entity tells nobody who it is. */
+/** Returns a readable name for an entity, because the name that a first login generates does not identify the user. */
 export function nameOfEntity({ id, name, aliases: [alias] }: Entity): string {
   return alias !== undefined && name === `entity_${id.slice(0, 8)}` ? alias.name : name;
 }
@@ -155,12 +155,12 @@ async function planEntity({ tx, env, untouched }: PutBackContext, rows: LostRows
     name: nameOfEntity(lost),
     deletedAt: [`entity/name/${lost.name}`, ...lost.aliases.map(({ id }) => `entity-alias/id/${id}`)],
     replaces: successors.map(({ id }) => entityKey(id)),
-    apply: () => absorb(tx, { lost, here, successors }, pace),
+    apply: () => mergeSuccessors(tx, { lost, here, successors }, pace),
   };
-  if (same || (here === undefined && isOfLogin(lost) && successors.length > 0))
+  if (same || (here === undefined && isCreatedByLogin(lost) && successors.length > 0))
     return { ...plan, state: 'same' };
   const rival =
-    madeSince(await entityByName(tx, lost.name), lost) ?? successors.find((one) => !isOfLogin(one));
+    createdSince(await entityByName(tx, lost.name), lost) ?? successors.find((one) => !isCreatedByLogin(one));
   if (rival !== undefined) return barred(plan, `the entity ${rival.id}`);
   return successors.length === 0 ? plan : { ...plan, state: 'conflict', danger: MERGES };
 }
@@ -252,7 +252,7 @@ async function narrows(tx: ReadTx, before: readonly string[], after: readonly st
   return false;
 }
 
-/** A login found that the auth method no longer counts its user to the group. Older tokens here keep its policies. */
+/** A login found that the auth method no longer lists its user in the group. Older tokens here keep its policies. */
 async function planExternalMember(
   { tx, untouched }: PutBackContext,
   rows: LostRows,
@@ -269,8 +269,8 @@ async function planExternalMember(
   };
 }
 
-/** The tokens and groups of the successors pass to the lost entity. */
-export async function absorb(
+/** Merges the successors into the lost entity, which gets their tokens and groups. */
+export async function mergeSuccessors(
   tx: Tx,
   { lost, here, successors }: { lost: Entity; here: Entity | undefined; successors: readonly Entity[] },
   pace: Pace,
@@ -310,7 +310,7 @@ async function planGroup(
     },
   };
   if (lacksMembers) return refused(plan, LACKS_MEMBERS);
-  const rival = lost && madeSince(await groupByName(tx, lost.name, pace), lost);
+  const rival = lost && createdSince(await groupByName(tx, lost.name, pace), lost);
   return rival === undefined ? plan : barred(plan, `the group ${rival.id}`);
 }
 
@@ -351,7 +351,7 @@ async function groupsOfWrite(
   return { here, written: withMembers(stored, ids), lacksMembers: isPartial && here === undefined };
 }
 
-/** A successor stands in for a member that this cluster lacks. */
+/** Returns a group's members on this cluster. A successor replaces a member that this cluster lacks. */
 async function membersHere(
   tx: ReadTx,
   group: Group,
@@ -368,7 +368,10 @@ async function membersHere(
   return [...ids];
 }
 
-/** An older owner of an alias is none: the lost writes have deleted it, or merged it into `lost`. */
+/**
+ * Returns the entities that logins have created here in place of `lost`. An older owner of an alias is not a successor: the lost
+ * writes have deleted it, or merged it into `lost`.
+ */
 async function successorsOf(tx: ReadTx, lost: Entity): Promise<readonly Entity[]> {
   const successors = new Map<string, Entity>();
   for (const { id, mountAccessor, name, creationTime } of lost.aliases) {
@@ -380,14 +383,19 @@ async function successorsOf(tx: ReadTx, lost: Entity): Promise<readonly Entity[]
   return [...successors.values()];
 }
 
-/** It holds nothing but what a first login gives. */
-export function isOfLogin({ aliases: [alias, second], policies, metadata, disabled }: Entity): boolean {
+/** Whether an entity holds nothing but what a first login creates. */
+export function isCreatedByLogin({
+  aliases: [alias, second],
+  policies,
+  metadata,
+  disabled,
+}: Entity): boolean {
   return (
     alias !== undefined && !(second || policies.length > 0 || metadata || alias.customMetadata || disabled)
   );
 }
 
-function madeSince<T extends Entity | Group>(owner: T | undefined, lost: T): T | undefined {
+function createdSince<T extends Entity | Group>(owner: T | undefined, lost: T): T | undefined {
   return owner && owner.id !== lost.id && owner.creationTime >= lost.lastUpdateTime ? owner : undefined;
 }
 

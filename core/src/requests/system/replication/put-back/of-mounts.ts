@@ -1,6 +1,6 @@
 /**
  * Lost changes of the mount tables: enables, disables, moves and tunes. A new mount comes back under its old uuid and accessor,
- * in one record with its settings, issuers and salts.
+ * in one WAL entry with its settings, issuers and salts.
  */
 
 import { assert } from '../../../../base/assert.ts';
@@ -58,7 +58,7 @@ const TABLE = {
     }
     return undefined;
   },
-  // A record changes one mount: it disables the one whose data it orders deleted, or else may add the last one.
+  // A WAL entry changes one mount: it disables the one whose data it schedules for deletion, or else may add the last one.
   mayBeLost({ id, lost, here, isLast }, keys) {
     if (lost === undefined) return keys.includes(LOCAL_DELETIONS + id);
     if (isBuiltin(lost) && here === undefined) return true;
@@ -144,17 +144,17 @@ export function isBuiltin({ uuid }: Pick<MountEntry, 'uuid'>): boolean {
   return parseBuiltinUuid(uuid) !== undefined;
 }
 
-/** The lost write that brings `mount` back. */
+/** The path of the lost write that brings `mount` back. */
 export function pathToPutBack(mount: MountEntry): string {
   return mount.namespace && isBuiltin(mount) ? pathOfNamespace(mount.namespace) : enablingPath(mount);
 }
 
-/** Built-in mounts come and go with their namespace, which is a write of its own. */
+/** Whether an item is a built-in mount. Those are created and deleted with their namespace, which is a write of its own. */
 export function comesWithNamespace({ rule, id }: LostItem): boolean {
   return rule.kind === 'mount' && isBuiltin({ uuid: id });
 }
 
-/** The mount that this change of a table made. */
+/** The mount that this change of a table created. */
 export function newMountOf({ rule, path, lost }: LostItem): MountEntry | undefined {
   // The items of that rule are mounts.
   return rule.kind === 'mount' && path !== MOVE ? (lost as MountEntry | undefined) : undefined;
@@ -191,14 +191,17 @@ export function disables({ id, lost }: LostItem, { uuid }: MountEntry): boolean 
   return id === uuid && lost === undefined;
 }
 
-/** Of a new mount that this cluster has as `here`, only the settings can differ. */
+/** Turns a lost new mount that this cluster has as `here` into a tune, because only the settings can differ. */
 export function asTune(core: Core, item: LostItem, here: MountEntry): LostItem {
   const rule = mountRules(core).find((one): one is Collection => one.kind === 'tune');
   assert(rule !== undefined, 'tunes have a rule');
   return { ...item, rule, id: here.uuid, path: `/${enablingPath(here)}/tune`, was: null };
 }
 
-/** Its rows have whole storage keys. It is not certain when it may be older than the loss window, and removed here since. */
+/**
+ * The put-back rule of a lost new mount. Its rows have whole storage keys. `isCertain` is false if the mount may be older than
+ * the loss window, and removed here since.
+ */
 export function newMountPutBack(
   { backends, replication }: Core,
   mount: MountEntry,

@@ -68,7 +68,7 @@ async function putBack(core: Core, { tx }: PutBackContext, type: QuotaType, lost
   await storeQuota(core, tx, type, lost);
 }
 
-/** "revived -revoke" must not grant. */
+/** Whether the lost change only raises a limit, which "revived -revoke" must not do. */
 function onlyRaises(here: Stored, lost: Stored): boolean {
   if ('maxLeases' in here)
     return (

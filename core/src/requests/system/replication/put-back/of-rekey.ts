@@ -1,4 +1,4 @@
-/** A lost rekey. Release 0.1.0 rejoins without stopping at one, which leaves only the stranded set to carry it over. */
+/** A lost rekey. Release 0.1.0 rejoins without stopping at one, which leaves only the stranded set to recover it from. */
 
 import { copyRows, type PutBack } from '../../../../model/logical/lost-writes.ts';
 import { canCarryOver, haveSameShares } from '../../../../replication/dr/keys/lost-rekey.ts';

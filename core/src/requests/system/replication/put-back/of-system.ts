@@ -1,4 +1,4 @@
-/** The rules for the lost writes below `sys/`, but for those to the mount tables. */
+/** The rules for the lost writes below `sys/`, except those to the mount tables. */
 
 import { RESTORE_TESTS_PREFIX, readBackups, SETTINGS_PREFIX } from '../../../../backup/rows.ts';
 import { type Settings, shareFiles } from '../../../../backup/settings.ts';

@@ -136,10 +136,10 @@ async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promis
     ...(isDoubtful && { danger: PERHAPS_REVOKED }),
     ...(ended && { danger: REVOKED }),
     async announce() {
-      // Its user ended under a lease of the search, whose ID its holder does not know.
-      const isUntold = ended && at.isNew && untouched && !at.wasPutBack && !lost.unconfirmed;
+      // The secret's user was dropped under a lease that the search created, whose ID the holder does not know.
+      const needsNotice = ended && at.isNew && untouched && !at.wasPutBack && !lost.unconfirmed;
       const key = ENDED_LEASE_PREFIX + lost.id;
-      if (isUntold && (await tx.get(key)) === undefined) putJson(tx, key, { revoked: true });
+      if (needsNotice && (await tx.get(key)) === undefined) putJson(tx, key, { revoked: true });
     },
     async apply() {
       if (ended) throw badRequest(REVOKED);
@@ -150,23 +150,23 @@ async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promis
   };
 }
 
-/** `yes` only for a request that would have revoked the lease, had it been here. */
+/** Whether a client has revoked the lease on this cluster. `yes` only for a request that would have revoked it, had it been here. */
 async function wasRevoked(at: PutBackContext, { id, namespace }: SecretLease): ReturnType<typeof wasEnded> {
   const own = namespacePath(namespace);
   const ancestors = ['', ...foldersOf(own)];
-  const answers = new Set<string>();
-  // The ID may count from any ancestor, and an ancestor accepts the revocation of an unknown ID too.
+  const results = new Set<string>();
+  // The ID may be relative to any ancestor, and an ancestor accepts the revocation of an unknown ID too.
   for (const asked of ancestors)
     for (const from of ancestors) {
       const ended = await wasEnded(at, endedLease(asked, 'id', id.slice(from.length)));
-      answers.add(ended === 'yes' && asked !== own ? 'perhaps' : ended);
+      results.add(ended === 'yes' && asked !== own ? 'perhaps' : ended);
     }
   for (const prefix of foldersOf(`${id.slice(own.length)}/`)) {
     const ended = await wasEnded(at, endedLease(own, 'prefix', prefix));
     // Without the fork, the lease may be newer than the revocation.
-    answers.add(ended === 'yes' && at.fork === undefined ? 'perhaps' : ended);
+    results.add(ended === 'yes' && at.fork === undefined ? 'perhaps' : ended);
   }
-  return answers.has('yes') ? 'yes' : answers.has('perhaps') ? 'perhaps' : 'no';
+  return results.has('yes') ? 'yes' : results.has('perhaps') ? 'perhaps' : 'no';
 }
 
 function foldersOf(path: string): readonly string[] {

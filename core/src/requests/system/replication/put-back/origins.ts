@@ -15,7 +15,7 @@ import { listMigrations, type Migration } from '../../remount.ts';
 import type { LostChange } from '../stranded/lost-changes.ts';
 
 type Start = {
-  /** Of the mount when the histories diverged; undefined when that is unknown. */
+  /** The mount's location when the histories diverged; undefined if that is unknown. */
   readonly location: MountLocation | undefined;
   /** The ID of the namespace from which the mount's present one was recovered. */
   readonly originId: string | undefined;
@@ -40,12 +40,12 @@ export class Origins {
     this.#set = set;
   }
 
-  /** Takes each lost change of a mount table, in the order of the set. An entry without a WAL entry has its last state. */
+  /** Records each lost change of a mount table, in the order of the set. An entry without a WAL entry has its last state. */
   see({ key, value, index = this.#set.to + 1 }: LostChange): void {
     for (const mount of value ? mountsIn(key, value) : []) this.#history.see(index, mount);
   }
 
-  /** Takes each change of a mount table in an underlying set. */
+  /** Records each change of a mount table in an underlying set. */
   seeUnderlying({ key, value }: LostChange): void {
     for (const mount of value ? mountsIn(key, value) : []) this.#underlying.see(0, mount);
   }
@@ -64,7 +64,10 @@ export class Origins {
     this.#starts.set(mount.uuid, start);
   }
 
-  /** Releases before 0.5.0 keep only the status of a move, with its time and its paths. */
+  /**
+   * Whether the mount may have moved without a record. Releases before 0.5.0 keep only the status of a move, with its time and
+   * its paths.
+   */
   async #hasUnrecordedMove(whole: ReadTx, mount: MountEntry): Promise<boolean> {
     const tx = inNamespace(whole, mount.namespace);
     for (const home of [tx, ...(await inAncestors(tx))]) {
@@ -106,7 +109,10 @@ export class Origins {
   }
 }
 
-/** `path`, which is in `mount`, at the location of the write, unless that went on to where the mount is. */
+/**
+ * Rewrites `path`, which is in `mount`, to the location at which it was written, unless the write then moved with the mount to
+ * its current location.
+ */
 export function pathAsWritten(path: string, mount: MountEntry, origins: readonly MountLocation[]): string {
   const [origin] = origins;
   const base = mountRequestPath(mount);
@@ -115,7 +121,10 @@ export function pathAsWritten(path: string, mount: MountEntry, origins: readonly
   return mountRequestPath(origin) + path.slice(base.length);
 }
 
-/** A promotion opens a new epoch, and a restore continues behind the WAL entries that it undoes. */
+/**
+ * Whether a move happened after the set was stranded. A promotion opens a new epoch, and a restore continues after the WAL
+ * entries that it undoes.
+ */
 function isSince({ cause, head, performanceEpoch = 0 }: StrandedSet, move: Move): boolean {
   if (cause === 'performance') return move.performanceEpoch > performanceEpoch;
   return move.epoch > head.epoch.counter || (move.epoch === head.epoch.counter && move.index >= head.index);

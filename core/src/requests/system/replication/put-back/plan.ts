@@ -1,4 +1,4 @@
-/** How one lost write stands against this cluster. */
+/** Compares one lost write with this cluster, and plans its put-back. */
 
 import { toHex, utf8 } from '../../../../base/bytes.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -20,28 +20,38 @@ import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Core } from '../../../kernel/core.ts';
 import type { ReturningData } from '../../../kernel/provenance.ts';
-import { keyOfOwner, type LostChange, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
+import {
+  type KeyOwner,
+  keyOfOwner,
+  type LostChange,
+  putBackContextOf,
+  storedHash,
+} from '../stranded/lost-changes.ts';
 import { hasMark, putMark } from '../stranded/marks.ts';
 import { digestOf, type LostItem } from './items.ts';
 import { isBuiltin, pathToPutBack } from './of-mounts.ts';
 
+/** The lost changes that belong to one API path, and the rule that puts them back. */
 export type LostWrite = {
   /** Unique, unlike the path. */
   readonly id: string;
   readonly path: string;
-  readonly owner: Owner;
+  readonly owner: KeyOwner;
   readonly how: Omit<PutBack, 'pathOf'>;
   readonly changes: LostChange[];
   readonly item?: LostItem;
   readonly related: RelatedRows;
   readonly fork: Fork | undefined;
-  /** Key of its mark. */
+  /** The storage key of the mark that records its put-back. */
   readonly mark: string;
-  /** Of its last change. */
+  /** The time of its last change. */
   readonly time: number | undefined;
   /** It came with or after the lost disable of its mount. */
   readonly isCollateral: boolean;
-  /** Of the WAL entries of its first and its last change. A change without one counts as made just before the first of the set. */
+  /**
+   * The indexes of the WAL entries of its first and its last change. A change without one counts as made just before the first of
+   * the set.
+   */
   readonly firstIndex: number | undefined;
   readonly lastIndex: number;
   /** See `ReturningData`. Absent for a built-in mount, which never moves, and for a write that says where its mount is. */
@@ -49,7 +59,8 @@ export type LostWrite = {
   readonly below: ReturningData['below'];
 };
 
-export type Plan = Omit<PutBackPlan, 'state'> & {
+/** What a put-back of one lost write would do. */
+export type WritePlan = Omit<PutBackPlan, 'state'> & {
   /** `done`: an operator put it back, and this cluster has changed it since. */
   readonly state: PutBackPlan['state'] | 'done';
   /** This cluster has written it since the failover, or may have. */
@@ -59,7 +70,7 @@ export type Plan = Omit<PutBackPlan, 'state'> & {
   readonly restrictions: () => Promise<readonly Restriction[]>;
 };
 
-/** No DELETE has the path of these kinds, so a flood of marks must not hold them up. */
+/** No DELETE request has the path of these kinds, so a flood of deletion marks must not block them. */
 const UNDELETABLE = ['lease', 'secret-id', 'revocation', 'lockout'];
 const CAS_DIGITS = 16;
 const OF_DISABLED = 'a lost write disabled its whole mount, which clients of this cluster may still use';
@@ -76,11 +87,11 @@ export function rowsOf({ changes }: Pick<LostWrite, 'changes'>): LostRows {
   return new Map(changes.map(({ key, value }) => [key, value]));
 }
 
-/** Undefined when the write holds nothing to put back. */
-export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Plan | undefined> {
+/** Plans the put-back of a write. Undefined if it holds nothing to put back. */
+export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<WritePlan | undefined> {
   const { owner, how, changes, mark, item, related, fork } = write;
   const wasPutBack = await hasMark(tx, mark);
-  const at = await mendingOf(core, tx, owner, changes, { wasPutBack, related, fork });
+  const at = await putBackContextOf(core, tx, owner, changes, { wasPutBack, related, fork });
   const rows = rowsOf(write);
   const plan = at && (await how.plan(at, rows));
   if (at === undefined || plan === undefined) return undefined;
@@ -122,13 +133,16 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Plan
   };
 }
 
-export function reasonOf({ state, danger }: Plan): string {
+export function reasonOf({ state, danger }: WritePlan): string {
   if (state === 'done') return 'an operator put it back, and this cluster has changed it since';
   return state === 'conflict' ? (danger ?? 'this cluster has changed it since the failover') : '';
 }
 
-/** Names the state here that a plan replaces. Rows count by the hash of their ciphertext, which tells nothing of a value. */
-export async function casOf(core: Core, tx: Tx, write: LostWrite, plan: Plan): Promise<string> {
+/**
+ * Returns the check-and-set token of the state that a plan replaces. Rows enter it by the hash of their ciphertext, which reveals
+ * nothing of a value.
+ */
+export async function casOf(core: Core, tx: Tx, write: LostWrite, plan: WritePlan): Promise<string> {
   const { path, owner, changes, item } = write;
   const hashes = [path];
   if (item !== undefined) hashes.push(item.id, await digestHere(core, tx, item));

@@ -30,8 +30,8 @@ import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
+import type { CommitMarks } from '../stranded/apply.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
-import type { Together } from '../stranded/mend.ts';
 import type { InterimRules } from './interim-rules.ts';
 import { rangesOf } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
@@ -40,19 +40,19 @@ import {
   type Covers,
   cached,
   excessOf,
-  folder,
+  folderRange,
+  governsLogin,
   groupsOf,
-  isOfAccess,
-  isOfLogin,
   type LostRestriction,
+  overlapsAny,
   policyOf,
   RevivedAccess,
-  reaches,
+  restrictsAccess,
 } from './revived-access.ts';
 
 type Restrictions = AsyncGenerator<LostRestriction>;
 
-/** The restrictions of tokens and logins, by what they have in one namespace. */
+/** The restrictions of tokens and logins, by the policies that they have in one namespace. */
 type Holders = {
   readonly byPolicy: Map<string, LostRestriction[]>;
   readonly ofAny: LostRestriction[];
@@ -64,7 +64,7 @@ export const KEYS = ['key', 'issuer'];
 const RULES = ['role', 'config'];
 /** These record that something was revoked, spent or issued, and give nobody access. */
 const RECORDS = ['revocation', 'code', 'certificate', 'one-time-password', 'check-out'];
-/** With more restrictions on one mount, each is taken to concern all of its secrets. */
+/** With more restrictions than this on one mount, each is assumed to concern all of its secrets. */
 const COMPARED_BY_PATH_MAX = 1000;
 
 export class Prerequisites {
@@ -77,7 +77,7 @@ export class Prerequisites {
   readonly #byKind: ReadonlyMap<string, readonly LostRestriction[]>;
   /** By the UUID of the mount, then by kind. */
   readonly #byMount: ReadonlyMap<string, ReadonlyMap<string, readonly LostRestriction[]>>;
-  /** The secrets engines that have any. */
+  /** The secrets engines that have any restriction. */
   readonly #engines: readonly MountEntry[];
   /** By the path of a secrets engine. */
   readonly #governing = new Map<string, Promise<Map<LostRestriction, Covers>>>();
@@ -95,7 +95,7 @@ export class Prerequisites {
     this.#pace = paceOf(core.env);
     this.#access = new RevivedAccess(core, this.#pace, grants);
     this.#all = inWalOrder(restrictions);
-    this.#ofAccess = this.#all.filter(isOfAccess);
+    this.#ofAccess = this.#all.filter(restrictsAccess);
     const byKind = (some: readonly LostRestriction[]) => Map.groupBy(some, ({ kind }) => kind);
     const byMount = [...Map.groupBy(this.#all, ({ owner }) => owner.mount.uuid)];
     this.#byKind = byKind(this.#all);
@@ -106,7 +106,7 @@ export class Prerequisites {
   }
 
   /** The restrictions that `write` waits for, as `tx` sees them. `mount` is where it would take effect. */
-  async *missing(tx: Tx, write: LostWrite, mount: MountEntry, together?: Together): Restrictions {
+  async *missing(tx: Tx, write: LostWrite, mount: MountEntry, together?: CommitMarks): Restrictions {
     if (this.#all.length === 0 || (await isHarmless(tx, write))) return;
     for await (const restriction of this.#before(tx, write, mount)) {
       const { source } = restriction;
@@ -122,7 +122,7 @@ export class Prerequisites {
     const engine = isEngine(mount) ? mount : newNamespaceAsEngine(write);
     if (engine) yield* this.#beforeData(write, engine);
     else if (policyOf(write)) yield* this.#beforePolicy(tx, write);
-    else if (isOfLogin(mount, write.how.kind)) yield* this.#beforeLogin(tx, write, mount);
+    else if (governsLogin(mount, write.how.kind)) yield* this.#beforeLogin(tx, write, mount);
   }
 
   /** An auth method takes its logins to the policies of another namespace, so that is a grant. */
@@ -161,7 +161,7 @@ export class Prerequisites {
     for (const other of this.#byKind.get('policy') ?? []) {
       await this.#pace();
       const excess = policyOf(other.source) ? await this.#access.rangesIn(other, namespace) : [];
-      if (excess.some((range) => reaches(ranges, range))) yield other;
+      if (excess.some((range) => overlapsAny(ranges, range))) yield other;
     }
   }
 
@@ -207,23 +207,23 @@ export class Prerequisites {
     for (const restriction of earlier(write, ...CLOSING.map((kind) => this.#byKind.get(kind)))) {
       const { closedMount, closedNamespace } = restriction;
       const path = closedMount ? mountRequestPath(closedMount) : closedNamespace;
-      if (path !== undefined && reaches(ranges, folder(path))) yield restriction;
+      if (path !== undefined && overlapsAny(ranges, folderRange(path))) yield restriction;
     }
     for (const mount of this.#engines) {
-      if (!reaches(ranges, folder(mountRequestPath(mount)))) continue;
+      if (!overlapsAny(ranges, folderRange(mountRequestPath(mount)))) continue;
       yield* this.#inMount(write, mount, [...KEYS, 'role']);
       let compared = 0;
       for (const restriction of this.#inMount(write, mount, ['secret', 'overwrite'])) {
         const { source } = restriction;
         const below = 'how' in source && source.how.kind === 'secret' ? source.below : undefined;
         const isByPath = below !== undefined && ++compared <= COMPARED_BY_PATH_MAX;
-        if (!isByPath || reaches(ranges, { stem: mountRequestPath(mount) + below, matches: 'stem' }))
+        if (!isByPath || overlapsAny(ranges, { stem: mountRequestPath(mount) + below, matches: 'stem' }))
           yield restriction;
       }
     }
   }
 
-  /** The earlier ones in a mount. */
+  /** The earlier restrictions in a mount. */
   #inMount(write: LostWrite, { uuid }: MountEntry, kinds: readonly string[]): Generator<LostRestriction> {
     return earlier(write, ...kinds.map((kind) => this.#byMount.get(uuid)?.get(kind)));
   }
@@ -277,7 +277,7 @@ function* earlier(
   }
 }
 
-/** The policies of its ancestors govern a new namespace as they would a secrets engine of its name. */
+/** Represents a new namespace as a secrets engine of the same name, because the policies of its ancestors govern both alike. */
 function newNamespaceAsEngine({ how, changes: [change], owner }: LostWrite): MountEntry | undefined {
   if (how.kind !== 'namespace' || change?.value === undefined || change.was) return undefined;
   const entry = parseJsonEntry<NamespaceEntry>(change.value);

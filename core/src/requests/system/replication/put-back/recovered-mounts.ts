@@ -9,7 +9,7 @@ import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import type { LostWrite } from './plan.ts';
 import { isHarmless, KEYS } from './prerequisites.ts';
 
-/** The roles of their mount decide what these are good for. */
+/** Kinds whose use is governed by the roles of their mount. */
 const UNDER_ROLES = [...KEYS, 'secret-id'];
 
 /** See `Return.lacks`. */

@@ -40,7 +40,7 @@ export class ReusedPolicies {
   readonly #divergence: Divergence;
   readonly #pace: Pace;
   readonly #reading = new Mutex();
-  /** Their stored keys. */
+  /** The storage keys of the created policies. */
   readonly #created = new Set<string>();
   #reader: WalReader | undefined;
   #isKnown = true;
@@ -72,7 +72,7 @@ export class ReusedPolicies {
     return undefined;
   }
 
-  /** Up to the present. False when the WAL and the backups cannot tell. */
+  /** Reads the history up to the present. False if the WAL and the backups are incomplete. */
   #read(): Promise<boolean> {
     return this.#reading.run(async () => {
       if (!this.#isKnown) return false;

@@ -1,4 +1,7 @@
-/** Who has access on this cluster because a lost restriction is not in force, and to what. Each answer errs towards more. */
+/**
+ * Computes who has access on this cluster because a lost restriction is not in force, and to what. When in doubt, each result
+ * includes more.
+ */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
 import type { Pace } from '../../../../base/pace.ts';
@@ -19,7 +22,7 @@ import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
-import type { LostChange, Owner } from '../stranded/lost-changes.ts';
+import type { KeyOwner, LostChange } from '../stranded/lost-changes.ts';
 import {
   hasGroups,
   type PolicyNames,
@@ -35,7 +38,7 @@ import type { LostWrite } from './plan.ts';
 export type LostRestriction = {
   readonly kind: string;
   readonly path: string;
-  readonly owner: Owner;
+  readonly owner: KeyOwner;
   /** The lost write that it is part of, or else the lost change of a credential. */
   readonly source: LostWrite | LostChange;
   /** The mount that it moves or disables. */
@@ -44,11 +47,11 @@ export type LostRestriction = {
   readonly closedNamespace?: string | undefined;
   /** The WAL entry in which it began. 0 when it precedes all entries of the set. */
   readonly firstIndex: number;
-  /** Undefined once it is in force. */
+  /** Finds the restriction in a transaction. Undefined once it is in force. */
   readonly findIn: (tx: Tx) => Promise<unknown>;
 };
 
-/** Says of a path below a mount whether the secret there can be read. */
+/** Whether the secret at a path below a mount can be read. */
 export type Covers = (below: string) => boolean;
 
 /** What the lost writes of one namespace grant. */
@@ -65,13 +68,13 @@ const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
 const TOKENS = ['token', 'token-uses'];
 
 /** Whether it concerns a policy, a token or a login. */
-export function isOfAccess(restriction: LostRestriction): boolean {
+export function restrictsAccess(restriction: LostRestriction): boolean {
   return (
     TOKENS.includes(restriction.kind) || (policyOf(restriction.source) ?? loginOf(restriction)) !== undefined
   );
 }
 
-/** It keeps what it has read, so each request has its own. */
+/** Computes the access that lost restrictions leave open. It caches what it has read, so each request has its own instance. */
 export class RevivedAccess {
   readonly #core: Core;
   readonly #pace: Pace;
@@ -89,13 +92,14 @@ export class RevivedAccess {
     this.#pace = pace;
   }
 
-  /** Undefined when it gives no access to this secrets engine. */
+  /** The paths of a secrets engine to which the missing restriction leaves access; undefined if there are none. */
   async to(restriction: LostRestriction, mount: MountEntry): Promise<Covers | undefined> {
     const path = mountRequestPath(mount);
     const present = await this.#presentTo(restriction, mount);
     const ranges = policyOf(restriction.source) ? [] : await this.#grantedIn(restriction, mount.namespace);
-    if (!reaches(ranges, folder(path))) return present;
-    return (below) => reaches(ranges, { stem: path + below, matches: 'stem' }) || present?.(below) === true;
+    if (!overlapsAny(ranges, folderRange(path))) return present;
+    return (below) =>
+      overlapsAny(ranges, { stem: path + below, matches: 'stem' }) || present?.(below) === true;
   }
 
   /** What the lost grants would add to a token or a login, in `namespace` and its ancestors. */
@@ -198,8 +202,8 @@ export class RevivedAccess {
     }
     const path = mountRequestPath(mount);
     const ranges = await this.rangesIn(restriction, mount.namespace);
-    if (!reaches(ranges, folder(path))) return undefined;
-    return (below) => reaches(ranges, { stem: path + below, matches: 'stem' });
+    if (!overlapsAny(ranges, folderRange(path))) return undefined;
+    return (below) => overlapsAny(ranges, { stem: path + below, matches: 'stem' });
   }
 
   /** The policies of `namespace` that the token or the login which it restricts may have. */
@@ -233,7 +237,7 @@ export class RevivedAccess {
     });
   }
 
-  /** Of a policy or a login: the paths from the root namespace, as far as they concern `namespace`. */
+  /** For the restriction of a policy or a login: its paths, relative to the root namespace, as far as they concern `namespace`. */
   async rangesIn(
     restriction: LostRestriction,
     namespace: Namespace | undefined,
@@ -318,22 +322,22 @@ export function groupsOf(source: LostRestriction['source']): readonly string[] {
 }
 
 /** Whether a write of this kind to this mount decides who logs in, or with which policies. */
-export function isOfLogin({ table, type }: MountEntry, kind: string): boolean {
+export function governsLogin({ table, type }: MountEntry, kind: string): boolean {
   return table === 'auth' || (type === 'identity' && OF_IDENTITY.test(kind));
 }
 
-export function folder(path: string): PathRange {
+export function folderRange(path: string): PathRange {
   return { stem: path, matches: 'all-below' };
 }
 
-export function reaches(ranges: readonly PathRange[], target: PathRange): boolean {
+export function overlapsAny(ranges: readonly PathRange[], target: PathRange): boolean {
   return ranges.some((range) => overlap(range, target));
 }
 
 /** The auth method or identity store in which a restriction takes a login, or some of its rights, away. */
 function loginOf({ kind, owner, closedMount }: LostRestriction): MountEntry | undefined {
   const mount = closedMount ?? owner.mount;
-  return isOfLogin(mount, kind) ? mount : undefined;
+  return governsLogin(mount, kind) ? mount : undefined;
 }
 
 /** Whether a write to an auth method admits somebody to roles that it does not name. A lost mount brings its secret IDs and settings. */
@@ -346,7 +350,7 @@ function nameOfLogin({ source }: LostRestriction, login: MountEntry): string {
   return [login.uuid, ...groupsOf(source)].join();
 }
 
-/** Undefined for a token that does not work, as when its entity is disabled. */
+/** Builds the caller for a token in a namespace. Undefined for a token that does not work, as when its entity is disabled. */
 function callerAt({ store, memory, env }: Core, token: TokenEntry, namespace: Namespace | undefined) {
   return store
     .read((tx) => callerOf(inNamespace(tx, namespace), memory, token, '', env))

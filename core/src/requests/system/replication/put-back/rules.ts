@@ -6,15 +6,18 @@ import type { Collection, LostRule, PutBack, StaysLost } from '../../../../model
 import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { systemKeys } from '../../storage-keys.ts';
-import { keyOfOwner, type LostOp, type Owner } from '../stranded/lost-changes.ts';
+import { type KeyOwner, keyOfOwner, type LostOp } from '../stranded/lost-changes.ts';
 import { MEMBER_RULES } from './of-identity.ts';
 import { mfaRules } from './of-mfa.ts';
 import { mountRules } from './of-mounts.ts';
 import { namespaceRules } from './of-namespaces.ts';
 import { systemRules } from './of-system.ts';
 
-/** `id` stays when the mount moves or is recovered, and differs for a mount that was made anew at the same path. */
-export type Ruling = { readonly path: string } & (
+/**
+ * The rule and API path of a storage key. `id` stays the same when the mount moves or is recovered, and differs for a new mount
+ * at the same path.
+ */
+export type RuleMatch = { readonly path: string } & (
   | { readonly way: 'rows'; readonly rule: PutBack; readonly id: string }
   | { readonly way: 'items'; readonly rules: readonly Collection[] }
   | { readonly way: 'none'; readonly rule: Omit<StaysLost, 'pathOf'> }
@@ -30,7 +33,7 @@ const OF_REMOVED_MOUNT = {
   reason: 'These storage entries belong to a mount that this cluster has disabled.',
 };
 
-export class Rules {
+export class PutBackRules {
   /** The rules that the key tables of the built-in mounts leave to the kernel. */
   readonly #kernel: readonly LostRule[];
   readonly #known = new Map<KeyTable | undefined, readonly LostRule[]>();
@@ -45,7 +48,7 @@ export class Rules {
     ];
   }
 
-  of(owner: Owner): readonly LostRule[] {
+  of(owner: KeyOwner): readonly LostRule[] {
     const table = tableOf(owner);
     const rules = this.#known.get(table) ?? [
       ...new Set(table?.families.flatMap((family) => this.#ofFamily(family))),
@@ -54,7 +57,7 @@ export class Rules {
     return rules;
   }
 
-  ruling({ owner, key, value }: Pick<LostOp, 'owner' | 'key' | 'value'>): Ruling {
+  ruling({ owner, key, value }: Pick<LostOp, 'owner' | 'key' | 'value'>): RuleMatch {
     if (owner === undefined) return { way: 'none', rule: OF_REMOVED_MOUNT, path: `sys/raw/${key}` };
     const { mount } = owner;
     const family = familyOf(tableOf(owner), key);
@@ -77,7 +80,7 @@ export class Rules {
   }
 
   /** Whether a rule of the owner reads this row beside its own. */
-  isRelated(owner: Owner, key: string): boolean {
+  isRelated(owner: KeyOwner, key: string): boolean {
     return this.of(owner).some(
       (rule) => 'needs' in rule && rule.needs?.some((prefix) => key.startsWith(prefix)),
     );
@@ -94,6 +97,6 @@ export function apiPath(mount: MountEntry, below: string): string {
     : mountRequestPath(mount) + below;
 }
 
-function tableOf({ mount, backend }: Owner): KeyTable | undefined {
+function tableOf({ mount, backend }: KeyOwner): KeyTable | undefined {
   return mount.type === 'system' ? systemKeys : backend?.keys;
 }

@@ -1,5 +1,5 @@
 /**
- * A stranded set continues a state of the data. A later restore or failover may go back behind that state, and then the set's
+ * A stranded set continues a state of the data. A later restore or failover may go back to before that state, and then the set's
  * earlier moves and restrictions are in the stranded set of that later event.
  */
 

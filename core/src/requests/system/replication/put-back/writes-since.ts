@@ -13,7 +13,7 @@ import { keyTableOf } from '../../storage-keys.ts';
 import { MARKS_PREFIX } from '../stranded/marks.ts';
 import type { Divergence } from './reused-policies.ts';
 
-/** The server writes these by itself, or they give nobody anything. */
+/** Key classes that the server writes by itself, or that grant nothing. */
 const INCIDENTAL: readonly KeyClass[] = ['revocation', 'index', 'ephemeral'];
 
 type Search = { readonly reader: WalReader | undefined; isFound: boolean };
@@ -29,7 +29,10 @@ export class WritesSince {
     this.#kept = kept;
   }
 
-  /** Up to the present. True also when the WAL and the backups cannot tell. What put-back has written does not count. */
+  /**
+   * Whether clients may have written to the mount, up to the present. True also if the WAL and the backups are incomplete. What
+   * put-back has written does not count.
+   */
   mayInclude(mount: MountEntry): Promise<boolean> {
     return this.#reading.run(async () => {
       const search = this.#searches.get(mount.uuid) ?? (await this.#begin(mount));

@@ -1,6 +1,7 @@
 /**
- * How tokens and leases ended on a former primary. One that ran on while it was cut off has let many expire that their
- * holders renewed here: those were never revoked. The index of lease ends tells the two apart, by its keys alone.
+ * Determines how tokens and leases ended on a former primary. A primary that kept running while it was cut off has let many
+ * expire that their holders renewed here, and those were never revoked. The keys of the lease expiry index distinguish the two
+ * cases.
  */
 
 import { TOKEN_DEPTH_MAX } from '../../../../base/limits.ts';
@@ -72,7 +73,7 @@ export class Endings {
     }
   }
 
-  /** `mark` is set once the spent uses of a token are taken off here. */
+  /** Returns the credential that a lost change revives, if any. `mark` is set once the spent uses of a token are subtracted here. */
   async revived(tx: Tx, change: LostChange, mark: string): Promise<RevivedCredential | undefined> {
     const { key, value, time } = change;
     if (key.startsWith(LEASE_PREFIX)) return this.#lease(tx, key.slice(LEASE_PREFIX.length));

@@ -36,7 +36,10 @@ export function gaugeRevived(core: Core, isActivePrimary: boolean): void {
     });
 }
 
-/** Those that `revived -revoke` revokes. While a set cannot be read, an earlier count stands, so that its alert does not end. */
+/**
+ * Counts the credentials that `revived -revoke` would revoke. While a set cannot be read, the earlier count remains, so that its
+ * alert does not end.
+ */
 async function countRevived(core: Core, earlier: number): Promise<number> {
   if (Object((await core.replication.status())['lost_writes']).state !== 'stranded') return 0;
   const { revived, gaps } = await findRevived(core);

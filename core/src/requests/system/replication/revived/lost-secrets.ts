@@ -26,7 +26,7 @@ export const LOST_LEASE = 'lost-lease';
 
 const NO_MOUNT = 'this cluster lacks its mount: put that back first, or revoke the secret manually';
 
-/** `marks` include that of put-back, so neither command undoes or repeats the other. */
+/** Returns a lost lease as a revived credential. `marks` include that of put-back, so neither command undoes or repeats the other. */
 export async function lostSecret(
   core: Core,
   tx: Tx,
@@ -60,7 +60,10 @@ export async function lostSecret(
   };
 }
 
-/** Only the lease that was stored ahead has reached this cluster, and that may lack the name of the secret. */
+/**
+ * Whether the lost change confirms a lease. Then only the lease that was stored in advance has reached this cluster, and it may
+ * lack the name of the secret.
+ */
 function isConfirmation({ first }: LostChange): boolean {
   const lease = first && parseJsonEntry<SecretLease>(first);
   return lease !== undefined && (lease.renewingUntil ?? lease.lastRenewal ?? lease.attempts) === undefined;

@@ -6,7 +6,7 @@ import type { Response } from '../../../../model/logical/request.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoutes } from '../../../kernel/core.ts';
 import { completeness, findRevived, type Revived } from '../revived.ts';
-import { deniedTo, mendEach, mustChoose, type Outcome, type Together } from '../stranded/mend.ts';
+import { type ApplyOutcome, applyEach, type CommitMarks, deniedTo, mustChoose } from '../stranded/apply.ts';
 
 type Call = Pick<SystemContext<typeof sysReplicationDrRevivedRevoke>, 'core' | 'fields' | 'caller'>;
 
@@ -18,7 +18,11 @@ async function revokeRevived({ core, fields, caller }: Call): Promise<Response> 
   if ([...ids].some((id) => !findings.revived.has(id)))
     throw badRequest('one of the ids is not in the list of revived credentials; nothing was revoked');
   const chosen = [...findings.revived].filter(([id]) => fields.all || ids.has(id)).map(([, one]) => one);
-  const revoke = async (tx: Tx, { findIn, admission }: Revived, together: Together): Promise<Outcome> => {
+  const revoke = async (
+    tx: Tx,
+    { findIn, admission }: Revived,
+    together: CommitMarks,
+  ): Promise<ApplyOutcome> => {
     const found = await findIn(tx);
     const denied = found?.writes && deniedTo(caller, found.writes);
     if (denied) return denied;
@@ -31,7 +35,7 @@ async function revokeRevived({ core, fields, caller }: Call): Promise<Response> 
     await found?.revoke();
     return { result: 'revoked', reason: '' };
   };
-  const { outcomes, headers } = await mendEach(core, chosen, revoke, ({ mark }) => mark);
+  const { outcomes, headers } = await applyEach(core, chosen, revoke, ({ mark }) => mark);
   const revoked = outcomes.filter(({ result }) => result === 'revoked').length;
   const { replication } = core;
   const { history } =

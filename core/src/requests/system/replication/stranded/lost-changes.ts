@@ -1,4 +1,4 @@
-/** A stranded set, folded: what each key was before the lost writes, and what they left of it. */
+/** Folds a stranded set into one change for each key: its state before the lost writes, and after them. */
 
 import { ROLES as TOKEN_ROLES } from '../../../../backends/auth/token/role.ts';
 import { type Bytes, toHex } from '../../../../base/bytes.ts';
@@ -26,19 +26,19 @@ import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
 import { successorOf } from '../../../kernel/snapshots/counterparts.ts';
 
 /** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`, and have whole keys, as identity and token roles do. In a namespace those are its logical keys. */
-export type Owner = {
+export type KeyOwner = {
   readonly mount: MountEntry;
   readonly backend: Backend | undefined;
   readonly prefix: string;
-  /** The loss window made the mount, so this cluster may lack it. */
+  /** The mount was created in the loss window, so this cluster may lack it. */
   readonly isLost?: boolean;
 };
 
 export type LostChange = {
-  readonly owner: Owner;
+  readonly owner: KeyOwner;
   /** Below the owner's prefix. */
   readonly key: string;
-  /** Hash of the stored value before the first lost write; '' when there was none, undefined when the log no longer told. */
+  /** Hash of the stored value before the first lost write; '' when there was none, undefined when the WAL no longer had it. */
   readonly was: string | undefined;
   /** Plaintext; undefined when it was deleted. */
   readonly value: Bytes | undefined;
@@ -57,7 +57,7 @@ export type LostChange = {
 /** One operation of the set. `record` is undefined for an entry that a repair replaced. */
 export type LostOp = {
   /** Undefined for a key of a mount that this cluster lacks. */
-  readonly owner: Owner | undefined;
+  readonly owner: KeyOwner | undefined;
   readonly key: string;
   /** As in `LostChange`. */
   readonly uuid: string;
@@ -65,44 +65,50 @@ export type LostOp = {
   readonly record: LogRecord | undefined;
 };
 
-/** A mount of the set that this cluster has as `here`, under another UUID. Up to that WAL entry a recovery was filling it. */
-export type Recovered = { readonly uuid: string; readonly here: MountEntry; readonly filledAt: number };
+/**
+ * A mount of the set that this cluster has as `here`, under another UUID. Up to the WAL entry `filledAt` a recovery was filling
+ * it.
+ */
+export type RecoveredMount = { readonly uuid: string; readonly here: MountEntry; readonly filledAt: number };
 
-export type Fold = {
+export type FoldOptions = {
   readonly wants: (op: LostOp, stored: Pick<Op, 'key' | 'value'>) => boolean;
   readonly sees?: (record: LogRecord) => void;
-  /** Hears of each change of a key that is wanted. */
+  /** Called for each change of a key that `wants` accepts. */
   readonly each?: (change: LostChange, record: LogRecord | undefined) => void;
-  /** Hears of each mount that is not built in, before its first operation. */
+  /** Called for each mount that is not built in, before its first operation. */
   readonly meets?: (mount: MountEntry) => Promise<void>;
   /** Mounts that own their keys, whether this cluster has them or not. */
   readonly lostMounts?: readonly MountEntry[];
-  readonly recovered?: readonly Recovered[];
+  readonly recovered?: readonly RecoveredMount[];
 };
 
-/** What one request may hold in memory, and what a change costs beside its key and value. */
+/** Memory limit of one request, and the overhead that is counted for each change. */
 const FOLDED_BYTES_MAX = 256 * 1024 * 1024;
 const CHANGE_BYTES = 512;
 const FIRST_BYTES_MAX = 16 * 1024;
 
-const SYSTEM: Owner = { mount: SYSTEM_MOUNT, backend: undefined, prefix: '' };
+const SYSTEM: KeyOwner = { mount: SYSTEM_MOUNT, backend: undefined, prefix: '' };
 
 /** Where `key` of `owner` is stored. */
-export function keyOfOwner(owner: Owner | undefined, key: string): string {
+export function keyOfOwner(owner: KeyOwner | undefined, key: string): string {
   return storedKey(owner?.mount.namespace, (owner?.prefix ?? '') + key);
 }
 
-/** Refusal 503 when the keeper fails meanwhile, 413 when more is wanted than fits in memory. */
+/**
+ * Returns the folded changes. Throws Refusal 503 if the cluster that holds the set fails meanwhile, or 413 if they do not fit in
+ * memory.
+ */
 export async function lostChanges(
   core: Core,
-  kept: LocatedStrandedSet,
-  fold: Fold,
+  stranded: LocatedStrandedSet,
+  fold: FoldOptions,
 ): Promise<Iterable<LostChange>> {
   try {
-    return await folded(core, kept, fold);
+    return await folded(core, stranded, fold);
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
-    throw new Refusal(503, `the stranded set ${kept.set.id} could not be read: ${error.message}`);
+    throw new Refusal(503, `the stranded set ${stranded.set.id} could not be read: ${error.message}`);
   }
 }
 
@@ -113,11 +119,11 @@ export async function storedHash({ barrier, env }: Core, tx: ReadTx, key: string
   return stored === undefined ? '' : toHex(env.crypto.sha256(stored));
 }
 
-/** Where `changes` of one owner are mended in `tx`; undefined when the mount has gone meanwhile. */
-export async function mendingOf(
+/** Builds the context in which `changes` of one owner are put back in `tx`. Undefined if the mount has been deleted meanwhile. */
+export async function putBackContextOf(
   core: Core,
   whole: Tx,
-  owner: Owner,
+  owner: KeyOwner,
   changes: readonly LostChange[],
   {
     wasPutBack = false,
@@ -150,15 +156,15 @@ export async function mendingOf(
 }
 
 /** What the rules of an owner see. A backend with local paths has one view, whichever prefix the lost write had. */
-export async function viewOfOwner(tx: Tx, { mount, backend, prefix }: Owner): Promise<Tx> {
+export async function viewOfOwner(tx: Tx, { mount, backend, prefix }: KeyOwner): Promise<Tx> {
   return backend?.keys.localPaths === undefined
     ? viewOf(tx, prefix)
     : mountView(tx, mount, backend.keys.localPaths);
 }
 
 /**
- * The migration to another layout changes no data, so its WAL entries hold no lost write. Another write at that time deletes
- * an entry at its old place while it stores it at the new one, and counts as one change.
+ * Returns the lost writes of a WAL entry. The migration to another layout changes no data, so its WAL entries hold no lost write.
+ * Another write at that time deletes an entry at its old place while it stores it at the new one, and counts as one change.
  */
 function writesIn({ ops }: LogRecord): LogRecord['ops'] {
   if (ops.some(({ key, was }) => key === MIGRATION_KEY && was !== undefined)) return [];
@@ -178,7 +184,7 @@ function writesIn({ ops }: LogRecord): LogRecord['ops'] {
 async function folded(
   core: Core,
   { set, rows }: LocatedStrandedSet,
-  { wants, sees, each, meets, lostMounts = [], recovered = [] }: Fold,
+  { wants, sees, each, meets, lostMounts = [], recovered = [] }: FoldOptions,
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);
   const open = keyring && core.barrier.openerOf(keyring);
@@ -195,7 +201,7 @@ async function folded(
     const key = (owner?.prefix === '' && logicalKey(op.key)?.key) || op.key.slice(owner?.prefix.length);
     const keyHere = owner?.prefix ? owner.prefix + key : op.key;
     const relatives = recovered.filter(({ here }) => here.uuid === owner?.mount.uuid);
-    // The purge before a recovery and its copies are no writes of clients. A copy would bring back what was revoked here.
+    // The purge before a recovery, and its copies, are not writes of clients. A copy would bring back what was revoked here.
     if (record && isPurge && (keyHere !== op.key || relatives.length > 0)) return;
     if (record && relatives.some((one) => record.index <= one.filledAt && one.uuid === uuid)) return;
     const opened = () => op.value && open?.(op.key, op.value);
@@ -255,15 +261,15 @@ function sizeOf(change: LostChange | undefined): number {
 async function owners(
   { store, backends }: Core,
   lostMounts: readonly MountEntry[],
-  recovered: readonly Recovered[],
-): Promise<(key: string) => Promise<Owner | undefined>> {
+  recovered: readonly RecoveredMount[],
+): Promise<(key: string) => Promise<KeyOwner | undefined>> {
   const builtin = async (table: MountEntry['table'], name: string) => {
     const mount = await store.read((tx) => mountAt(tx, table, `${name}/`));
     return mount && { mount, backend: backends.find((one) => one.name === name), prefix: '' };
   };
   const identity = await builtin('mounts', 'identity');
   const token = await builtin('auth', 'token');
-  const known = new Map<string, Owner | undefined>();
+  const known = new Map<string, KeyOwner | undefined>();
   return async (key) => {
     const [prefix, area, uuid = ''] = /^\w+\/(logical|auth)\/([^/]+)\//.exec(key) ?? [];
     if (prefix === undefined) {

@@ -1,6 +1,6 @@
 /**
- * An operator has mended this path of this set. The data cannot tell: a secret that was put back and then deleted looks like
- * one that never came. The marks are replicated, so they count after a failback too.
+ * A mark records that an operator has put back one path of one stranded set. The data cannot show that: a secret that was put
+ * back and then deleted looks like one that never came back. Marks are replicated, so they also apply after a failback.
  */
 
 import { EMPTY, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -11,7 +11,10 @@ export const MARKS_PREFIX = 'local/core/mended/';
 
 const DIGITS = 32;
 
-/** `name` begins with the uuid of a mount or with its storage, so that a mark outlasts a move. */
+/**
+ * Returns the storage key of a mark. `name` begins with the UUID of a mount or with its storage prefix, so that a mark survives a
+ * move.
+ */
 export function markKey({ env }: Core, setId: string, name: string): string {
   return `${MARKS_PREFIX}${setId}/${toHex(env.crypto.sha256(utf8(name))).slice(0, DIGITS)}`;
 }

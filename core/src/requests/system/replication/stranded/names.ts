@@ -16,13 +16,13 @@ type NameOf = (change: Change) => Name;
 
 type Pass = { readonly id: string; readonly nameOf: NameOf; readonly covers: (change: Change) => boolean };
 
-/** Changes that one pass names: ten of the largest pages. */
+/** Maximum number of changes that one pass names: ten of the largest pages. */
 const NAMED_MAX = 100_000;
 
-/** A name may follow from any record of the set, so the pages of one reader share a pass over it. */
+/** A name may depend on any WAL entry of the set, so the pages of one reader share a pass over it. */
 const LAST_PASS: Slot<{ pass: Pass | undefined }> = { create: () => ({ pass: undefined }) };
 
-/** The first page reads the set anew, and the last one frees the names. */
+/** Returns the API paths for one page of changes. The first page reads the set again, and the last one frees the names. */
 export async function namesOf(
   core: Core,
   id: string,
@@ -72,7 +72,7 @@ async function readNames(core: Core, id: string, first: Change | undefined): Pro
       for (const key of keys) if (!located.has(key)) located.set(key, { path, kind: how.kind });
     }
   } catch (error) {
-    // A set that does not open still shows its keys.
+    // A set that cannot be decrypted still shows its keys.
     if (!(error instanceof Refusal)) throw error;
   }
   const own = ({ index, key }: Change): Name => {

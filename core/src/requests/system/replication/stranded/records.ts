@@ -20,7 +20,7 @@ async function exportSet(core: Core, id: string, from: number, limit: number): P
   if (from < 0 || limit < 1 || limit > RECORDS_MAX)
     throw badRequest(`limit must be between 1 and ${RECORDS_MAX}`);
   const whole = await setId(core, id);
-  // The keys come first: their mounts say which values may be opened.
+  // Read the keys first: their mounts decide which values may be decrypted.
   const keys = await core.replication.exportStranded(whole, { from, limit }, () => false);
   const placeOf = await storedPlaces(core, keys.records ?? []);
   const { records, next } = await core.replication.exportStranded(

@@ -1,7 +1,7 @@
 /**
- * Two sets of paths lead to each rekey. Vault's (sys/rekey, sys/rekey-recovery-key) are open to callers without a token when
- * the configuration says so, and have bare answers. OpenBao's (sys/rotate/root, sys/rotate/recovery) need a token, and answer
- * in the usual envelope.
+ * Two sets of paths lead to each rekey. Vault's (sys/rekey, sys/rekey-recovery-key) are open to callers without a token when the
+ * configuration says so, and have bare responses. OpenBao's (sys/rotate/root, sys/rotate/recovery) need a token, and respond in
+ * the usual envelope.
  */
 import type { Endpoint } from '@holdfast/api';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -16,6 +16,7 @@ export type RekeyHandler<E extends Endpoint> = (
 
 type Ceremony = 'rekey' | 'recoveryRekey';
 
+/** Adapts a handler to Vault's paths. */
 export function atRekey<E extends Endpoint>(ceremony: Ceremony, handle: RekeyHandler<E>): SystemHandler<E> {
   return async (context) => {
     await requireUnlessOpen(context, 'rekey');
@@ -23,6 +24,7 @@ export function atRekey<E extends Endpoint>(ceremony: Ceremony, handle: RekeyHan
   };
 }
 
+/** Adapts a handler to OpenBao's paths. */
 export function atRotate<E extends Endpoint>(ceremony: Ceremony, handle: RekeyHandler<E>): SystemHandler<E> {
   return async (context) => {
     const { bare, ...answer } = await handle(context, context.core.ceremonies[ceremony]);

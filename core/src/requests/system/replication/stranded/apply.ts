@@ -1,4 +1,4 @@
-/** Mending many lost changes: a transaction each, so that one conflict stops no other, and as durable as a client's write. */
+/** Applies many lost changes, as durably as a client's write. Each has its own transaction, so that one conflict stops no other. */
 
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
@@ -8,9 +8,9 @@ import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { DURABILITY_HEADER } from '../../../kernel/durability/await-secondaries.ts';
 import { demandOfMount } from '../../../kernel/durability/mount-demands.ts';
-import type { Owner } from './lost-changes.ts';
+import type { KeyOwner } from './lost-changes.ts';
 
-export type Outcome = {
+export type ApplyOutcome = {
   readonly result: string;
   readonly reason: string;
   /** It waits for another change, which the same request may make. No `cas` overrides that. */
@@ -18,37 +18,37 @@ export type Outcome = {
 };
 
 /** The marks of the writes that are applied in the same transaction. */
-export type Together = ReadonlySet<string | undefined>;
+export type CommitMarks = ReadonlySet<string | undefined>;
 
-/** An empty reason means success. */
-type Mend<T> = (tx: Tx, item: T, together: Together) => Promise<Outcome>;
+/** Applies one item. An empty reason means success. */
+type Apply<T> = (tx: Tx, item: T, together: CommitMarks) => Promise<ApplyOutcome>;
 
-/** Transactions that share a commit, or a turn of the disk. */
-const TOGETHER = 16;
+/** The number of concurrent transactions, which share a commit or a disk access. */
+const BATCH_SIZE = 16;
 const ROUNDS_MAX = 32;
 const CYCLE_MAX = 64;
 const ROLLBACK = new Error('rolled back');
 
-/** Refusal 400 unless a request names some things or asks for all. */
+/** Throws Refusal 400 unless a request either names items or asks for all. */
 export function mustChoose(field: string, named: number, all: boolean): void {
   if (named > 0 === all) throw badRequest(`give either "${field}" or all=true`);
 }
 
 /** Applying a lost write does the work of a request to its path, so an explicit deny on that path holds. */
-export function deniedTo(caller: Caller | undefined, path: string): Outcome | undefined {
+export function deniedTo(caller: Caller | undefined, path: string): ApplyOutcome | undefined {
   return caller?.acl.denies({ path })
     ? { result: 'failed', reason: `permission denied: a policy of this token denies ${path}` }
     : undefined;
 }
 
-/** `markOf` gives the mark of an item that others may wait for. */
-export async function mendEach<T extends { readonly owner: Owner; readonly item?: unknown }>(
+/** Applies each item, and retries those that wait for others. `markOf` returns the mark of an item that others may wait for. */
+export async function applyEach<T extends { readonly owner: KeyOwner; readonly item?: unknown }>(
   core: Core,
   items: readonly T[],
-  mend: Mend<T>,
+  apply: Apply<T>,
   markOf: (item: T) => string | undefined,
 ): Promise<{
-  readonly outcomes: readonly (Outcome & { readonly item: T })[];
+  readonly outcomes: readonly (ApplyOutcome & { readonly item: T })[];
   readonly headers: NonNullable<Response['headers']>;
 }> {
   const { env, store } = core;
@@ -57,15 +57,15 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
     demandOfMount(core, mount),
   );
   await guard.admit(demands);
-  const outcomes = new Map<T, Outcome & { readonly item: T }>();
+  const outcomes = new Map<T, ApplyOutcome & { readonly item: T }>();
   // One change may need another: a secret its mount, a group its members.
   for (let open = items, round = 0; open.length > 0 && round < ROUNDS_MAX; round++) {
     const attempt = async (item: T) => ({
       item,
-      ...(await store.transact((tx) => mend(tx, item, new Set())).catch(failed)),
+      ...(await store.transact((tx) => apply(tx, item, new Set())).catch(failed)),
     });
-    const tried: (Outcome & { readonly item: T })[] = [];
-    // Items of a collection share their entry, and others depend on them: they go first, one by one.
+    const tried: (ApplyOutcome & { readonly item: T })[] = [];
+    // Items of a collection share their entry, and others depend on them: they are applied first, one by one.
     for (const one of open.filter(({ item }) => item !== undefined)) tried.push(await attempt(one));
     for (const outcome of await inBatches(
       env,
@@ -80,7 +80,7 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
       continue;
     }
     const waiting = left.filter((one) => outcomes.get(one)?.waits && !one.item && markOf(one) !== undefined);
-    const together = await mendTogether(core, waiting.slice(0, CYCLE_MAX), mend, markOf);
+    const together = await applyTogether(core, waiting.slice(0, CYCLE_MAX), apply, markOf);
     for (const outcome of together) outcomes.set(outcome.item, outcome);
     open = together.length > 0 ? left.filter((one) => outcomes.get(one)?.reason !== '') : [];
   }
@@ -92,22 +92,22 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
 }
 
 /**
- * Two items that were changed in turn wait for each other, and are safe only in one commit. Applies the largest such group among
- * `waiting`.
+ * Two items that were changed alternately wait for each other, and are safe only in one commit. Applies the largest such group
+ * among `waiting`.
  */
-async function mendTogether<T>(
+async function applyTogether<T>(
   { store }: Core,
   waiting: readonly T[],
-  mend: Mend<T>,
+  apply: Apply<T>,
   markOf: (item: T) => string | undefined,
-): Promise<readonly (Outcome & { readonly item: T })[]> {
+): Promise<readonly (ApplyOutcome & { readonly item: T })[]> {
   for (let group = waiting; group.length > 1; ) {
     const marks = new Set(group.map(markOf));
     const members = group;
     try {
       return await store.transact(async (tx) => {
-        const tried: (Outcome & { readonly item: T })[] = [];
-        for (const item of members) tried.push({ item, ...(await mend(tx, item, marks).catch(failed)) });
+        const tried: (ApplyOutcome & { readonly item: T })[] = [];
+        for (const item of members) tried.push({ item, ...(await apply(tx, item, marks).catch(failed)) });
         group = tried.filter(({ reason }) => reason === '').map(({ item }) => item);
         if (group.length < members.length) throw ROLLBACK;
         return tried;
@@ -127,14 +127,14 @@ export async function inBatches<T, U>(
 ): Promise<readonly U[]> {
   const pace = paceOf(env);
   const results: U[] = [];
-  for (let at = 0; at < items.length; at += TOGETHER) {
-    results.push(...(await Promise.all(items.slice(at, at + TOGETHER).map(work))));
+  for (let at = 0; at < items.length; at += BATCH_SIZE) {
+    results.push(...(await Promise.all(items.slice(at, at + BATCH_SIZE).map(work))));
     await pace();
   }
   return results;
 }
 
-function failed(error: unknown): Outcome {
+function failed(error: unknown): ApplyOutcome {
   if (!(error instanceof Refusal)) throw error;
   return { result: 'failed', reason: error.message };
 }

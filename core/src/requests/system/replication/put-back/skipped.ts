@@ -1,13 +1,13 @@
 /** The changes of a set that are not put back: their paths, why, and what the operator does instead. */
 import type { Json } from '../../../../model/logical/request.ts';
 
-/** Of one reason. `stranded` names the others. */
+/** Maximum number of paths listed for one reason. `stranded` lists the others. */
 const PATHS_MAX = 1000;
 
 type Row = { readonly kind: string; changes: number; readonly paths: Map<string, number> };
 
-/** Counts storage entries. */
-export class Left {
+/** Counts the storage entries that are not put back, by reason. */
+export class SkippedChanges {
   readonly #byReason = new Map<string, Row>();
 
   count({ kind, reason }: { readonly kind: string; readonly reason: string }, path: string): void {
