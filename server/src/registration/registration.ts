@@ -1,7 +1,7 @@
 /** Service registration of a running server. Loaded only when it is configured. */
 import type { Env } from '@holdfast/core/base/env';
 import type { Core } from '@holdfast/core/requests/kernel/core';
-import { standingOf } from '@holdfast/core/requests/system/standing';
+import { nodeStatusOf } from '@holdfast/core/requests/system/node-status';
 import type { RegistrationConfig } from '../config/registration-stanza.ts';
 import { consulService } from './consul.ts';
 import { podLabels } from './pod-labels.ts';
@@ -32,6 +32,6 @@ export function startRegistration(
 
 function stateOf(core: Core | undefined): ServiceState {
   if (core === undefined) return NOT_SERVING;
-  const { initialized, sealed, standby, performanceStandby } = standingOf(core);
+  const { initialized, sealed, standby, performanceStandby } = nodeStatusOf(core);
   return { initialized, sealed, active: !sealed && !standby, performanceStandby };
 }

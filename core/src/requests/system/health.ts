@@ -8,8 +8,8 @@ import type { Json } from '../../model/logical/request.ts';
 import { isExported } from '../../storage/ledger/features.ts';
 import { isAwaitingData } from '../../storage/seal/awaiting-data.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { mayBeReplaced, type NodeStatus, nodeStatusOf } from './node-status.ts';
 import { autoSealFields, fitnessFields, storageFields } from './seal-status.ts';
-import { mayBeReplaced, type Standing, standingOf } from './standing.ts';
 
 type HealthFields = Fields<typeof sysHealth>;
 type HealthState = NodeState | 'performance-standby' | 'ha-unhealthy' | 'removed';
@@ -70,7 +70,7 @@ function check(fields: HealthFields): void {
  * clients, or if the caller accepts standby nodes. A node without its database reports `sealed`, because liveness probes accept
  * both.
  */
-function reportedState(core: Core, standing: Standing, fields: HealthFields): HealthState {
+function reportedState(core: Core, standing: NodeStatus, fields: HealthFields): HealthState {
   const { state, performanceStandby, servesReads } = standing;
   if (core.stoppingAs?.() !== undefined) return state;
   if (core.raftLifecycle === undefined) {
@@ -111,7 +111,7 @@ function isConnected({ ha }: Core): boolean {
   return !ha.database.isUnreachable() && (ha.activeSeenAgoMs?.() ?? msMax) < msMax;
 }
 
-function raftFields(core: Core, { standby }: Standing): Json {
+function raftFields(core: Core, { standby }: NodeStatus): Json {
   if (core.raftLifecycle === undefined) return {};
   const ago = standby ? core.ha.activeSeenAgoMs?.() : undefined;
   return {
@@ -137,7 +137,7 @@ function epochFields({ replication, barrier }: Core): Json {
   return { replication_dr_set_id: setId, replication_dr_epoch: { counter: epoch.counter, id: epoch.id } };
 }
 
-function healthJson(core: Core, standing: Standing): Json {
+function healthJson(core: Core, standing: NodeStatus): Json {
   const { state, initialized, sealed, standby, performanceStandby } = standing;
   const open = !sealed;
   const seal = core.seal.remembered();
@@ -173,7 +173,7 @@ function healthJson(core: Core, standing: Standing): Json {
 const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   check(fields);
   const isUnsure = await mayBeReplaced(core);
-  const standing = standingOf(core);
+  const standing = nodeStatusOf(core);
   if (!standing.sealed) core.replication.forwarding.noteHealthCheck();
   const state =
     isUnsure && !standing.sealed && !standing.standby

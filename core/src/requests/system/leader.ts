@@ -2,12 +2,12 @@ import { sysLeader } from '@holdfast/api/endpoints/sys-status';
 import { sealedRefusal } from '../../base/refusal.ts';
 import { rfc3339, ZERO_TIME } from '../../base/time.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
-import { mayBeReplaced, standingOf } from './standing.ts';
+import { mayBeReplaced, nodeStatusOf } from './node-status.ts';
 
 const read: SystemHandler<typeof sysLeader> = async ({ core }) => {
   const { config } = core;
   const isUnsure = await mayBeReplaced(core);
-  const { sealed, standby, performanceStandby, activeSince } = standingOf(core);
+  const { sealed, standby, performanceStandby, activeSince } = nodeStatusOf(core);
   const leader = standby ? core.ha.leader() : undefined;
   // A sealed Vault knows no leader, but reports that as an error only if HA is enabled.
   if (sealed && config.haEnabled) throw sealedRefusal();

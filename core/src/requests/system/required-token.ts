@@ -1,4 +1,7 @@
-/** Endpoints that are open or not depending on configuration ask for a token themselves, with the kernel's steps. */
+/**
+ * Token checks for endpoints that are authenticated or not depending on the configuration. Their handlers run the kernel's steps
+ * themselves.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import { Refusal } from '../../base/refusal.ts';
@@ -10,7 +13,7 @@ import { STEPS } from '../kernel/matrix/steps.ts';
 /** Groups of endpoints that can be opened to callers without a token. */
 export type OpenableGroup = 'generate-root' | 'generate-operation-token' | 'rekey';
 
-/** Refusal 403 unless the request's token allows its operation on its path. Takes one use of the token. */
+/** Throws Refusal 403 unless the request's token allows its operation on its path. Takes one use of the token. */
 export async function requireToken({ core, request, mount }: SystemContext): Promise<void> {
   const target = {
     mount,
@@ -37,9 +40,8 @@ const NOTHING: Endpoint = {
 };
 
 /**
- * Lets a call of a key holders' ceremony in: everyone when the configuration opens the group, else callers with a
- * token. A DR secondary knows no tokens but batch DR operation tokens. What a node that is not open answers is left
- * to the ceremony itself.
+ * Authorizes a call of a key ceremony: anyone may call if the configuration opens the group, and otherwise only callers with a
+ * token. A DR secondary accepts only batch DR operation tokens. On a sealed node, the ceremony itself decides the response.
  */
 export async function requireUnlessOpen(context: SystemContext, group: OpenableGroup): Promise<void> {
   const { core, request } = context;

@@ -1,4 +1,4 @@
-/** Every endpoint below sys/. A family adds its routes here, in the order of the alphabet. */
+/** Every endpoint below sys/. Add new routes here, in alphabetical order. */
 
 import type { Route } from '../../model/logical/context.ts';
 import { type Serving, served } from '../../model/logical/serving.ts';

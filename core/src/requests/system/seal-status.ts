@@ -5,12 +5,12 @@ import { chrootField, type Json } from '../../model/logical/request.ts';
 import { STALE_STORE } from '../../storage/ledger/member/view.ts';
 import type { SealStatus } from '../../storage/seal/control.ts';
 import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
-import { standingOf } from './standing.ts';
+import { nodeStatusOf } from './node-status.ts';
 
-/** Vault's answer of seal-status and unseal; cluster name and id only while the node is open. */
+/** Vault's response to seal-status and unseal. It has the cluster name and ID only while the node is unsealed. */
 export function sealStatusJson(core: Core, status: SealStatus): Json {
   const { config } = core;
-  const { initialized, sealed } = standingOf(core);
+  const { initialized, sealed } = nodeStatusOf(core);
   const identity = sealed ? undefined : core.identity();
   const reason = status.auto?.why ? undefined : core.sealedFor?.();
   return {
@@ -23,7 +23,7 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
   };
 }
 
-/** Of the restore of a Vault or OpenBao snapshot. Vault's command line prints `warnings`. */
+/** The fields about the restore of a Vault or OpenBao snapshot. Vault's CLI prints `warnings`. */
 function restoreFields({ conversions }: Core): Json {
   const marker = conversions?.marker();
   if (marker === undefined) return {};
@@ -36,9 +36,9 @@ function restoreFields({ conversions }: Core): Json {
   };
 }
 
-/** Also in `sys/health`. On a shared storage only the active node knows of damage. */
+/** The storage fields, which `sys/health` has too. On shared storage only the active node knows of damage. */
 export function storageFields(core: Core): Json {
-  const { sealed, standby } = standingOf(core);
+  const { sealed, standby } = nodeStatusOf(core);
   const { integrity, member } = core.barrier.ledger;
   const { database } = core.ha;
   const store = member?.status();
@@ -54,13 +54,13 @@ export function storageFields(core: Core): Json {
   };
 }
 
-/** Also in `sys/health`. */
+/** The fitness fields, which `sys/health` has too. */
 export function fitnessFields({ fitness }: Core): Json {
   const [cause] = fitness?.causes() ?? [];
   return cause === undefined ? {} : { unfit: { cause, ...CAUSES[cause] } };
 }
 
-/** In Vault's order. A node that is joining a cluster answers with these too. */
+/** The standard fields, in Vault's order. A node that is joining a cluster returns these too. */
 export function sealStatusFields(
   status: SealStatus,
   config: CoreConfig,
@@ -102,7 +102,7 @@ const read: SystemHandler<typeof sysSealStatus> = async ({ core, request }) => (
   bare: { ...sealStatusJson(core, await statusOf(core)), ...chrootField(request) },
 });
 
-/** While a database is away a node tells what it knows of its seal. */
+/** Returns the seal status. While its database is unreachable, a node reports the last status that it knows. */
 async function statusOf({ ha, seal, conversions }: Core): Promise<SealStatus> {
   if (conversions?.marker() !== undefined) await conversions.catchUp();
   try {

@@ -3,7 +3,7 @@ import { NO_CONTENT } from '../../model/logical/request.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
-  // It disarms first, because the drain already reports the node as sealed.
+  // Disarm automatic failover first, because the drain already reports the node as sealed.
   await core.replication.witness.sealing(() =>
     core.drain(() => core.seal.sealByOperator(), { refusal: { as: 'sealed' } }),
   );

@@ -16,21 +16,21 @@ import { systemRoute } from '../kernel/core.ts';
 type Call = Context<typeof sysSearch>;
 
 const MATCHES_MAX = 1000;
-const QUERY_LETTERS_MAX = 512;
+const QUERY_CHARACTERS_MAX = 512;
 
 function callerOf({ caller }: Call): Caller {
   if (caller === undefined) throw permissionDenied();
-  // A search stands for any number of lists.
+  // A search is equivalent to any number of list requests.
   if (caller.token.numUses > 0) throw new Refusal(403, 'a token with a limited number of uses cannot search');
   return caller;
 }
 
-async function ask(call: Call): Promise<Search> {
+async function prepare(call: Call): Promise<Search> {
   const { acl } = callerOf(call);
   const { query, path, limit } = call.fields;
   if (query.trim() === '') throw badRequest('missing query: give a part of the name');
-  if (query.length > QUERY_LETTERS_MAX)
-    throw badRequest(`query is longer than ${QUERY_LETTERS_MAX} characters`);
+  if (query.length > QUERY_CHARACTERS_MAX)
+    throw badRequest(`query is longer than ${QUERY_CHARACTERS_MAX} characters`);
   if (limit < 1 || limit > MATCHES_MAX) throw badRequest(`limit must be between 1 and ${MATCHES_MAX}`);
   const folders = path
     .trim()
@@ -59,5 +59,5 @@ async function handle(call: Call, { matches, next }: Found): Promise<Response> {
 }
 
 export const searchRoute = systemRoute(sysSearch, {
-  read: withExternalCall({ prepare: ask, call: searchSecrets, handle }),
+  read: withExternalCall({ prepare, call: searchSecrets, handle }),
 });

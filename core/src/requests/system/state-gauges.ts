@@ -1,23 +1,23 @@
 /** The state of this node as gauges, for a scrape or a push. */
 import type { Core } from '../kernel/core.ts';
 import { gaugeJobs } from './job-status.ts';
+import { nodeStatusOf } from './node-status.ts';
 import { gaugeRevived } from './replication/revived/gauge.ts';
-import { standingOf } from './standing.ts';
 import { thisNode } from './storage/raft/this-node.ts';
 
 /** Gauges that only an unsealed node knows, and only the active node. */
-const OF_UNSEALED = /^vault\.core\.replication\./;
-const OF_ACTIVE =
+const UNSEALED_GAUGES = /^vault\.core\.replication\./;
+const ACTIVE_GAUGES =
   /^vault\.(autopilot|raft\.peers|raft_storage\.follower|logshipper|wal\.gc|replication\.(wal|merkle|fsm|rpc))(\.|$)/;
 
-/** Set at each reading: a gauge that is set when the state changes is not there before the first change. */
+/** Sets the gauges at each scrape or push. A gauge that is set only on a state change would be missing before the first change. */
 export function gaugeState(core: Core): void {
   const { metrics } = core.env;
-  const { state, sealed, standby, performanceStandby } = standingOf(core);
+  const { state, sealed, standby, performanceStandby } = nodeStatusOf(core);
   const name = core.identity()?.clusterName ?? core.config.clusterName;
   const labels = name === undefined ? {} : { cluster: name };
   metrics.gauge('vault.core.unsealed', sealed ? 0 : 1, labels);
-  // A DR secondary is the active node of its own cluster, as in Vault: being one is no alarm.
+  // A DR secondary is the active node of its own cluster, as in Vault: that must not raise an alert.
   metrics.gauge('vault.core.active', sealed || state === 'fenced' || standby ? 0 : 1, labels);
   metrics.gauge('vault.core.fenced', state === 'fenced' ? 1 : 0, labels);
   metrics.gauge('vault.core.performance_standby', performanceStandby ? 1 : 0, labels);
@@ -26,9 +26,9 @@ export function gaugeState(core: Core): void {
   gaugeJobs(core.env);
   gaugeMembership(core);
   gaugeRevived(core, state === 'active' && !standby && core.replication.drMode() === 'primary');
-  if (sealed) metrics.withdraw(OF_UNSEALED);
+  if (sealed) metrics.withdraw(UNSEALED_GAUGES);
   else gaugeRoles(core);
-  if (sealed || standby) metrics.withdraw(OF_ACTIVE);
+  if (sealed || standby) metrics.withdraw(ACTIVE_GAUGES);
   else if (core.config.storageType === 'raft' && core.raft === undefined) gaugeLoneNode(core);
 }
 

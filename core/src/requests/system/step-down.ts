@@ -3,7 +3,7 @@ import { stopwatch } from '../../base/stopwatch.ts';
 import { NO_CONTENT } from '../../model/logical/request.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
-/** Tells a client whose request another node passed on which one stepped down. */
+/** Names the node that stepped down, for a client whose request was forwarded. */
 const NODE_HEADER = 'x-holdfast-node';
 
 const update: SystemHandler<typeof sysStepDown> = async ({ core }) => {

@@ -19,7 +19,7 @@ const HISTORY_KEY = 'shared/core/version-history';
 
 const levelOf = ({ apiLevel }: Installed): string => apiLevel ?? API_LEVEL_FIRST;
 
-/** Notes that this version runs here; for the start of an active node. Writes only when it is a new one. */
+/** Records that this version runs here, at the start of an active node. It writes only if the version is new. */
 export async function recordVersion(tx: Tx, core: Pick<Core, 'config' | 'env'>): Promise<void> {
   const { version, apiLevel, buildDate } = core.config;
   const history = (await getJson<Installed[]>(tx, HISTORY_KEY)) ?? [];

@@ -1,4 +1,4 @@
-/** sys/well-known: no engine answers below /.well-known/. */
+/** sys/well-known: no engine serves paths below /.well-known/. */
 import { sysWellKnown, sysWellKnownLabel } from '@holdfast/api/endpoints/sys-well-known';
 import { notFound } from '../../base/refusal.ts';
 import { systemRoute } from '../kernel/core.ts';

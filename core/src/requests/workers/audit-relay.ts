@@ -9,7 +9,7 @@ type Batch = { readonly lines: string[]; readonly isTaken: Promise<Relayed> };
 export class AuditRelay {
   readonly #writer: ToWriter;
   readonly #deviceGone: () => void;
-  /** By device. They are in the channel's next message, whose number is `#message`. */
+  /** The lines by device. They are in the channel's next message, whose number is `#message`. */
   readonly #batches = new Map<string, Batch>();
   #message = 0;
 
@@ -19,7 +19,7 @@ export class AuditRelay {
     this.#deviceGone = deviceGone;
   }
 
-  /** False when the device is no longer in the table; rejects when it fails. */
+  /** Writes a line. Returns false if the device is no longer in the table, and rejects if it fails. */
   async write(deviceUuid: string, line: string): Promise<boolean> {
     if (this.#message !== this.#writer.nextMessage) this.#batches.clear();
     this.#message = this.#writer.nextMessage;

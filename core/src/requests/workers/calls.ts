@@ -1,4 +1,4 @@
-/** The calls between the writer and a request worker. Arguments and results are plain data. */
+/** The calls between the writer (the main thread, which commits) and a request worker. Arguments and results are plain data. */
 
 import type { Attempt } from '../../backends/auth/lockout/lockout.ts';
 import type { Bytes } from '../../base/bytes.ts';
@@ -42,8 +42,9 @@ export type SessionFacts = {
 /** Writes with their values in one buffer. A length of -1 is a deletion. */
 export type PackedWrites = readonly [keys: readonly Key[], lengths: readonly number[], values: Bytes];
 
+/** The calls that a worker makes to the writer. */
 export type WriterCalls = {
-  /** NeedsWriter unless `session` is the current one. */
+  /** Opens a session. Rejects with NeedsWriter unless `session` is the current one. */
   open(session: number): Promise<SessionFacts>;
   /** Renews the grant, or withdraws it. */
   renew(): Promise<void>;
@@ -53,7 +54,10 @@ export type WriterCalls = {
   getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** The keys of `range`, as a transaction with `writes` sees them. */
   keys(range: Range, writes: PackedWrites): Promise<readonly Key[]>;
-  /** The reads are valid as of commit number `sequence`. Only a Fault leaves the outcome unknown. */
+  /**
+   * Validates and commits a transaction whose reads are valid as of commit number `sequence`. Only a Fault leaves the outcome
+   * unknown.
+   */
   commit(
     sequence: number,
     reads: readonly Key[],
@@ -62,9 +66,9 @@ export type WriterCalls = {
   ): Promise<void>;
   /** Resolves when the commit that is in progress has ended. */
   settled(): Promise<void>;
-  /** For a worker whose grant has lapsed: rejects as the writer would before its own answer. */
+  /** For a worker whose grant has lapsed: rejects as the writer would before sending its own response. */
   confirmServing(path: string, hasCommitted: boolean): Promise<void>;
-  /** On a standby node: those of `ReadSource`. The ring has every change that the catch-up has brought. */
+  /** On a standby node: as in `ReadSource`. The ring has every change that the catch-up has brought. */
   catchUp(cohort: { readonly reads: number }): Promise<void>;
   confirmRead(read: readonly Key[]): Promise<void>;
   /** With `trailsStorage`: resolves when the ring has every change that `keys` has shown. */
@@ -74,7 +78,7 @@ export type WriterCalls = {
   /** As `AuditBroker.writeRelayed`. */
   audit(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
   countRequest(charges: readonly Charge[]): Promise<RateDecision>;
-  /** As `LeaseQuotas.reserve`, for leases that take no room. */
+  /** As `LeaseQuotas.reserve`, for leases that use no quota. */
   checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** These two are those of `WriteGuard`. */
@@ -85,6 +89,7 @@ export type WriterCalls = {
   unprotected(read: readonly Key[]): Promise<readonly string[]>;
 };
 
+/** The calls that the writer makes to a worker. */
 export type WorkerCalls = {
   /** The first call. `inFlight` is this worker's own counter. */
   attach(state: SharedArrayBuffer, ring: SharedArrayBuffer, inFlight: SharedArrayBuffer): Promise<void>;

@@ -17,7 +17,7 @@ export type RingMark = { readonly position: number; readonly sequence: number };
 
 export type Change = { readonly sequence: number; readonly key: Key };
 
-/** Some 8,000 keys: what the writer commits in a quarter of a second at its fastest. */
+/** The size of the ring. It holds some 8,000 keys, which the writer commits in a quarter of a second at its fastest. */
 export const RING_UNITS: number = 2 ** 20;
 
 const POSITION = 0;
@@ -51,7 +51,7 @@ export class ChangeRing {
     return Number(Atomics.load(this.#header, POSITION));
   }
 
-  /** A reader asks for this first: every key of that commit is then before `position`. */
+  /** The last durable sequence number. A reader calls this first: every key of that commit is then before `position`. */
   durable(): number {
     return Number(Atomics.load(this.#header, DURABLE));
   }
@@ -65,7 +65,7 @@ export class ChangeRing {
     const position = this.position();
     const length = ENTRY_HEADER_UNITS + key.length;
     if (length > this.#entryUnitsMax) {
-      // It laps every reader instead.
+      // The entry is too long, so lap every reader instead.
       Atomics.store(this.#header, POSITION, BigInt(position + units.length));
       return;
     }
@@ -91,7 +91,7 @@ export class ChangeRing {
     return this.#hasLapped(from) ? undefined : decode(copy);
   }
 
-  /** The writer may be writing one entry beyond its position. */
+  /** Whether the writer may have overwritten `from`. It may be writing one entry beyond its position. */
   #hasLapped(from: number): boolean {
     return this.position() + this.#entryUnitsMax - from > this.#units.length;
   }

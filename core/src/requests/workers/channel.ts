@@ -13,7 +13,7 @@ import type { Port } from './port.ts';
 
 type Calls = Readonly<Record<string, (...input: never[]) => Promise<unknown>>>;
 
-/** Answers a call of the other side. */
+/** Handles a call from the other side. */
 export type Dispatch<Own extends Calls> = <Name extends keyof Own>(
   name: Name,
   input: Parameters<Own[Name]>,
@@ -58,7 +58,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
     return reply as ReturnType<Other[Name]>;
   }
 
-  /** The other side has gone. Calls that wait for it fail, and its last messages are ignored. */
+  /** Closes the channel after the other side has exited. Pending calls fail, and its last messages are ignored. */
   close(): void {
     this.#isClosed = true;
     this.#pending.rejectAll(gone);

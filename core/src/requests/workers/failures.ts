@@ -1,4 +1,4 @@
-/** Failures as they cross between threads. Cloning would lose the class of an error, by which the kernel decides. */
+/** Serializes errors between threads. Cloning would lose the class of an error, on which the kernel's decisions depend. */
 
 import { messageOf } from '@holdfast/api/values';
 import { Fault, NeedsWriter, NotActive, Refusal } from '../../base/refusal.ts';

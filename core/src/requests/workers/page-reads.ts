@@ -21,8 +21,8 @@ export type PageReadsDeps = {
 
 type Index = { readonly marks: Marks; readonly shared: Pages; readonly local: Pages };
 
-/** Between two requests for the pages, ms. Most storages have none. */
-const ASK_MS = 1000;
+/** Minimum interval between two requests for the pages, ms. Most storages have none. */
+const REQUEST_INTERVAL_MS = 1000;
 
 export class PageReads {
   readonly #deps: PageReadsDeps;
@@ -63,7 +63,7 @@ export class PageReads {
   #ask(): void {
     const { env, writer, fileOf } = this.#deps;
     this.#index = undefined;
-    if (fileOf === undefined || env.clock.monotonic() - this.#askedAt < ASK_MS) return;
+    if (fileOf === undefined || env.clock.monotonic() - this.#askedAt < REQUEST_INTERVAL_MS) return;
     this.#askedAt = env.clock.monotonic();
     const checksum = (bytes: Bytes) => env.crypto.crc32(bytes);
     writer.call('sharedIndex').then(

@@ -11,7 +11,7 @@ import type { RequestWorkers, WriterNode } from '../serving/request-workers.ts';
 import type { WriterCalls } from './calls.ts';
 import { ChangeRing, RING_UNITS } from './change-ring.ts';
 import type { Port } from './port.ts';
-import { hasWholeData, Publisher, type SharedMemory } from './publisher.ts';
+import { hasConsistentData, Publisher, type SharedMemory } from './publisher.ts';
 import { SharedState } from './shared-state.ts';
 import { WorkerLink } from './worker-link.ts';
 import { writerCalls } from './writer-calls.ts';
@@ -40,8 +40,8 @@ export class WorkerPool implements RequestWorkers {
   }
 
   /**
-   * `terminate` is called for a worker that does not release its keys, and resolves when its thread has ended. Call the
-   * returned function when the thread has ended, for whatever reason.
+   * Adds a worker. `terminate` is called for a worker that does not release its keys, and resolves when its thread has ended.
+   * Call the returned function when the thread has ended, for whatever reason.
    */
   attach(port: Port, terminate: () => Promise<void>): () => void {
     this.#memory ??= { state: new SharedState(), ring: ChangeRing.create(this.#ringUnits) };
@@ -59,7 +59,7 @@ export class WorkerPool implements RequestWorkers {
   isServing(): boolean {
     if (!('node' in this.#state)) return false;
     const { core, standby } = this.#state.node;
-    return hasWholeData(core) && (standby === undefined || core.servesReads?.() === true);
+    return hasConsistentData(core) && (standby === undefined || core.servesReads?.() === true);
   }
 
   /** Index of the last WAL entry of the node that is served, or 0. */
@@ -67,7 +67,7 @@ export class WorkerPool implements RequestWorkers {
     return 'node' in this.#state ? this.#state.node.core.barrier.ledger.head().index : 0;
   }
 
-  /** How many rows the workers have asked of the embedded store since the last call. */
+  /** How many rows the workers have fetched from the embedded store since the last call. */
   takeFetches(): number {
     return [...this.#links].reduce((sum, link) => sum + link.takeFetches(), 0);
   }

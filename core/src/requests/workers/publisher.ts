@@ -34,7 +34,7 @@ export const GRANT_MS_MAX = 1000;
 export const GRANT_RENEW_MS = 200;
 
 /** False during the initial sync of a performance secondary, and while it resynchronizes. */
-export function hasWholeData({ replication: { performance } }: Core): boolean {
+export function hasConsistentData({ replication: { performance } }: Core): boolean {
   return performance.mode() !== 'bootstrapping' && !performance.isPartial();
 }
 
@@ -49,8 +49,8 @@ export class Publisher {
   /** Numbers of the last commit in the ring, and of the last that has changed the facts of a session. */
   #lastInRing = 0;
   #factsChangedIn = 0;
-  /** What the workers of this session were told. */
-  #told: { readonly rootKey: Bytes; readonly drMode: DrMode } | undefined;
+  /** The facts that the workers of this session were given. */
+  #sessionFacts: { readonly rootKey: Bytes; readonly drMode: DrMode } | undefined;
 
   constructor(node: WriterNode, memory: SharedMemory) {
     const { barrier, env } = node.core;
@@ -96,7 +96,8 @@ export class Publisher {
     const { env, replication } = this.#node.core;
     const { clock } = env;
     // The DR role is in no WAL entry, so a standby node on a shared storage sees no write of it.
-    if (this.#told !== undefined && this.#told.drMode !== replication.drMode()) this.#endSession();
+    if (this.#sessionFacts !== undefined && this.#sessionFacts.drMode !== replication.drMode())
+      this.#endSession();
     const [wall, monotonic] = [clock.now(), clock.monotonic()];
     const ms = this.#grantMs();
     this.publish();
@@ -109,14 +110,14 @@ export class Publisher {
     state.set('grantedUntil', ms > 0 ? monotonic + ms : 0);
   }
 
-  /** For good. The ring is kept up to date for the requests in flight. */
+  /** Stops granting permanently. The ring is kept up to date for the requests in flight. */
   stopGranting(): void {
     if (this.#granting.signal.aborted) return;
     void this.#granting.end();
     this.#endSession();
   }
 
-  /** After the last request of the workers. */
+  /** Call it after the last request of the workers. */
   close(): void {
     this.stopGranting();
     this.access.watch(undefined);
@@ -124,7 +125,10 @@ export class Publisher {
     this.#node.core.barrier.countEncryptionsOf(undefined);
   }
 
-  /** The sequence number also advances over a commit that came to nothing, of which no listener is told. */
+  /**
+   * Publishes the current state. The sequence number also advances over a commit that wrote nothing, of which no listener is
+   * notified.
+   */
   publish(): void {
     const { barrier, replication } = this.#node.core;
     const { state, ring } = this.#memory;
@@ -143,9 +147,9 @@ export class Publisher {
     const { state } = this.#memory;
     const start = this.#start;
     if (start === undefined || session !== state.get('session') || !state.isGranted(env.clock)) needsWriter();
-    this.#told ??= { rootKey: inSharedMemory(barrier.rootKey()), drMode: replication.drMode() };
+    this.#sessionFacts ??= { rootKey: inSharedMemory(barrier.rootKey()), drMode: replication.drMode() };
     return {
-      ...this.#told,
+      ...this.#sessionFacts,
       node: standby === undefined ? 'active' : 'standby',
       start,
       trailsStorage: this.access.trailsStorage(),
@@ -162,7 +166,7 @@ export class Publisher {
   }
 
   #writing(sequence: number, key: Key): void {
-    const isPartial = sequence !== this.#lastInRing && !hasWholeData(this.#node.core);
+    const isPartial = sequence !== this.#lastInRing && !hasConsistentData(this.#node.core);
     if (isPartial || LOADED_KEYS.has(key) || key === DR_ROLE_KEY) {
       this.#factsChangedIn = sequence;
       this.#endSession();
@@ -175,7 +179,7 @@ export class Publisher {
     const node = this.#node;
     const { barrier, ha } = node.core;
     if (this.access.sequence() < this.#factsChangedIn || barrier.ledger.frozen()) return 0;
-    if (!hasWholeData(node.core) || hasLateWrites(node.core) || ha.database.isUnreachable()) return 0;
+    if (!hasConsistentData(node.core) || hasLateWrites(node.core) || ha.database.isUnreachable()) return 0;
     const leaseMs = node.standby === undefined ? ha.leaseLeftMs?.() : undefined;
     return Math.min(GRANT_MS_MAX, node.servesForMs(), leaseMs ?? GRANT_MS_MAX);
   }
@@ -188,12 +192,12 @@ export class Publisher {
     const { state } = this.#memory;
     this.#withdraw();
     state.set('session', state.get('session') + 1);
-    if (this.#told !== undefined) wipe(this.#told.rootKey);
-    this.#told = undefined;
+    if (this.#sessionFacts !== undefined) wipe(this.#sessionFacts.rootKey);
+    this.#sessionFacts = undefined;
   }
 }
 
-/** Wipes `secret`. */
+/** Copies `secret` into shared memory, and wipes the original. */
 function inSharedMemory(secret: Bytes): Bytes {
   const shared = new Uint8Array(new SharedArrayBuffer(secret.length));
   shared.set(secret);

@@ -1,5 +1,6 @@
 /**
- * How a request worker of a standby node catches up: the main thread does, and the change ring brings the result.
+ * How a request worker of a standby node catches up: the main thread performs the catch-up, and the change ring brings the
+ * result.
  *
  * Invariant: a read joins only a call that has not been sent. So its catch-up begins after it has arrived.
  */

@@ -70,7 +70,7 @@ export class Session {
     return !state.ledger.isLapped;
   }
 
-  /** Never rejects. */
+  /** Serves a request. Never rejects. */
   async serve(work: InFlightRequest): Promise<HttpResult> {
     const leave = await this.#gate.enter();
     try {

@@ -1,4 +1,7 @@
-/** What the writer tells its workers without a message, and the one thing that they tell it. */
+/**
+ * The shared memory through which the writer publishes state to its workers without a message. Workers write only their count of
+ * encryptions.
+ */
 import type { Clock } from '../../base/env.ts';
 
 /** The slots, of 8 bytes each. Workers write only the last, which has a cache line of its own. */
@@ -9,7 +12,7 @@ const SLOTS = {
   grantedUntilWall: 4,
   /** The writer's steady clock minus the monotonic clock. */
   clockOffset: 5,
-  /** The nearest clock of its `StepBack`, and the largest offset for later times; 0 while it has none. */
+  /** The writer's `StepBack`: its nearest clock, and the largest offset for later times; 0 while it has none. */
   stepBackOffset: 6,
   stepBackUntil: 7,
   stepBackOffsetMax: 8,

@@ -1,8 +1,8 @@
 /**
  * The `Core` of a request worker: its own barrier, caches and audit broker, and calls for the state that the writer owns.
  *
- * Invariant: whatever is not given here throws NeedsWriter. So code that reaches for other state of the node hands its request
- * over, and never runs on a copy.
+ * Invariant: whatever is not given here throws NeedsWriter. So code that accesses other state of the node hands its request over,
+ * and never runs on a copy.
  */
 
 import { createLockout, type Lockout } from '../../backends/auth/lockout/lockout.ts';
@@ -33,19 +33,19 @@ export type WorkerCoreDeps = {
   readonly facts: SessionFacts;
   readonly ledger: WorkerLedger;
   mounts(): Mounts;
-  /** Reads the ring, and says whether the session still lasts. */
+  /** Reads the ring, and returns whether the session is still current. */
   isCurrent(): boolean;
 };
 
 type Replication = Core['replication'];
 
-/** After so many conflicts the writer takes over: only there can a transaction run alone. */
+/** After this many conflicts the writer takes over: only there can a transaction run alone. */
 const ATTEMPTS_MAX = 3;
 
 /** The writer's broker has the same devices, and logs what happens to them. */
 const NO_LOG: Log = { write: () => undefined, named: () => NO_LOG };
 
-/** Its barrier is sealed. */
+/** Creates the worker's core, with a sealed barrier. */
 export function createWorkerCore(deps: WorkerCoreDeps): Core {
   const { backends, writer, state, facts, ledger } = deps;
   const env = envOf(deps);
@@ -90,7 +90,10 @@ export function partOf<T extends object>(members: Partial<T>): T {
   return partial(members, needsWriter);
 }
 
-/** Its wall clock is never behind the writer's, so a system time that is set back revives no token here either (R26). */
+/**
+ * Builds the worker's `Env`. Its wall clock is never behind the writer's, so a system time that is set back revives no token here
+ * either (R26).
+ */
 function envOf({ env, facts, state }: WorkerCoreDeps): Env {
   const { clock } = env;
   const { entryBytesMax } = facts;
@@ -158,7 +161,7 @@ function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCore
       setId: () => facts.setId,
       // The session ends before the data becomes partial.
       isPartial: () => (isCurrent() ? false : needsWriter()),
-      // As on a standby node, the stored progress stands for that of the running role.
+      // As on a standby node, the stored progress substitutes for that of the running role.
       roles: partOf<Replication['performance']['roles']>({ running: () => undefined }),
     }),
     guard: partOf<Replication['guard']>({

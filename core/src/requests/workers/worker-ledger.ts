@@ -23,7 +23,7 @@ import type { Change } from './change-ring.ts';
 import { PageReads, type PageReadsDeps } from './page-reads.ts';
 import type { SharedMemory } from './publisher.ts';
 
-/** An older transaction runs again. A worker's transactions take milliseconds. */
+/** The number of recent writes that are kept. An older transaction is retried; a worker's transactions take milliseconds. */
 const RECENT_WRITES_MAX = 8192;
 
 export class WorkerLedger {
@@ -56,17 +56,17 @@ export class WorkerLedger {
     return this.#sequence;
   }
 
-  /** Changes were missed. Every validation fails from now on, and nothing is cached. */
+  /** Whether changes were missed. Every validation then fails, and nothing is cached. */
   get isLapped(): boolean {
     return this.#isLapped;
   }
 
-  /** Only its epoch and its index are current. */
+  /** The head of the WAL. Only its epoch and its index are current. */
   head(): Head {
     return { ...this.#firstHead, index: this.#memory.state.get('headIndex') };
   }
 
-  /** Reads the ring, and tells the listeners what has become durable. */
+  /** Reads the ring, and notifies the listeners of the changes that have become durable. */
   follow(): void {
     if (this.#isLapped) return;
     const { ring } = this.#memory;
@@ -85,7 +85,7 @@ export class WorkerLedger {
       }
     }
     this.#sequence = Math.max(this.#sequence, durable);
-    if ((this.#pending[0]?.sequence ?? Number.POSITIVE_INFINITY) <= this.#sequence) this.#tellDurable();
+    if ((this.#pending[0]?.sequence ?? Number.POSITIVE_INFINITY) <= this.#sequence) this.#notifyDurable();
   }
 
   begin(): LedgerTransaction {
@@ -93,7 +93,7 @@ export class WorkerLedger {
     return new WorkerTransaction(this);
   }
 
-  /** The one way from a worker to a stored value. It is as new as `sequence`, or newer. */
+  /** Reads a stored value, which is as new as `sequence`, or newer. All reads of a worker go through here. */
   read(key: Key): Promise<Bytes | undefined> {
     return this.#reads.read(key);
   }
@@ -113,7 +113,7 @@ export class WorkerLedger {
     if (own.conflicts()) await this.validate(own);
     const appended = own.writes.size > 0;
     if (appended) {
-      // Nothing that it read has changed up to now, so one sequence number stands for all its reads.
+      // Nothing that it read has changed up to now, so one sequence number covers all its reads.
       await this.writer.call('commit', this.#sequence, own.keys(), own.ranges(), ...packWrites(own.writes));
       this.follow();
     }
@@ -130,8 +130,8 @@ export class WorkerLedger {
     return () => this.#replaceListeners.delete(listener);
   }
 
-  /** A key that was written twice is named twice: the cache counts the changes. */
-  #tellDurable(): void {
+  /** Notifies the listeners. A key that was written twice is listed twice, because the cache counts the changes. */
+  #notifyDurable(): void {
     const later = this.#pending.findIndex(({ sequence }) => sequence > this.#sequence);
     const keys = this.#pending.splice(0, later < 0 ? this.#pending.length : later).map(({ key }) => key);
     const head = this.head();

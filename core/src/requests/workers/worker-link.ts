@@ -27,7 +27,7 @@ export class WorkerLink {
   readonly #deps: WorkerLinkDeps;
   readonly #channel: Channel<WriterCalls, WorkerCalls>;
   readonly #inFlight = new Int32Array(new SharedArrayBuffer(4));
-  /** Calls of the worker that have begun here, and that have ended. */
+  /** The numbers of the worker's calls that have begun here, and that have ended. */
   #begun = 0;
   #ended = 0;
   #idle: PromiseWithResolvers<void> | undefined;
@@ -80,7 +80,7 @@ export class WorkerLink {
     await this.#idle.promise;
   }
 
-  /** The thread has ended. */
+  /** Called when the thread has ended. */
   close(): void {
     this.#channel.close();
     Atomics.store(this.#inFlight, 0, 0);

@@ -1,4 +1,7 @@
-/** A request worker: it answers requests on its own thread while the writer grants that, and hands the others over. */
+/**
+ * A request worker. It serves requests on its own thread while it has the writer's grant, and hands the others over to the main
+ * thread.
+ */
 
 import type { Env } from '../../base/env.ts';
 import { Jobs } from '../../base/jobs.ts';
@@ -30,7 +33,7 @@ export type RequestWorkerDeps = {
 };
 
 export interface RequestWorker {
-  /** Before the body is read: whether `handle` may be able to answer. `path` is without `/v1/`. */
+  /** Before the body is read: whether `handle` may be able to serve the request. `path` is without `/v1/`. */
   tries(path: string): boolean;
   /** Never rejects. With `handedOver` the request has stored nothing, and the main thread has to run it. */
   handle(request: Request): Promise<HttpResult>;
@@ -84,7 +87,7 @@ class Worker implements RequestWorker {
     const work = this.#inFlight.enter(request);
     Atomics.add(inFlightCount, 0, 1);
     try {
-      // To hand the request over instead would make a busy writer busier.
+      // Handing the request over instead would make a busy writer busier.
       if (!deps.state.isGranted(deps.env.clock)) await this.#channel.call('renew').catch(() => undefined);
       if (!deps.state.isGranted(deps.env.clock)) return handOver(request);
       return await this.#session(deps).serve(work);
@@ -118,7 +121,7 @@ class Worker implements RequestWorker {
     new Jobs(deps.env, undefined, housekeeping).every(HOUSEKEEPING_MS, {
       name: 'release unused mounts',
       run: async () => (session.isCurrent() ? session.sweep() : this.#endSession()),
-      // The next round looks at the same mounts again.
+      // The next round checks the same mounts again.
       failure: () => undefined,
     });
     this.#current = { session, housekeeping };

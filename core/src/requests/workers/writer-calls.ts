@@ -23,7 +23,7 @@ export function writerCalls(
 ): WriterCalls {
   const { barrier, replication, ha, leaseQuotas } = core;
   const { access } = publisher;
-  /** After a failed read the writer runs the request itself, and reports what it meets. */
+  /** After a failed read the writer runs the request itself, and reports the error that it gets. */
   const reading = <T>(read: Promise<T>) => ha.database.orUnreachable(read).catch(needsWriter);
   const headers = new IndexHeaders(core);
   return {
@@ -97,14 +97,20 @@ export function writerCalls(
   };
 }
 
-/** A worker writes a lease only to create it. The writer runs the request again when it needs the role, or has no room. */
+/**
+ * Returns the leases that a commit creates; a worker writes a lease for no other reason. The writer runs the request again if it
+ * needs the login role, or the quota is full.
+ */
 function newLeases([keys, lengths]: PackedWrites): readonly NewLease[] {
   return keys
     .filter((key, at) => key.startsWith(LEASE_PREFIX) && (lengths[at] ?? -1) >= 0)
     .map((key) => ({ id: key.slice(LEASE_PREFIX.length), role: undefined }));
 }
 
-/** A request keeps its worker's keyring across a rotation, and the retired key may have leaked (R55). */
+/**
+ * Whether a commit was encrypted with a retired key. A request keeps its worker's keyring across a rotation, and the retired key
+ * may have leaked (R55).
+ */
 function usesRetiredKey({ term, set }: KeyStatus, writes: PackedWrites): boolean {
   let isRetired = false;
   unpackWrites(writes, {
@@ -116,7 +122,7 @@ function usesRetiredKey({ term, set }: KeyStatus, writes: PackedWrites): boolean
   return isRetired;
 }
 
-/** A view would be cloned with all of its buffer. */
+/** Copies a view into its own buffer, because it would otherwise be cloned with all of the underlying one. */
 function withOwnBuffer(value: Bytes | undefined): Bytes | undefined {
   return value && value.length < value.buffer.byteLength ? new Uint8Array(value) : value;
 }

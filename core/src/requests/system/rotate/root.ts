@@ -11,7 +11,7 @@ const update: SystemHandler<typeof sysRotateRoot> = async ({ core, fields }) => 
   await rekeyGuard.admit(false, 'rotation');
   await core.seal.rotateRootKey({
     revokesBatchTokens: fields.revoke_batch_tokens,
-    // Those of Vault or OpenBao have keys of their own.
+    // Batch tokens of Vault or OpenBao have keys of their own.
     alsoWrite: fields.revoke_batch_tokens ? (tx) => deleteBatchKeys(tx, core.env) : undefined,
   });
   const ended = await core.replication.activations.ended().catch(() => [SEAL_TEXT.activationsEnded]);

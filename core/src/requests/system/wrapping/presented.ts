@@ -1,4 +1,4 @@
-/** Which wrapping token a call means. */
+/** Finds the wrapping token that a request refers to. */
 import { badRequest } from '../../../base/refusal.ts';
 import type { SystemContext } from '../../kernel/core.ts';
 

@@ -10,7 +10,7 @@ const read: SystemHandler<typeof sysWrappingPubkey> = async ({ tx, core }) => {
   return { data: { jwt_x: decimal(x), jwt_y: decimal(y), jwt_curve: 'p521' } };
 };
 
-/** As Go writes a big.Int. */
+/** Formats a coordinate in decimal, as Go writes a big.Int. */
 function decimal(coordinate: string): string {
   const bytes = fromBase64(coordinate);
   if (bytes === undefined) throw new AssertionError('the wrapping key is not base64');

@@ -1,4 +1,4 @@
-/** sys/wrapping/unwrap: the token's end and the answer are one transaction, so exactly one caller gets it. */
+/** sys/wrapping/unwrap. One transaction revokes the token and reads the response, so exactly one caller gets it. */
 
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { rawResponseIn } from '../../../model/wrapping/raw.ts';

@@ -1,4 +1,4 @@
-/** Where clients would write what a storage key of a mount holds, as far as its engine can tell. */
+/** Maps the storage keys of a mount to the API paths that clients write, as far as its engine can tell. */
 import { paceOf } from '../../../../base/pace.ts';
 import type { SecretLocation } from '../../../../model/logical/backend.ts';
 import { type MountEntry, mountPrefix } from '../../../../model/mounts/mount.ts';
@@ -8,7 +8,10 @@ import type { Core } from '../../../kernel/core.ts';
 
 type Keyed = { readonly key: string };
 
-/** Tells the places of the keys of `changes`, by the mounts there are now; undefined for a key that no client writes. */
+/**
+ * Returns a function that locates the keys of `changes` by the current mounts. It returns undefined for a key that no client
+ * writes.
+ */
 export async function storedPlaces(
   core: Core,
   changes: readonly Keyed[],

@@ -2,7 +2,7 @@ import { badRequest } from '../../../../base/refusal.ts';
 import type { RaftLifecycle } from '../../../../model/ha/raft-lifecycle.ts';
 import type { Core } from '../../../kernel/core.ts';
 
-/** Refusal 400 with other storage, and in the copy of a drill. */
+/** Returns the node's Raft life cycle. Throws Refusal 400 with other storage, and in the copy of a drill. */
 export function lifecycleOf({ raftLifecycle }: Core): RaftLifecycle {
   if (raftLifecycle === undefined) throw badRequest('raft storage is not in use');
   return raftLifecycle;

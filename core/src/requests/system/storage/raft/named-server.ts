@@ -5,7 +5,7 @@ import type { Core } from '../../../kernel/core.ts';
 import { thisNode } from './this-node.ts';
 
 export type NamedServer = Pick<RaftServer, 'id' | 'nonVoter'> & {
-  /** It is the active node, which answers the request. */
+  /** Whether it is the active node, which serves the request. */
   readonly isSelf: boolean;
   readonly isOnlyNode: boolean;
 };

@@ -1,4 +1,4 @@
-/** Takes a snapshot that came as the body of a request. */
+/** Restores or converts a snapshot that was uploaded as the body of a request. */
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
@@ -65,7 +65,7 @@ export function uploadOf({ upload }: Request): ArchiveFile {
   return upload;
 }
 
-/** Ignoring it would restore what the caller meant to try, or to leave out. */
+/** Refuses a query parameter. Ignoring it would restore what the caller meant only to test, or to exclude. */
 function refuseParameter({ query }: Request, refused: RegExp): void {
   const name = Object.keys(query).find((one) => refused.test(one));
   if (name === undefined) return;

@@ -1,4 +1,4 @@
-/** Saves everything that this cluster stores into one file, and takes such a file back. */
+/** sys/storage/raft/snapshot: saves everything that this cluster stores into one file, and restores such a file. */
 import { sysStorageRaftSnapshot } from '@holdfast/api/endpoints/sys-storage-raft';
 import { archiveOf } from '../../../../backup/archive-of.ts';
 import { Throttle, TIME_SHARES, WriteLoad } from '../../../../base/budget.ts';
@@ -7,7 +7,7 @@ import { writeState } from '../../../../storage/archive/write.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
-/** Clients wait 60 s by default. Only the work beyond this is throttled. */
+/** Only the work beyond this time is throttled, because clients wait 60 s by default. */
 const URGENT_MS = 15_000;
 
 export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {

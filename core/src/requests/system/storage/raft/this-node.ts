@@ -15,7 +15,7 @@ export function requireRaft(core: Pick<Core, 'config'>): void {
   if (core.config.storageType !== 'raft') throw badRequest('raft storage is not in use');
 }
 
-/** Without a `node_id` the cluster's own id names its one node. Refusal 400 as `requireRaft`. */
+/** Describes this node. Without a `node_id`, a single node uses the cluster's ID. Throws Refusal 400 as `requireRaft` does. */
 export function thisNode(core: Pick<Core, 'config' | 'identity' | 'raft'>): RaftNode {
   requireRaft(core);
   return {

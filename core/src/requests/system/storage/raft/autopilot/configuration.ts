@@ -36,7 +36,7 @@ const read: SystemHandler<Autopilot> = async ({ core }) => {
 };
 
 /** What the request sets. As in Vault, 0 leaves a number as it is. */
-function asked({ fields, given }: SystemContext<Autopilot>): Partial<AutopilotSettings> {
+function requestedSettings({ fields, given }: SystemContext<Autopilot>): Partial<AutopilotSettings> {
   for (const [name, value] of Object.entries(fields)) {
     if (typeof value === 'number' && value < 0) throw badRequest(`${name} must not be negative`);
   }
@@ -58,7 +58,7 @@ function asked({ fields, given }: SystemContext<Autopilot>): Partial<AutopilotSe
 const update: SystemHandler<Autopilot> = async (context) => {
   const { core } = context;
   requireRaft(core);
-  const change = asked(context);
+  const change = requestedSettings(context);
   if (Object.keys(change).length === 0 && core.nodeState() === 'dr-secondary') {
     return show(core);
   }

@@ -3,7 +3,7 @@ import { badRequest } from '../../../../../base/refusal.ts';
 import { systemRoute } from '../../../../kernel/core.ts';
 import { lifecycleOf } from '../lifecycle.ts';
 
-/** These fields are hashed before their sender has proved anything, and stored afterwards. */
+/** Length limit of the fields, which are hashed before their sender is authenticated, and stored afterwards. */
 const FIELD_LENGTH_MAX = 1024;
 
 export const storageRaftBootstrapAnswerRoute = systemRoute(sysStorageRaftBootstrapAnswer, {

@@ -1,4 +1,4 @@
-/** The last full backup in Vault's words. */
+/** The status of the last full backup, in Vault's format. */
 import { sysSnapshotAutoStatus } from '@holdfast/api/endpoints/sys-backup';
 import { systemRoute } from '../../../../kernel/core.ts';
 

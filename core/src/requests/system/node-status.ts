@@ -1,34 +1,34 @@
 /**
- * What this node is to its cluster, decided once: sys/health, sys/leader, sys/ha-status and sys/seal-status tell the
- * same, whatever state the node is in.
+ * The status of this node in its cluster. It is computed in one place, so that sys/health, sys/leader, sys/ha-status and
+ * sys/seal-status agree in every state.
  */
 import type { NodeState } from '@holdfast/api';
 import { LEASE_MS } from '../../base/limits.ts';
 import { withDeadline } from '../../base/scope.ts';
 import { type Core, clusterState } from '../kernel/core.ts';
 
-export type Standing = {
+export type NodeStatus = {
   readonly state: NodeState;
   readonly initialized: boolean;
-  /** Also while it is open and not yet ready to answer. */
+  /** Also true while the node is unsealed but not ready to serve yet. */
   readonly sealed: boolean;
-  /** It is open, and another node of its cluster answers. */
+  /** The node is unsealed, and another node of its cluster serves. */
   readonly standby: boolean;
-  /** It is a standby that serves reads now. */
+  /** The node is a standby that serves reads now. */
   readonly servesReads: boolean;
   /**
-   * It serves reads. Where that is turned off, a standby of a DR primary reports this all the same: tools for Vault's
-   * replication wait until each such node does, with a position that moves.
+   * The node reports itself as a performance standby. If standby reads are turned off, a standby node of a DR primary reports
+   * this anyway: tools for Vault's replication wait until each such node does, with an advancing position.
    */
   readonly performanceStandby: boolean;
   /**
-   * Since when it leads its cluster, ms since 1970; undefined while it is sealed or stands by. On a DR secondary, and after
-   * another cluster took its place, operators have to find the node that leads, too.
+   * When the node became active, ms since 1970; undefined while it is sealed or a standby. It is also set on a DR secondary and
+   * on a fenced cluster, where operators have to find the active node too.
    */
   readonly activeSince: number | undefined;
 };
 
-export function standingOf(core: Core): Standing {
+export function nodeStatusOf(core: Core): NodeStatus {
   const state = core.stoppingAs?.() ?? core.nodeState();
   const sealed = state === 'uninitialized' || state === 'sealed';
   const servesReads = state === 'standby' && core.servesReads?.() === true;
