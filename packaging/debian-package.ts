@@ -102,7 +102,7 @@ function installDocuments(root: string, name: string, facts: TemplateValues): vo
   put(root, 'usr/share/lintian/overrides/holdfast', source('lintian-overrides'));
 }
 
-/** What is in `debian/NAME.control` and beside it makes the package of the laid-out `root`. */
+/** Builds the package from the staged tree `root`, with `debian/NAME.control` and the files next to it. */
 function build(root: string, name: string, facts: TemplateValues, { buildDate }: Origin, out: string): void {
   readableByAll(root);
   const kibibytes = String(Math.ceil(sizeOf(root) / 1024));

@@ -1,4 +1,4 @@
-/** What npm scripts do with arguments: `--help` prints the usage, and a mistake is told in words, never as a stack. */
+/** Argument handling for npm scripts: `--help` prints the usage, and a mistake prints a message, never a stack trace. */
 import { messageOf } from '@holdfast/api/values';
 
 export type Command = {
@@ -13,7 +13,7 @@ export function wrongArgument({ name }: Command, text: string): never {
   process.exit(2);
 }
 
-/** What `parse` makes of the arguments, unless they ask for help or are not known. */
+/** Returns the result of `parse`. Exits instead if the arguments ask for help or are unknown. */
 export function argumentsOf<Parsed>(command: Command, parse: () => Parsed): Parsed {
   if (process.argv.slice(2).includes('--help')) {
     console.log(command.usage);
@@ -27,7 +27,7 @@ export function argumentsOf<Parsed>(command: Command, parse: () => Parsed): Pars
   }
 }
 
-/** @param least 1 where none would be a run of nothing that looks well. */
+/** Parses a whole number. Set `least` to 1 where 0 would run nothing and appear to pass. */
 export function wholeNumber(command: Command, option: string, text: string, least = 0): number {
   if (!/^\d{1,15}$/.test(text) || Number(text) < least)
     wrongArgument(command, `--${option} is a whole number from ${least} on, not ${text}`);

@@ -1,4 +1,4 @@
-/** Loaded before each test file: holds it to its tier, and takes two costs out of every test. */
+/** Preloaded into each test file: enforces the limits of its tier, and removes two sources of overhead. */
 import hooks from 'node:async_hooks';
 import { enableCompileCache } from 'node:module';
 import { join, resolve } from 'node:path';
@@ -12,8 +12,8 @@ if (!resolve(process.argv[1] ?? '').startsWith(join(root, 'tests', 'proof', 'fuz
   enableCompileCache(join(root, 'node_modules', '.cache', 'holdfast'));
 }
 
-// The runner follows every promise to its test, which takes two thirds of a test that runs a vault. A rejection that nobody
-// handles still fails its file; `node --test FILE` also names the test.
+// The runner attributes every promise to its test, which takes two thirds of the time of a test that runs a server. A rejection
+// that nobody handles still fails its file; `node --test FILE` also names the test.
 const { createHook } = hooks;
 hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false } as typeof callbacks);
 

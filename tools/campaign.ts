@@ -10,7 +10,7 @@ export function sized<T>(sizes: { readonly gate: T; readonly proof: T }): T {
   return IS_PROOF ? sizes.proof : sizes.gate;
 }
 
-/** Every case in the proof. The gate takes the first of every `stride` cases. */
+/** Returns every case under `npm run proof`, and the first of every `stride` cases in the gate. */
 export function sampleOf<T>(cases: readonly T[], stride: number): readonly T[] {
   return IS_PROOF ? cases : cases.filter((_, at) => at % stride === 0);
 }

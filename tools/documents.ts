@@ -1,4 +1,4 @@
-/** What the documents of the repository must keep in step with the sources. */
+/** Checks that keep the repository's documents consistent with the sources. */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ROOT } from './layers.ts';
@@ -31,7 +31,7 @@ function anchorsOf(text: string): ReadonlySet<string> {
   return new Set([...prose.matchAll(/^#+ (.+)$/gm)].map((found) => anchorOf(found[1] as string)));
 }
 
-/** Links to files or headings that are not there. Links to other sites are not followed. */
+/** Returns the links to missing files or headings. Links to other sites are not followed. */
 export function brokenLinks(pages: readonly Page[]): readonly string[] {
   const found: string[] = [];
   for (const page of pages) {
@@ -52,7 +52,7 @@ export function brokenLinks(pages: readonly Page[]): readonly string[] {
   return found;
 }
 
-/** Texts of the page that no source has any more. */
+/** Returns the texts that the page quotes and that no source contains any more. */
 export function staleTexts(page: string, sources: string): readonly string[] {
   const found: string[] = [];
   for (const row of page.matchAll(/^- `([^`]{12,})`/gm)) {

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Access, NodeState } from '@holdfast/api';
 import { HANDLERS } from '@holdfast/core/node/handlers';
-import { declared, misplaced, placeOf, tiedIn } from './endpoints.ts';
+import { declared, handlerBindings, handlerFileOf, misplaced } from './endpoints.ts';
 
 const all = await declared();
 const title = (endpoint: { readonly backend: string; readonly path: string }) =>
   `${endpoint.backend} ${endpoint.path}`;
 
 test('a path leads to one file', () => {
-  const sys = (path: string) => placeOf({ backend: 'sys', path });
+  const sys = (path: string) => handlerFileOf({ backend: 'sys', path });
   assert.equal(
     sys('replication/dr/secondary/promote'),
     'core/src/requests/system/replication/dr/secondary.ts',
@@ -18,8 +18,11 @@ test('a path leads to one file', () => {
   assert.equal(sys('policies/acl/{name}'), 'core/src/requests/system/policies/acl.ts');
   assert.equal(sys('mounts/{path...}/tune'), 'core/src/requests/system/mounts/tune.ts');
   assert.equal(sys('renew/{url_lease_id...}'), 'core/src/requests/system/leases/renew.ts');
-  assert.equal(placeOf({ backend: 'kv-v2', path: 'data/{path...}' }), 'core/src/backends/engines/kv-v2/');
-  assert.equal(placeOf({ backend: 'userpass', path: 'users' }), 'core/src/backends/auth/userpass/');
+  assert.equal(
+    handlerFileOf({ backend: 'kv-v2', path: 'data/{path...}' }),
+    'core/src/backends/engines/kv-v2/',
+  );
+  assert.equal(handlerFileOf({ backend: 'userpass', path: 'users' }), 'core/src/backends/auth/userpass/');
 });
 
 test('every declaration has its handlers in the file its path names', () => {
@@ -30,7 +33,7 @@ test('every declaration has its handlers in the file its path names', () => {
     1,
   );
   assert.deepEqual(
-    misplaced(all, tiedIn()),
+    misplaced(all, handlerBindings()),
     [],
     'put the handlers of sys/a/b in core/src/requests/system/a/b.ts, and those of a backend in its folder; tools/endpoints.ts lists the paths that share a file',
   );

@@ -1,6 +1,6 @@
 /**
- * Declarations, handlers and files belong together: this is the rule of CONTRIBUTING.md, and the one place where
- * the way from a path to its file is written down.
+ * Enforces the rule of CONTRIBUTING.md that declarations, handlers and files correspond. This is the only definition of the
+ * mapping from an API path to its file.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { Endpoint } from '@holdfast/api';
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { ROOT } from './layers.ts';
 
-/** A second path is served where the first one is (the path below `sys/` and what stands for it). */
+/** An alias is served in the same file as its primary path. Paths are relative to `sys/`. */
 const ALIASES: Readonly<Record<string, string>> = {
   'generate-root-token/attempt': 'generate-root/attempt',
   'generate-root-token/update': 'generate-root/update',
@@ -42,10 +42,10 @@ const COMMAND =
   /(?<=^replication\/\w+\/(?:primary|secondary|auto-failover|backup|drill|hooks|lost-rekey|source))\/.*/;
 
 /**
- * The file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods.
- * Parameters have no file of their own: `policies/acl/{name}` is served in `policies/acl.ts`.
+ * Returns the file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods. Parameters
+ * have no file of their own: `policies/acl/{name}` is served in `policies/acl.ts`.
  */
-export function placeOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
+export function handlerFileOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
   const { backend, path } = endpoint;
   if (backend !== 'sys') {
     const kind = BACKENDS.find(({ routes }) =>
@@ -82,8 +82,8 @@ export async function declared(): Promise<readonly Declared[]> {
   return found;
 }
 
-/** Which files tie handlers to the declaration of that name. */
-export function tiedIn(): ReadonlyMap<string, readonly string[]> {
+/** Returns, for each declaration's name, the files that bind handlers to it. */
+export function handlerBindings(): ReadonlyMap<string, readonly string[]> {
   const tied = new Map<string, string[]>();
   const files = globSync('core/src/**/*.ts', { cwd: ROOT }).filter(
     (path) => !/\.test\.ts$|\/testing\//.test(path),
@@ -97,7 +97,7 @@ export function tiedIn(): ReadonlyMap<string, readonly string[]> {
   return tied;
 }
 
-/** One sentence for every declaration that is tied nowhere, twice, or in the wrong file. */
+/** Returns a complaint for every declaration that is bound nowhere, twice, or in the wrong file. */
 export function misplaced(
   all: readonly Declared[],
   tied: ReadonlyMap<string, readonly string[]>,
@@ -105,7 +105,7 @@ export function misplaced(
   const found: string[] = [];
   for (const { name, endpoint } of all) {
     const files = tied.get(name) ?? [];
-    const place = placeOf(endpoint);
+    const place = handlerFileOf(endpoint);
     const right = (file: string) => (place.endsWith('/') ? file.startsWith(place) : file === place);
     if (files.length !== 1 || !files.every(right))
       found.push(

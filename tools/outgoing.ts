@@ -25,7 +25,7 @@ const LIBRARIES: readonly (readonly [RegExp, RegExp])[] = [
 
 const ELSEWHERE = /(?<![.\w])fetch\(|new (?:WebSocket|MetadataService)\(|new (?:TLS)?Socket\(\)/;
 
-/** The files that may, and why. */
+/** The files that may open connections themselves, with the reason. */
 export const CONNECTS_ITSELF: Readonly<Record<string, string>> = {
   'server/src/outside/dial.ts': 'the dialler',
   'server/src/outside/trust.ts': 'the TLS settings',
@@ -42,7 +42,7 @@ export const CONNECTS_ITSELF: Readonly<Record<string, string>> = {
   'server/src/storage/etcd/grpc.ts': 'HTTP/2 over a connection that it is given',
 };
 
-/** The files of the server and the command line that do. */
+/** Returns the files of the server and the command line that open connections themselves. */
 export function ownConnections(files: readonly File[]): readonly string[] {
   return files
     .filter(({ path }) => /^(?:server|cli)\/src\//.test(path) && !/\.test\.ts$|\/testing\//.test(path))

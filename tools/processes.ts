@@ -25,7 +25,7 @@ export function outputsOf(pid: number): readonly string[] {
   });
 }
 
-/** Those of all its threads: a Go program starts them from any. */
+/** Returns the children of all its threads: a Go program starts them from any thread. */
 export function childrenOf(pid: number): readonly number[] {
   return threadsOf(pid).flatMap((thread) =>
     procFile(pid, `task/${thread}/children`).split(' ').filter(Boolean).map(Number),

@@ -5,13 +5,13 @@ import { isCampaign, tierOf } from './tiers.ts';
 /** The files of one process. */
 export type Batch = readonly string[];
 
-/** Batches that take turns on `atOnce` places. */
+/** Batches of which `atOnce` run concurrently. */
 export type Stage = { readonly batches: readonly Batch[]; readonly atOnce: number };
 
 export type Schedule = {
-  /** One after the other. */
+  /** Stages that run one after the other. */
   readonly stages: readonly Stage[];
-  /** Beside them at the lowest priority, in the time that system tests spend waiting. */
+  /** Batches that run concurrently with the stages at the lowest priority, while system tests wait. */
   readonly background: readonly Batch[];
 };
 
@@ -44,13 +44,13 @@ export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: 
   return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
 }
 
-/** They are the likeliest to fail, and the fix of a failure begins the proof anew. */
+/** Sorts campaigns first. They are the likeliest to fail, and fixing a failure restarts `npm run proof`. */
 function campaignsFirst(files: readonly string[]): readonly string[] {
   return files.toSorted((one, other) => Number(isCampaign(other)) - Number(isCampaign(one)));
 }
 
 /** Runs `stages` and `background` with `run`. */
-export async function follow(
+export async function runSchedule(
   { stages, background }: Schedule,
   run: (batch: Batch, isLowPriority: boolean) => Promise<void>,
 ): Promise<void> {

@@ -7,12 +7,15 @@ import { needBundledEtcd } from './need.ts';
 import { familyOf, signalIfAlive } from './processes.ts';
 import { Progress } from './progress.ts';
 import { run } from './run.ts';
-import { type Batch, follow, scheduleOf } from './schedule.ts';
+import { type Batch, runSchedule, scheduleOf } from './schedule.ts';
 import { moduleFor } from './shared-processes.ts';
 import { type Failure, runProcess } from './test-process.ts';
-import { asked, isCampaign, isTier, type Purpose, type Tier, tierOf } from './tiers.ts';
+import { isCampaign, isTier, type Purpose, selectTests, type Tier, tierOf } from './tiers.ts';
 
-/** They only end a process that hangs. A slow test may have to wait for CPU time until the system tests have ended. */
+/**
+ * Time limits, which only serve to end a hung process. A slow test may have to wait for CPU time until the system tests have
+ * ended.
+ */
 const MINUTES_MAX: Readonly<Record<Purpose, Readonly<Record<Tier, number>>>> = {
   gate: { unit: 30, slow: 60, system: 20 },
   proof: { unit: 30, slow: 360, system: 180 },
@@ -40,7 +43,7 @@ export function filesFor(purpose: Purpose, words: readonly string[]): readonly s
     console.error(`${option} changes what tests check. Unset it, or name a folder or a file.`);
     process.exit(2);
   }
-  const work = asked(purpose, words, process.env['INIT_CWD'] ?? ROOT);
+  const work = selectTests(purpose, words, process.env['INIT_CWD'] ?? ROOT);
   if ('files' in work) return work.files;
   console.error(work.mistake);
   return process.exit(2);
@@ -60,7 +63,7 @@ export async function runSuite(
 
   let sharedProcesses = 0;
 
-  await follow(
+  await runSchedule(
     scheduleOf(files, { mayShare: journal === undefined }),
     async (batch: Batch, isLowPriority) => {
       const [first = ''] = batch;

@@ -1,4 +1,4 @@
-/** Runs one process of tests, once, and judges it. */
+/** Runs one test process, once, and decides whether it passed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';

@@ -1,4 +1,4 @@
-/** Rules of the house that a compiler does not know. Each is a function from sources to complaints. */
+/** Repository rules that the compiler cannot check. Each is a function from sources to complaints. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './layers.ts';
@@ -55,7 +55,7 @@ export function coreBans(files: readonly File[]): readonly string[] {
   return found;
 }
 
-/** Module-level state of core that holds no data of a vault, and why. */
+/** Module-level state of core that holds no data of a server, and why. */
 export const MODULE_STATE_ALLOWED: Readonly<Record<string, string>> = {
   'core/src/base/slab.ts slab': 'an allocator: each byte is handed out once',
   'core/src/base/slab.ts left': 'the same allocator',
@@ -70,7 +70,7 @@ const CONTAINER =
 /** A weak map by one of these is a global cache wherever it is declared. */
 const KEYED_BY_NODE = /\bWeak(?:Map|Set)<(?:Env|Core|Metrics|Signal)\b/;
 
-/** State in a module of core is shared by all vaults of a process, and outlives seals and mounts. */
+/** Finds module-level state in core. It would be shared by all servers of a process, and outlive seals and mounts. */
 export function moduleState(files: readonly File[], allowed = MODULE_STATE_ALLOWED): readonly string[] {
   const found: string[] = [];
   const advice = 'declare a Slot, and keep the value in a mount instance or in core.memory';
@@ -116,7 +116,7 @@ export function privateFormulas(files: readonly File[]): readonly string[] {
 
 const NAME_BANS = /(?:^|\/)(?:utils?|helpers?|common|managers?|services?|misc)(?:\.|\/|-)/;
 
-/** Names that say nothing. */
+/** Finds file names that say nothing. */
 export function fileNames(files: readonly File[]): readonly string[] {
   const found: string[] = [];
   for (const { path } of files) {
@@ -159,7 +159,7 @@ export function leftovers(files: readonly File[]): readonly string[] {
   return found;
 }
 
-/** Numbers of lists that a reader does not have: the reason itself belongs there. S3 is the object store. */
+/** Numbered references to lists that a reader does not have. The comment should give the reason itself. S3 is the object store. */
 const DEAD_REFERENCES =
   /\b(?:[Cc]ontract|[Aa]rchitecture|[Ii]nvariants?|[Pp]erformance) (?:section |line |row )?\d|\b(?!S3\b)[SP]\d{1,2}\b(?!['"`-])/;
 
@@ -242,7 +242,7 @@ function pageReaders(text: string) {
   );
 }
 
-/** `until` fails the test when its condition never comes about, and so do a browser's waits for what shows. */
+/** `until` fails the test if its condition never holds, and so do a browser's waits for visible content. */
 const ASSERTS = /\bassert\b|\bawait expect\b|\buntil\(|\bawait \w+\.(?:see|heading)\(/;
 
 /** Names in `file` whose use is an assertion: functions that assert, here or in a file it imports from. */

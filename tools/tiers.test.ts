@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from './layers.ts';
 import { scheduleOf } from './schedule.ts';
-import { asked, isCampaign, type Purpose, TIERS, testsBelow, tierOf } from './tiers.ts';
+import { isCampaign, type Purpose, selectTests, TIERS, testsBelow, tierOf } from './tiers.ts';
 
 const ALL = testsBelow();
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
 function filesOf(purpose: Purpose, words: readonly string[], cwd = ROOT): readonly string[] {
-  const work = asked(purpose, words, cwd);
+  const work = selectTests(purpose, words, cwd);
   assert.ok('files' in work, JSON.stringify(work));
   return work.files;
 }
@@ -74,7 +74,7 @@ test('a folder leaves out the proof below it, unless that is what is named', () 
 
 test('a word that names no test is refused', () => {
   for (const words of [['corr'], ['core/src/absent.test.ts'], ['LICENSE'], ['api', 'system']]) {
-    const work = asked('gate', words, ROOT);
+    const work = selectTests('gate', words, ROOT);
     assert.ok('mistake' in work && work.mistake.startsWith(`${words[0]} `));
   }
 });

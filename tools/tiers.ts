@@ -14,7 +14,7 @@ export function isTier(word: string): word is Tier {
 /** Which of the two runs the tests belong to. `npm test` runs tiers of the gate. */
 export type Purpose = 'gate' | 'proof';
 
-/** Every function here takes a path below the root. */
+/** Returns the tier of a file. Every function here takes a path relative to the repository root. */
 export function tierOf(file: string): Tier {
   if (hasSuffix(file, 'slow')) return 'slow';
   return hasSuffix(file, 'system') || /^(?:tests|web\/e2e)\//.test(file) ? 'system' : 'unit';
@@ -40,10 +40,10 @@ export function testsBelow(place = '.'): readonly string[] {
 }
 
 /**
- * The test files that `words` ask for. A word is a tier, or the path, from `cwd` or the root, of a test, a source or a folder.
- * Tiers narrow the paths. A file runs whatever its folder, and so does a folder that has nothing for `purpose`.
+ * Returns the test files that `words` select. A word is a tier, or the path, from `cwd` or the root, of a test, a source or a
+ * folder. Tiers narrow the paths. A file runs whatever its folder, and so does a folder that has nothing for `purpose`.
  */
-export function asked(
+export function selectTests(
   purpose: Purpose,
   words: readonly string[],
   cwd: string,

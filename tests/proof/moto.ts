@@ -1,4 +1,4 @@
-/** moto, a stand-in for AWS, on loopback. */
+/** moto, a mock of AWS, on loopback. */
 
 import type { AwsKeys, AwsParameters, AwsService } from '@holdfast/core/base/aws';
 import { createScope } from '@holdfast/core/base/scope';

@@ -69,7 +69,7 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
     },
   ],
   de73b59: [
-    // No corrections, but breaks that cannot be undone.
+    // These are not corrections, but breaking changes that cannot be undone.
     ...[
       /.* backup verify: lost label Root of the (?:cluster|restore)/,
       /.* backup status: lost label Last proof/,

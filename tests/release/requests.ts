@@ -26,7 +26,7 @@ const MOUNTS: Readonly<Record<string, string>> = {
   ),
 };
 
-/** The answer depends on whether the job of an earlier request has finished. */
+/** The response depends on whether the job of an earlier request has finished. */
 const IN_BACKGROUND = /^POST (?:.*\/tidy(?:-cancel)?|sys\/sealwrap\/rewrap|aws\/config\/rotate-root)$/;
 
 const NOT_SWEPT: readonly RegExp[] = [

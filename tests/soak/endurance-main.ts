@@ -1,6 +1,6 @@
 /**
- * `node tests/soak/endurance-main.ts --minutes M`: a pair under 70 % of the load that it can take. Says how memory and open
- * files of both servers move. Ends with 1 when open files pile up, or the standby is not equal in the end.
+ * `node tests/soak/endurance-main.ts --minutes M`: runs a pair at 70 % of its maximum load, and reports the memory and open files
+ * of both servers over time. Exits with 1 if open files pile up, or if the DR secondary's data differs in the end.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,7 +30,7 @@ function openFiles(site: Site): number {
   return readdirSync(`/proc/${site.node.pid}/fd`).length;
 }
 
-/** Writes with `CLIENTS` clients for so long; each waits `pauseMs` between its writes. Gives writes per second. */
+/** Writes with `CLIENTS` clients for `seconds`, each waiting `pauseMs` between its writes. Returns writes per second. */
 async function load(site: Site, seconds: number, pauseMs: number): Promise<number> {
   const begun = performance.now();
   let written = 0;

@@ -1,7 +1,7 @@
 /**
- * What a release runs, and how much of each. A gate is done in chunks: one chunk is one process, its exit code says
- * whether everything held, and a chunk that was cut off counts for nothing and is run again. Most take less than half a
- * minute on two cores, so that a soak of a minute has something to show.
+ * The checks that a release requires, and how much of each. A gate runs in chunks. Each chunk is one process, whose exit code
+ * says whether it passed. An interrupted chunk does not count, and is run again. Most take less than half a minute on two cores,
+ * so that even a one-minute soak makes progress.
  */
 
 export type Gate = {
@@ -12,11 +12,11 @@ export type Gate = {
   readonly target: number;
   /** How many one chunk does. */
   readonly perChunk: number;
-  /** Arguments for Node.js, below the repository. `chunk` counts from 0; every chunk is another story. */
+  /** Arguments for Node.js, relative to the repository. `chunk` counts from 0; every chunk tests something different. */
   readonly command: (chunk: number) => readonly string[];
 };
 
-/** Chunks begin where landings end, so that a release repeats none of their worlds. */
+/** Chunks start above the seeds of routine runs, so that a release repeats none of their worlds. */
 const FIRST_SEED = 1_000_000;
 const FUZZ_TARGETS = 10;
 const INPUTS_PER_TARGET = 20_000;

@@ -1,4 +1,4 @@
-/** `npm run soak`: runs what a release needs, in chunks, and goes on where the last call ended. */
+/** `npm run soak`: runs what a release needs, in chunks, and resumes where the last call ended. */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ import { renderReport } from './report.ts';
 const MINUTE_MS = 60_000;
 /** Chunks are in process groups of their own, so that these signals reach only this process. */
 const STOPS = ['SIGINT', 'SIGTERM'] as const;
-/** Of what a chunk prints, its end is kept. */
+/** Only this much of the end of a chunk's output is kept. */
 const OUTPUT_CHARS_MAX = 200_000;
 
 const COMMAND: Command = {
@@ -125,7 +125,7 @@ async function soak(gates: readonly Gate[], endMs: number): Promise<number> {
     );
     writeFileSync(join(folder, 'report.md'), report(progress));
   }
-  // Also when no chunk ended: whoever looks for the report finds what was reached before.
+  // Write the report even if no chunk has ended, so that it shows the earlier progress.
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'report.md'), report(progress));
   console.log(`\n${report(progress)}`);

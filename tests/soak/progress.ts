@@ -1,15 +1,15 @@
-/** What has been run of each gate, kept in a file so that a soak goes on where it was cut off. */
+/** The progress of each gate, saved in a file so that an interrupted soak can resume. */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Gate } from './gates.ts';
 
 export type GateProgress = {
-  /** Chunks that ended, well or badly. */
+  /** Chunks that ended, whether they passed or failed. */
   readonly chunks: number;
-  /** Numbers of those in which something did not hold. */
+  /** The numbers of the chunks that failed. */
   readonly failed: readonly number[];
   readonly seconds: number;
-  /** What the last chunk said last. */
+  /** The last output line of the last chunk. */
   readonly lastLine: string;
 };
 
@@ -51,8 +51,8 @@ export function share(progress: Progress, gate: Gate): number {
 }
 
 /**
- * The gate to run next: the one on which least time was spent, so that a short soak too has something of each.
- * Undefined when all have reached their targets.
+ * The gate to run next: the one on which least time was spent, so that a short soak too runs some of each. Undefined when all
+ * have reached their targets.
  */
 export function nextGate(progress: Progress, gates: readonly Gate[]): Gate | undefined {
   let next: Gate | undefined;

@@ -1,4 +1,4 @@
-/** A look at a server at one moment. */
+/** A server's resource usage at one moment. */
 export type Sample = { readonly seconds: number; readonly bytes: number; readonly files: number };
 
 const HOUR_S = 3600;

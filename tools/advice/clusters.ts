@@ -1,4 +1,4 @@
-/** The states of clusters that commands are meant for. Each is a step for `World.once`, and gives the site to talk to. */
+/** The states of clusters that commands are meant for. Each is a step for `World.once`, and returns the site to talk to. */
 
 import assert from 'node:assert/strict';
 import { run } from '@holdfast/cli/run';
@@ -273,7 +273,7 @@ async function workflow(world: World, site: Site, name: string): Promise<Site> {
   return site;
 }
 
-/** Runs a command that is not itself under test, and gives its output. */
+/** Runs a command that is not itself under test, and returns its output. */
 export async function prepareWith(world: World, site: Site, command: string): Promise<string> {
   const host = pretendedHost({
     env: { VAULT_ADDR: site.address, VAULT_TOKEN: site.token, VAULT_SOURCE_TOKEN: world.source.token.id },

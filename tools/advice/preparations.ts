@@ -157,7 +157,7 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/-dr-token|dr\/secondary|^operator dr (switchover|token|drill(?! list| verify))/, clusters.secondary],
 ];
 
-/** Arranges what `command` needs, and gives the site that it is meant for. */
+/** Arranges what `command` needs, and returns the site that it is meant for. */
 export async function prepare(world: World, command: string, onSecondary: boolean): Promise<Site> {
   for (const [pattern, step] of PREPARATIONS) if (pattern.test(command)) await world.once(step);
   const secondary = /performance/.test(command) ? clusters.performanceSecondary : clusters.secondary;
@@ -174,7 +174,7 @@ export async function prepare(world: World, command: string, onSecondary: boolea
   return site;
 }
 
-/** Equal for the commands that need the same state. */
+/** Returns a key that is equal for commands that need the same state. */
 export function stateOf(command: string): string {
   return [...PREPARATIONS, ...SITES].map(([pattern]) => Number(pattern.test(command))).join('');
 }

@@ -18,7 +18,7 @@ export type Machine = {
   readonly variables: Variables;
   read(file: string): Promise<string>;
   write(file: string, text: string): void;
-  /** Gives the output. */
+  /** Runs a command, and returns its output. */
   execute(invocation: Invocation): Promise<string>;
 };
 

@@ -37,7 +37,7 @@ export type Site = {
   vault: Vault;
   keys: readonly string[];
   token: string;
-  /** Gives `data`, or the whole response where it has none. Rejects for an error. */
+  /** Returns `data`, or the whole response if it has none. Rejects on an error. */
   call(method: string, path: string, body?: object, token?: string): Promise<AnyJson>;
   read(path: string): Promise<AnyJson>;
   write(path: string, body?: object): Promise<AnyJson>;
@@ -46,7 +46,7 @@ export type Site = {
 export type Step = (world: World) => Promise<unknown>;
 
 export class World implements AsyncDisposable {
-  /** Of all listeners that are open. */
+  /** The ports of all open listeners. */
   static readonly ports = new Set<number>();
   readonly env = systemEnv();
   readonly folder = mkdtempSync(join(tmpdir(), 'holdfast-advice-'));
@@ -64,7 +64,7 @@ export class World implements AsyncDisposable {
   readonly services: { readonly url: string; readonly answer: Outside['http'] }[] = [
     testGitHub('https://api.github.com'),
   ];
-  /** By a command under test. */
+  /** Whether a command under test has changed a role. */
   hasChangedRole = false;
   readonly #done = new Map<unknown, Promise<unknown>>();
   readonly #edge = backupEdge(this.env, { kind: 'memory', type: 'inmem' });
@@ -161,7 +161,7 @@ export class World implements AsyncDisposable {
     });
   }
 
-  /** Gives the result of `work`, or fails if it does not end. */
+  /** Returns the result of `work`, or fails if it does not end. */
   async settle<T>(work: Promise<T>): Promise<T> {
     const late = Promise.withResolvers<never>();
     using _timer = setTimeout(() => late.reject(new Error('it does not end')), WORK_MS_MAX);

@@ -14,7 +14,7 @@ export type ApiOptions = {
   readonly agent?: Agent;
   /** Address of this machine that the call comes from. */
   readonly localAddress?: string;
-  /** PEM of the certificates that the client shows, and of its key. */
+  /** The client's certificate chain and key, in PEM. */
   readonly shows?: { readonly cert: string; readonly key: string };
 };
 
@@ -59,7 +59,7 @@ function agentFor(caFile: string): Agent {
   return agent;
 }
 
-/** Sends `body` as JSON (a string or a buffer goes as it is). Rejects when there is no answer. */
+/** Sends `body` as JSON, or unchanged if it is a string or a buffer. Rejects if there is no response. */
 export function callApi(options: ApiOptions, method: string, path: string, body?: unknown): Promise<Answer> {
   const url = new URL(path.startsWith('/') ? path : `/v1/${path}`, options.address);
   const payload =

@@ -20,7 +20,7 @@ export type TlsFiles = {
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
-  /** Who signed them, for the next certificates of the same name. */
+  /** The CA that signed them, for issuing further certificates. */
   readonly authority: Certificate;
 };
 
@@ -30,7 +30,7 @@ export type TlsOptions = {
   /** First and last moment of validity, ms since 1970; from yesterday on for a month by default. */
   readonly notBefore?: number;
   readonly notAfter?: number;
-  /** Who signs; a new one by default. */
+  /** The signing CA; a new one by default. */
   readonly authority?: Certificate;
 };
 

@@ -23,7 +23,7 @@ export type NodeOptions = {
   readonly listenerConfig?: string;
   /** Lines added inside of the stanza of `raft` or `file` storage. */
   readonly storageConfig?: string;
-  /** Who signs its certificate; a CA of its own by default. */
+  /** The CA that signs its certificate; a new one by default. */
   readonly authority?: Certificate;
   /** A free one by default. */
   readonly apiPort?: number;
@@ -33,7 +33,7 @@ export type NodeOptions = {
   readonly storage?: 'raft' | 'file' | 'inmem' | { readonly postgresql: string } | { readonly etcd: string };
   /** Address the node listens on; 127.0.0.1 by default. */
   readonly host?: string;
-  /** `host:port` that others are told, when something stands between them and the node. */
+  /** The advertised `host:port`, if a proxy is in front of the node. */
   readonly advertisedApi?: string;
   readonly advertisedCluster?: string;
   /** Folder of the data; `data` below `folder` by default. */
@@ -54,14 +54,14 @@ export type Launch = {
   readonly env?: Readonly<Record<string, string>>;
 };
 
-/** Long enough for any machine: it only says how late a test notices that something never comes about. */
+/** The default timeout of a wait. It is long enough for any machine, and only decides how late a test notices a hang. */
 export const NEVER_MS = 180_000;
 const REST_MS_MIN = 25;
 const REST_MS_MAX = 1000;
 
 /**
- * Waits until `condition` gives a value; throws after `limitMs` with `what`, which may be asked for at that time.
- * An error of `condition` is final.
+ * Waits until `condition` returns a value. Throws after `limitMs` with the description `what`, which may be computed at that
+ * time. An error of `condition` is final.
  */
 export async function until<T>(
   what: string | (() => string),
@@ -76,7 +76,7 @@ export async function until<T>(
     if (performance.now() > end) {
       throw new Error(`gave up waiting: ${typeof what === 'string' ? what : what()}`);
     }
-    // A slow condition is asked less often, which leaves a busy machine's time to the servers.
+    // A slow condition is polled less often, which leaves a busy machine's time to the servers.
     await pause(Math.min(Math.max(performance.now() - start, REST_MS_MIN), REST_MS_MAX));
   }
 }
@@ -107,7 +107,7 @@ export class ClusterNode {
   readonly tls: TlsFiles;
   readonly host: string;
   readonly dataFolder: string;
-  /** For the next start. */
+  /** The launch options for the next start. */
   launch: Launch;
   /** Set by a test whose fault may make the server stop itself. Otherwise such an exit fails the test file. */
   mayExit: MayExit = false;
@@ -182,7 +182,7 @@ ${options.extraConfig ?? ''}
     return child !== undefined && child.exitCode === null && child.signalCode === null;
   }
 
-  /** Whether the process has ended by itself, and nobody has taken note of that with `stop` or `ended`. */
+  /** Whether the process has exited by itself, and neither `stop` nor `ended` has acknowledged that. */
   get hasExited(): boolean {
     return this.#process !== undefined && !this.running;
   }
@@ -234,7 +234,7 @@ ${options.extraConfig ?? ''}
     isStarting = false;
   }
 
-  /** Sends `signal` and waits for the end; gives the exit code, or null for a death by signal. */
+  /** Sends `signal` and waits for the exit. Returns the exit code, or null if a signal killed the process. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     const child = this.#process;
     if (child === undefined) return 0;
@@ -245,14 +245,14 @@ ${options.extraConfig ?? ''}
     return ended;
   }
 
-  /** Ends the process, whatever it is doing, for good: whoever would start it later fails. */
+  /** Kills the process permanently: a later start fails. */
   async retire(): Promise<void> {
     this.#retired = true;
     this.#process = this.#last;
     await this.stop('SIGKILL');
   }
 
-  /** Waits until the process ends by itself, which needs `mayExit`; gives the exit code, or null for a death by signal. */
+  /** Waits until the process exits by itself, which needs `mayExit`. Returns the exit code, or null if a signal killed it. */
   async ended(limitMs: number = NEVER_MS): Promise<number | null> {
     const child = this.#process;
     if (child === undefined) return 0;
@@ -270,7 +270,7 @@ ${options.extraConfig ?? ''}
     if (this.#process !== undefined) this.#watch?.kill(signal);
   }
 
-  /** Lets this process end while the server goes on. */
+  /** Lets this process exit while the server keeps running. */
   release(): void {
     this.#process?.unref();
   }

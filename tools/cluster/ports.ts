@@ -1,4 +1,4 @@
-/** Ports for servers that tests start: no other process that asks here is given the same one. */
+/** Allocates ports for the servers that tests start. No two processes that use this module get the same port. */
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
@@ -10,15 +10,14 @@ const PORT_TRIES = 200;
 const PORTS_STORED: ReadonlySet<number> = new Set([28_201, 28_211, 28_221, 28_231, 28_241]);
 
 /**
- * Where the same port is held for its owner: Linux takes every address of 127/8 for its own, and no server listens
- * on this one. Elsewhere nothing is held.
+ * The address on which a port is reserved for its owner. Linux treats every address in 127/8 as local, and no server listens on
+ * this one. On other systems nothing is reserved.
  */
 export const HELD_AT = '127.99.99.99';
 
 /**
- * A TCP port on 127.0.0.1 that is free, and stays free for this process until it ends: also while the server on it
- * is down, when another test could take it. Never one that an outgoing connection could take meanwhile: such a
- * connection to a dead server can even meet itself.
+ * Returns a free TCP port on 127.0.0.1, reserved for this process until it exits, even while the server on it is down. It is
+ * never an ephemeral port: an outgoing connection could take that, and could even connect to itself while the server is down.
  */
 export async function freePort(): Promise<number> {
   for (let i = 0; i < PORT_TRIES; i++) {

@@ -144,7 +144,7 @@ export class Deployment {
     for (const site of this.sites) site.onCallToken = token;
   }
 
-  /** Of the user `admin`. */
+  /** The password of the user `admin`. */
   get adminPassword(): string {
     return this.#read(LAYOUT.administrator('admin'));
   }
@@ -269,7 +269,7 @@ ${description}
 `;
   }
 
-  /** Returns its stanza. */
+  /** Starts the witness, and returns its stanza. */
   async #startWitness(): Promise<string> {
     const address = `http://${WITNESS_HOST}:${this.#ports.witness}`;
     const etcd = await startEtcd(needBundledEtcd(), 1, [`--listen-client-urls=unix://client:0,${address}`]);

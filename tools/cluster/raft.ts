@@ -53,7 +53,7 @@ export function joinRequest(leader: ClusterNode): Readonly<Record<string, string
   return { leader_api_addr: leader.address, leader_ca_cert: readFileSync(leader.tls.caFile, 'utf8') };
 }
 
-/** The number of voters in an answer of sys/storage/raft/configuration. Undefined for an error. */
+/** The number of voters in a response of sys/storage/raft/configuration. Undefined for an error. */
 export function voterCount(answer: AnyJson): number | undefined {
   return answer.data?.config.servers.filter(({ voter }: AnyJson) => voter).length;
 }

@@ -1,7 +1,7 @@
 /**
- * The barrier "the deployment has settled". It only reads status endpoints, so it also works on a DR secondary and behind
- * a hardened listener. Of the background jobs it waits for those that these endpoints report. The periodic ones, such as
- * backups, are only in `sys/host-info`, which is audited and which a DR secondary refuses.
+ * Waits until a deployment has settled. It only reads status endpoints, so it also works on a DR secondary and behind a hardened
+ * listener. Of the background jobs it waits for those that these endpoints report. The periodic ones, such as backups, are only
+ * in `sys/host-info`, which is audited and which a DR secondary refuses.
  */
 import assert from 'node:assert/strict';
 import { messageOf } from '@holdfast/api/values';

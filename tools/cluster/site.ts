@@ -65,7 +65,7 @@ export class Site {
   }
 }
 
-/** Calls, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
+/** Sends a request, and retries after a 503: on a busy machine a node may briefly lose its database or its lease. */
 export async function insist(site: Site, path: string, body: unknown, method = 'PUT'): Promise<AnyJson> {
   const taken = await until(`${site.node.name} takes ${path}`, async () => {
     const answer = await site.call(method, path, body);

@@ -5,7 +5,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '@holdfast/api';
-import { placeOf } from '../endpoints.ts';
+import { handlerFileOf } from '../endpoints.ts';
 import { ROOT } from '../layers.ts';
 
 export type Tested = {
@@ -48,7 +48,7 @@ export function testedEndpoints(): (endpoint: Endpoint) => Tested {
   const core = textsOf('core/src/**/*.test.ts', 'core/src/**/testing/**/*.ts');
   const servers = textsOf('tests/acceptance/**/*.ts', 'tests/proof/**/*.ts');
   return (endpoint) => {
-    const place = placeOf(endpoint);
+    const place = handlerFileOf(endpoint);
     const { backend, path } = endpoint;
     const whole = new RegExp(`${mountOf(backend, place)}${pattern(path)}(?=[\\s'"\`?]|\\\\n|$)`, 'm');
     const below = new RegExp(`['"\`/ ]${pattern(path)}(?=['"\`?])`);

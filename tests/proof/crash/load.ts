@@ -11,7 +11,7 @@ export class Load {
   readonly #site: () => Site;
   #next = 0;
 
-  /** `site` is asked at each write where it goes. */
+  /** `site` is called before each write, and returns its target. */
   constructor(site: () => Site) {
     this.#site = site;
   }

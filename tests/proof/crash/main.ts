@@ -35,7 +35,7 @@ const images = wholeNumber(COMMAND, 'images', values.images, 1);
 const writes = wholeNumber(COMMAND, 'writes', values.writes, 1);
 const seed = wholeNumber(COMMAND, 'seed', values.seed);
 
-/** Progress is told after every so many images. */
+/** The number of images between two progress lines. */
 const IMAGES_PER_LINE = 100;
 
 async function exploreRun(name: RecorderName, folder: string): Promise<number> {
@@ -78,7 +78,7 @@ function namesAsked(): readonly RecorderName[] {
 }
 
 const runs = namesAsked();
-// The images need no real disk: their syncs are what costs.
+// The images need no real disk, whose syncs would dominate the run time.
 const folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'holdfast-crash-'));
 try {
   let problems = 0;

@@ -1,4 +1,4 @@
-/** Takes a new store in the folder of its argument through a member's life. It prints each durable commit with the time. */
+/** Runs a Raft member's workload on a new store in the given folder. It prints each durable commit with the time. */
 import { CountingStore } from '../../../core/src/storage/ledger/folder/testing/counting-store.ts';
 import { openEmbeddedStore } from '../../../server/src/storage/embedded.ts';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';

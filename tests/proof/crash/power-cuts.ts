@@ -24,13 +24,13 @@ export type Expected = {
 export type Recorded = { recording(): Recording; readonly folder: string };
 
 const WRITES = 480;
-/** Images of a disk that lies. */
+/** The number of images of a disk that loses synced data. */
 const LIES = 16;
 
 /** Tests of power cuts of the run `name`. */
 export function testPowerCuts(name: RecorderName, expected: Expected): Recorded {
   const images = sized(expected.images);
-  // The images need no real disk: their syncs are what costs.
+  // The images need no real disk, whose syncs would dominate the run time.
   const folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), `holdfast-crash-${name}-`));
   const ends: (() => Promise<void>)[] = [];
   let recording: Recording;
@@ -73,7 +73,7 @@ export function testLostCommits(recorded: Recorded): void {
   });
 }
 
-/** Cuts the power behind the event `at`, as if the syncs of one kind of file had done nothing. */
+/** Cuts the power after the event `at`, as if the syncs of one kind of file had done nothing, and expects the check to notice. */
 async function noticeLie({ recording, folder }: Recorded, kind: string, at: number, sign: RegExp) {
   const { events, paths } = recording().trace;
   const lying = events.map((event) =>

@@ -1,6 +1,6 @@
 /**
- * Records a real server that has data of its own, becomes the standby of another, loses its link and finds it again,
- * is promoted, and goes on as a primary.
+ * Records a real server that has its own data, becomes the DR secondary of another, loses and regains its link, is promoted, and
+ * continues as a primary.
  */
 
 import { until } from '../../../tools/cluster/node.ts';
@@ -21,7 +21,7 @@ import { DISK_MIB, Tracer } from './traced.ts';
 
 const WATCH_MS = 20;
 
-/** Notes what both sides say of themselves until the returned function is called. */
+/** Records the heads and Merkle roots that both sides report, until the returned function is called. */
 function watchHeads(a: Site, b: Site, heads: SeenHead[], roots: Map<number, string>): () => Promise<void> {
   let watching = true;
   const watch = async (site: Site, note: (status: Record<string, unknown>) => void) => {
@@ -81,7 +81,7 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   await stopWatching();
   const { index } = heads.at(-1) ?? { index: 0 };
   if (index === 0) throw new Error('nobody saw a head of the standby');
-  // From here on the standby holds them all: what its primary acknowledged earlier counts from now.
+  // From here on the DR secondary holds them all, so what its primary acknowledged earlier counts from now.
   const held = Date.now();
   const arrived = load.acknowledged.map((write) => ({ ...write, time: held }));
 

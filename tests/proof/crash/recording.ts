@@ -1,4 +1,4 @@
-/** What a recorded run leaves behind: every disk event, and what its clients were told, and when. */
+/** The result of a recorded run: every disk event, and every response to its clients, with their times. */
 import type { HeadDocument } from '../../../core/src/storage/ledger/content.ts';
 import type { Trace } from './trace.ts';
 
@@ -36,7 +36,7 @@ export type Recording = {
   /** When init was acknowledged: before it an image may be empty. */
   readonly initialized: number;
   readonly own: Identity;
-  /** Of the primary that the recorded server came to follow. */
+  /** The identity of the primary that the recorded server came to follow. */
   readonly followed: Identity | undefined;
   readonly roles: readonly RoleChange[];
   /** Heads of the followed history, oldest first. */

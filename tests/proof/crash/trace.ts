@@ -1,6 +1,6 @@
 /**
- * From what strace wrote to a list of disk events. Only what strace shows of the files below one folder is kept.
- * Format: strace(1) with -f -ttt -xx, so that every string is \x-escaped bytes and every line has a time.
+ * Parses strace output into a list of disk events. Only what strace shows of the files below one folder is kept. Format:
+ * strace(1) with -f -ttt -xx, so that every string is \x-escaped bytes and every line has a time.
  */
 
 export type DiskEvent =
@@ -22,7 +22,7 @@ export type Trace = {
   readonly events: readonly DiskEvent[];
   /** The first name of every file; `file` numbers count from 0 in the order of creation. */
   readonly paths: readonly string[];
-  /** So many events stand for the files that were there before. */
+  /** The number of initial events that stand for files that existed before the trace. */
   readonly given?: number;
 };
 
@@ -94,7 +94,7 @@ class Reader {
     this.#folder = folder;
   }
 
-  /** A file that is durable before the first process starts. */
+  /** Adds a file that is durable before the first process starts. */
   give(path: string, bytes: Buffer): void {
     const file = this.#create(path, 0);
     this.#sizes[file] = bytes.length;
@@ -252,7 +252,7 @@ class Reader {
   }
 }
 
-/** What a rename does to a table of names: a file takes its new one, a folder takes all below it along. */
+/** Applies a rename to a table of names. Renaming a folder moves everything below it. */
 export function moveNames(names: Map<string, number>, from: string, to: string): void {
   for (const [path, file] of [...names]) {
     if (path !== from && !path.startsWith(`${from}/`)) continue;

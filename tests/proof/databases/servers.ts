@@ -1,4 +1,4 @@
-/** Debian's PostgreSQL, MariaDB and Redis, each started for one test file, behind one face. All offer TLS. */
+/** Debian's PostgreSQL, MariaDB and Redis, each started for one test file, behind one interface. All offer TLS. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -23,7 +23,7 @@ import { freePort } from '../../../tools/cluster/ports.ts';
 import { must, needPrograms } from '../../../tools/need.ts';
 import type { Cleanup } from '../../acceptance/site.ts';
 
-/** As the engine answers. */
+/** Credentials as the secrets engine returns them. */
 export type Credentials = {
   readonly username: string;
   readonly password?: string;
@@ -35,18 +35,18 @@ export type Database = {
   readonly tls: TlsFiles;
   /** Fields of a connection, without the login. */
   readonly config: Readonly<Record<string, unknown>>;
-  /** Further fields for TLS with these authorities. */
+  /** Further fields for TLS with these CAs. */
   readonly overTls: (ca: string) => object;
   readonly creation: string;
-  /** Runs statements with all rights; gives the first column. */
+  /** Runs statements as a superuser, and returns the first column. */
   readonly run: (statements: string) => Promise<readonly string[]>;
-  /** Makes a user that may manage others, and is no superuser where the database tells the two apart. */
+  /** Creates a user that may manage other users, but is not a superuser if the database distinguishes the two. */
   readonly addUser: (username: string) => Promise<Credentials>;
   readonly users: () => Promise<readonly string[]>;
   readonly letsIn: (credentials: Credentials) => Promise<boolean>;
 };
 
-/** With letters that mean something in a URL. */
+/** Contains characters that are special in a URL. */
 const PASSWORD = 'p@ss/w:rd%41?#&';
 const host = '127.0.0.1';
 

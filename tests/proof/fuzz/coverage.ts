@@ -1,4 +1,4 @@
-/** Which blocks of the code under test ran since the last look, by V8's own counters. */
+/** Tracks which blocks of the code under test ran since the last check, with V8's own counters. */
 import { Session } from 'node:inspector/promises';
 
 export interface Coverage {

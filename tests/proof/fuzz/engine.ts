@@ -1,7 +1,6 @@
 /**
- * Runs one target on seeded inputs. Nothing but a declared refusal may come out, no input may
- * block for 20 ms, and none may cost more than 8 times its size in live memory. Inputs that reach new code join the
- * pool.
+ * Runs one target on seeded inputs. It may throw only its declared refusals, no input may block for 20 ms, and none may cost more
+ * than 8 times its size in live memory. Inputs that reach new code join the pool.
  */
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -14,7 +13,7 @@ export type Finding = {
   readonly target: string;
   readonly kind: 'crash' | 'slow' | 'memory';
   readonly detail: string;
-  /** Base64 of the input, of a large one of its beginning. */
+  /** The input in base64, truncated if it is large. */
   readonly input: string;
 };
 
@@ -31,14 +30,14 @@ export type Report = {
 const BATCH = 256;
 const POOL_MAX = 4096;
 const BLOCK_MS_MAX = 20;
-/** An input that seemed slow is run again and measured: a busy machine is no finding. */
+/** How often an input that seemed slow is run again and measured, so that a busy machine causes no finding. */
 const SLOW_RERUNS = 5;
 const MEASUREMENTS = 3;
 const MEMORY_FACTOR_MAX = 8;
-/** Besides: what a few bytes of input can become, such as the node of a list, is bounded by limits on their number. */
+/** A fixed allowance on top: a few bytes of input can become a larger object, such as a list node, and limits bound their number. */
 const MEMORY_FLOOR_BYTES = 4 * 1024 * 1024;
 const FINDINGS_MAX = 5;
-/** More than any mutated input has. */
+/** Larger than any mutated input. */
 const SHOWN_BYTES_MAX = 64 * 1024;
 
 async function failureOf(
@@ -57,8 +56,8 @@ async function failureOf(
 }
 
 /**
- * Time that this thread works on `input`, ms: what others do on the machine is no work of a parser. The clock of that may
- * tick slowly, so several runs are one measurement; the least of some counts, for neighbours slow a processor down too.
+ * Returns this thread's CPU time for `input` in ms, which excludes other work on the machine. That clock may be coarse, so one
+ * measurement covers several runs. The lowest of several measurements counts, because neighbours also slow a processor down.
  */
 export async function workMs(target: Target, input: Uint8Array): Promise<number> {
   let least = Number.POSITIVE_INFINITY;
@@ -71,18 +70,18 @@ export async function workMs(target: Target, input: Uint8Array): Promise<number>
   return least;
 }
 
-/** The collector, which node shows only to those who ask. */
+/** Returns the garbage collector's function, which Node.js exposes only on request. */
 function collector(): () => void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   return () => {
     collect();
-    // Buffers are given back beside the program; the next collection waits for the end of that.
+    // Buffers are freed in the background. The next collection waits for that.
     collect();
   };
 }
 
-/** Bytes that live as long as what was parsed does, least of several runs. */
+/** Returns the bytes that the parsed result retains, as the minimum of several runs. */
 async function liveBytes(target: Target, input: Uint8Array): Promise<number> {
   const collect = collector();
   // A call for each run: a suspended function may keep the result of its last `await` alive.
@@ -108,10 +107,8 @@ function findingOf(target: Target, kind: Finding['kind'], detail: string, input:
 const msFor = (ms: number, input: Uint8Array): string => `${ms.toFixed(1)} ms for ${input.length} bytes`;
 
 /**
- * The rules of time and memory for the large inputs of a target. To be called before any `fuzz`: V8 counts what it
- * covers in the very code under test, which is several times as slow from then on.
- *
- * @param blockMsMax how long an input may take, ms.
+ * Checks the time and memory limits on the large inputs of a target. Call it before any `fuzz`: V8's coverage counters make the
+ * code under test several times slower from then on. `blockMsMax` is how long an input may take, in ms.
  */
 export async function tryLarge(
   target: Target,
@@ -169,8 +166,8 @@ export async function fuzz(
         if (ms > BLOCK_MS_MAX) find('slow', msFor(ms, input), input);
       }
     }
-    // A batch that reached new code is split to find which of its inputs did; the rest of it joins as well,
-    // which costs a little pool and saves a look at the counters for every input.
+    // A batch that reached new code is split to find which of its inputs did; the rest of it joins as well, which costs a little
+    // pool and saves reading the counters for every input.
     if ((await coverage.grew()) && pool.length < POOL_MAX) pool.push(...batch.filter((_, i) => i % 16 === 0));
   }
   const blocks = coverage.blocks();

@@ -1,7 +1,7 @@
 /** Seeded mutations of byte strings. */
 
 export interface Random {
-  /** A whole number from 0 to below `bound`. */
+  /** Returns an integer in [0, `bound`). */
   below(bound: number): number;
 }
 
@@ -87,7 +87,7 @@ const MUTATIONS: readonly Mutation[] = [
   },
 ];
 
-/** One input made of another by one to eight mutations, at most `bytesMax` long. */
+/** Derives an input from another by one to eight mutations. It is at most `bytesMax` long. */
 export function mutate(
   input: Uint8Array,
   random: Random,

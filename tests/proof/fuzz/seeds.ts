@@ -1,4 +1,4 @@
-/** Valid frames and records to begin with: one of each shape. */
+/** Valid frames and WAL entries as seed inputs, one of each shape. */
 
 import { FETCH_KEYS_MAX, RECORD_OPS_MAX } from '../../../core/src/base/limits.ts';
 import { DR_CODEC, type Frame } from '../../../core/src/replication/dr/protocol/frames.ts';
@@ -87,7 +87,7 @@ export function frameSeeds(): readonly Uint8Array[] {
   return frames.map((frame) => DR_CODEC.encode(frame));
 }
 
-/** The most changes that a record may have, and one change of a large value. */
+/** A WAL entry with the maximum number of changes, and one with a single large value. */
 export function largeRecords(): readonly Uint8Array[] {
   const base = { epoch: HEAD.epoch, index: 9, time: EPOCH.time, previousHash: HASH };
   const ops = Array.from({ length: RECORD_OPS_MAX }, (_, i) => ({

@@ -1,25 +1,25 @@
-/** What a fuzz target is, and the one rule for all: only the refusals it names may come out. */
+/** The fuzz target type. A target may throw only the refusals that it declares. */
 
 export type Target = {
   readonly name: string;
-  /** Inputs to begin with: valid ones, and tokens that mutations put in. */
+  /** Seed inputs: valid ones, and tokens for mutations to insert. */
   readonly seeds: readonly Uint8Array[];
   readonly dictionary: readonly string[];
-  /** What the parser makes of `input`. Throws what `refuses` accepts for bad input; anything else is a finding. */
+  /** Parses `input`. For bad input it may throw what `refuses` accepts; anything else is a finding. */
   readonly run: (input: Uint8Array) => unknown;
   /** Whether a thrown value is the parser's declared way to refuse. */
   readonly refuses: (failure: unknown) => boolean;
   /** Largest mutated input, bytes. */
   readonly inputBytesMax: number;
-  /** Valid or not, as large as they may come: what mutations make is too small to show what size costs. */
+  /** Inputs of the maximum size, valid or not. Mutated inputs are too small to show what size costs. */
   readonly large: readonly Uint8Array[];
-  /** Of one input, compared with other targets. The test divides its number of inputs by it. */
+  /** The cost of one input, relative to other targets. The test divides its number of inputs by it. */
   readonly cost?: number;
 };
 
 const encoder = new TextEncoder();
 
-/** `piece` again and again between two ends, `bytes` long in all or a little less. */
+/** Repeats `piece` between a prefix and a suffix, up to `bytes` in total. */
 export function repeated(piece: string, bytes: number, before = '', behind = ''): Uint8Array {
   const room = bytes - seed(before + behind).length;
   return seed(before + piece.repeat(Math.floor(room / seed(piece).length)) + behind);

@@ -1,4 +1,4 @@
-/** Every parser that reads what others wrote. */
+/** Fuzz targets for every parser of untrusted input. */
 
 import { flags } from '../../../cli/src/flags/flag.ts';
 import { FlagError, parseFlags } from '../../../cli/src/flags/parse.ts';
@@ -48,7 +48,7 @@ const CLI_FLAGS = flags({
   list: { kind: 'list', usage: '' },
 });
 
-/** The smallest keys of Vault's form: symmetric, on a curve, RSA of which the numbers make no key. */
+/** The smallest keys in Vault's format: symmetric, elliptic curve, and RSA with numbers that form no valid key. */
 const TRANSIT_BACKUPS: readonly string[] = [
   '{"policy":{"name":"a","type":0,"latest_version":1,"min_decryption_version":1,"keys":{"1":{"key":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=","hmac_key":"AAAA","time":"2026-01-01T00:00:00Z"}}}}',
   '{"policy":{"type":1,"latest_version":1,"keys":{"1":{"ec_x":48439561293906451759052585252797914202762949526041747995844080717082404635286,"ec_y":36134250956749795798585127919587881956611106672985015071877198253568414405109,"ec_d":1,"time":""}}}}',
@@ -173,7 +173,7 @@ export const TARGETS: readonly Target[] = [
       }
       return found;
     },
-    // It says where the text ends to be base64.
+    // It never throws: it reports where the text stops being base64.
     refuses: () => false,
     inputBytesMax: 4 * KIBIBYTE,
     large: ['A', '=', ' '].map((piece) => repeated(piece, MEBIBYTE)),
@@ -208,7 +208,7 @@ export const TARGETS: readonly Target[] = [
     run: (input) => {
       const text = latin1(input);
       const target = readTarget(text);
-      // What came out is canonical: reading it again changes nothing and it has no way up.
+      // The result is canonical: parsing it again changes nothing, and it cannot traverse upward.
       if (target.path.split('/').some((part) => part === '.' || part === '..'))
         throw new Error(`climbs: ${target.path}`);
       canonicalPath(text.split('?', 1)[0] ?? '');
@@ -229,7 +229,7 @@ export const TARGETS: readonly Target[] = [
     ],
     dictionary: ['PROXY TCP6 ', '::1', ' ', '\r\n', '65535'],
     run: (input) => readProxyHeader(Buffer.from(input)),
-    // It says what it found.
+    // It never throws: it reports what it found.
     refuses: () => false,
     inputBytesMax: 8 * KIBIBYTE,
     large: [repeated('9', MEBIBYTE, 'PROXY TCP4 ')],
@@ -252,7 +252,7 @@ export const TARGETS: readonly Target[] = [
     dictionary: ['\u0000\u0000\u0000\u0000', '\u007f\u007f\u007f\u007f', 'shared/', 'local/'],
     run: (input) => {
       const frame = DR_CODEC.decode(input);
-      // Large ones are there for what reading costs.
+      // Large inputs only measure the cost of decoding.
       return input.length > 64 * KIBIBYTE ? frame : DR_CODEC.decode(DR_CODEC.encode(frame));
     },
     refuses: (failure) => failure instanceof MalformedFrame,

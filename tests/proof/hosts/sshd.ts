@@ -13,7 +13,10 @@ const ACCOUNTS =
 const START =
   'mount --bind pam.d /etc/pam.d && mount --bind passwd /etc/passwd && mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"';
 
-/** Gives the port. `folder` holds the key `host` with its certificate, and `trusted`; `helper` checks passwords. */
+/**
+ * Starts sshd, and returns its port. `folder` holds the key `host` with its certificate, and `trusted`; `helper` checks
+ * passwords.
+ */
 export async function startSshd(t: Cleanup, folder: string, helper: string): Promise<number> {
   needRoot('sshd runs in a mount namespace');
   const { root, libraries } = needUnpacked('openssh-server', 'libwrap0');

@@ -15,7 +15,7 @@ import type { Cleanup } from '../../acceptance/site.ts';
 export const BASE = 'dc=example,dc=org';
 export const PEOPLE = `ou=people,${BASE}`;
 export const GROUPS = `ou=groups,${BASE}`;
-/** Letters that mean something in a filter or a DN, and some beyond ASCII. */
+/** Contains characters that are special in a filter or a DN, and some beyond ASCII. */
 export const ODD_NAME = 'Zoë (*), +\\ 李';
 export const PASSWORD = 'First-passw0rd';
 
@@ -80,7 +80,7 @@ access to * by dn.one=${BASE} write by * read
     /** The configurations of the two kinds of mount, each with its own account. */
     logins: { ...connection, binddn: `cn=logins,${BASE}`, groupdn: GROUPS, max_page_size: 3 },
     engine: { ...connection, binddn: `cn=engine,${BASE}` },
-    /** For the data of an answer of the engine. */
+    /** Takes the `data` of a response of the engine. */
     letsIn: (data: Readonly<Record<string, string>>) =>
       binds(dnOf(data['username'] ?? data['service_account_name'] ?? ''), data['password'] ?? ''),
   };

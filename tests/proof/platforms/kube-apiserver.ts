@@ -49,7 +49,7 @@ export async function startKubernetes(t: Cleanup, host = '127.0.0.1', enter: rea
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** As the administrator. Throws unless it succeeds. */
+  /** Sends a request as the administrator. Throws unless it succeeds. */
   async function must(method: string, path: string, body?: object): Promise<AnyJson> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const [program = '', ...args] = [

@@ -1,4 +1,4 @@
-/** A stand-in for Google Cloud KMS, its token endpoint and the metadata service, from their API references. */
+/** A mock of Google Cloud KMS, its token endpoint and the metadata service, from their API references. */
 import {
   createCipheriv,
   createDecipheriv,
@@ -8,9 +8,9 @@ import {
   verify,
 } from 'node:crypto';
 import { crc32c } from '@holdfast/server/seal/gcpckms/crc32c';
-import type { Answered, Asked } from './stand-in.ts';
+import type { MockRequest, MockResponse } from './stand-in.ts';
 
-const failure = (code: number, status: string, message: string): Answered => [
+const failure = (code: number, status: string, message: string): MockResponse => [
   code,
   { error: { code, status, message } },
 ];
@@ -33,7 +33,7 @@ export class CloudKms {
     });
   }
 
-  answer({ url, headers, body }: Asked): Answered {
+  answer({ url, headers, body }: MockRequest): MockResponse {
     if (url.pathname === '/token')
       return this.#exchange(url, new URLSearchParams(body).get('assertion') ?? '');
     if (url.pathname === '/computeMetadata/v1/instance/service-accounts/default/token')
@@ -88,7 +88,7 @@ export class CloudKms {
     };
   }
 
-  #exchange(url: URL, assertion: string): Answered {
+  #exchange(url: URL, assertion: string): MockResponse {
     const [header, claims = '', signature = ''] = assertion.split('.');
     const { aud, scope } = JSON.parse(Buffer.from(claims, 'base64url').toString());
     const isSigned = verify(
@@ -102,7 +102,7 @@ export class CloudKms {
     return [400, { error: 'invalid_grant', error_description: 'Invalid JWT Signature.' }];
   }
 
-  #issue(): Answered {
+  #issue(): MockResponse {
     const access_token = randomBytes(16).toString('hex');
     this.tokens.add(`Bearer ${access_token}`);
     return [200, { access_token, expires_in: 3599, token_type: 'Bearer' }];

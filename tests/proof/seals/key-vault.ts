@@ -1,6 +1,6 @@
-/** A stand-in for Azure Key Vault, Microsoft Entra ID and the identity endpoint of App Service, from their API references. */
+/** A mock of Azure Key Vault, Microsoft Entra ID and the identity endpoint of App Service, from their API references. */
 import { generateKeyPairSync, type KeyObject, privateDecrypt, publicEncrypt, randomBytes } from 'node:crypto';
-import type { Answered, Asked } from './stand-in.ts';
+import type { MockRequest, MockResponse } from './stand-in.ts';
 
 export const CLIENT = { tenant_id: 'tenant', client_id: 'client', client_secret: 'hush' } as const;
 export const FEDERATED_TOKEN = 'a.federated.token';
@@ -8,7 +8,7 @@ export const IDENTITY_HEADER = 'identity-header';
 
 type Version = { readonly key: string; readonly id: string; readonly secret: KeyObject; isEnabled: boolean };
 
-const failure = (status: number, code: string, message: string, inner?: string): Answered => [
+const failure = (status: number, code: string, message: string, inner?: string): MockResponse => [
   status,
   { error: { code, message, ...(inner && { innererror: { code: inner } }) } },
 ];
@@ -25,7 +25,7 @@ export class KeyVault {
     return version;
   }
 
-  answer(asked: Asked): Answered {
+  answer(asked: MockRequest): MockResponse {
     const { url, headers, body } = asked;
     if (!url.pathname.startsWith('/keys/')) return this.#login(asked);
     if (!this.tokens.has(headers.authorization ?? ''))
@@ -52,7 +52,7 @@ export class KeyVault {
     }
   }
 
-  #login({ url, headers, body }: Asked): Answered {
+  #login({ url, headers, body }: MockRequest): MockResponse {
     if (url.pathname === '/msi')
       return headers['x-identity-header'] === IDENTITY_HEADER
         ? this.#issue(url.searchParams.get('resource'))
@@ -75,7 +75,7 @@ export class KeyVault {
     ];
   }
 
-  #issue(audience: string | null): Answered {
+  #issue(audience: string | null): MockResponse {
     const access_token = randomBytes(16).toString('hex');
     this.tokens.set(`Bearer ${access_token}`, audience ?? '');
     const expires_on = String(Math.floor(Date.now() / 1000) + 3599);

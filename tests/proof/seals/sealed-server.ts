@@ -42,7 +42,7 @@ export function runDuring(
   t.after(() => child.kill('SIGKILL'));
 }
 
-/** Initialized, with a secret in it. Its root key has been rotated, so every restart unwraps the new one. */
+/** Starts and initializes a server, and writes a secret. Its root key has been rotated, so every restart unwraps the new one. */
 export async function sealedServer(
   t: TestContext,
   extraConfig: string,

@@ -1,16 +1,19 @@
-/** The HTTP side of a stand-in for a cloud's API. */
+/** The HTTP side of a mock cloud API. */
 import type { IncomingHttpHeaders, RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 
-export type Asked = {
+export type MockRequest = {
   readonly method: string;
   readonly url: URL;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 };
-export type Answered = readonly [status: number, json: object];
+export type MockResponse = readonly [status: number, json: object];
 
-export function jsonApi(scheme: 'http' | 'https', answer: (asked: Asked) => Answered): RequestListener {
+export function jsonApi(
+  scheme: 'http' | 'https',
+  answer: (asked: MockRequest) => MockResponse,
+): RequestListener {
   return async (request, response) => {
     const { method = '', headers } = request;
     const url = new URL(`${scheme}://${headers.host}${request.url}`);

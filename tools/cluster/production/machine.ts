@@ -31,7 +31,7 @@ export class Machine {
   #nspawn: ChildProcess | undefined;
   #boots = 0;
 
-  /** `binds` gives those of the next boot, each as `FOLDER:PATH`. */
+  /** `binds` returns the bind mounts of the next boot, each as `FOLDER:PATH`. */
   constructor(folder: string, binds: () => readonly string[] = () => []) {
     this.#folder = folder;
     this.#binds = binds;

@@ -9,7 +9,7 @@ import { type AnyJson, UnavailableError } from '../../../../tools/cluster/api.ts
 import { until } from '../../../../tools/cluster/node.ts';
 import { ROOT } from '../../../../tools/layers.ts';
 import type { Cleanup } from '../../../acceptance/site.ts';
-import { besides, type Certificates, type Server, send } from '../openbao/beside.ts';
+import { type Certificates, type Server, send, startBoth } from '../openbao/beside.ts';
 import { vaultServer } from '../vault-server.ts';
 
 export type Peer = 'Vault' | 'OpenBao';
@@ -59,7 +59,7 @@ const MANUAL = readFileSync(join(ROOT, 'docs/clients.md'), 'utf8');
 
 /** Starts the three servers. Each comparison on them has its own kept values. */
 export async function startPeers(t: Cleanup): Promise<Peers> {
-  const [Vault, [OpenBao, Holdfast]] = await Promise.all([vaultServer(t), besides(t)]);
+  const [Vault, [OpenBao, Holdfast]] = await Promise.all([vaultServer(t), startBoth(t)]);
   const all = { Vault, OpenBao, Holdfast };
   return (peers = ['Vault', 'OpenBao'], certificates = {}) => {
     const servers = (['Holdfast', ...peers] as const).map((name) => ({

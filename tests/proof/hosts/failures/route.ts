@@ -1,4 +1,4 @@
-/** The network between the servers and an outside service on loopback. */
+/** The network between the servers and an external service on loopback. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { freePort } from '../../../../tools/cluster/ports.ts';

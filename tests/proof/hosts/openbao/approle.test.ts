@@ -1,6 +1,6 @@
 /** AppRole answers as OpenBao does, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
-import { answersBeside, BLAME, type Compared } from './beside.ts';
+import { BLAME, type Compared, compareResponses } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const ADDRESS = 'a single address is a range too';
@@ -186,4 +186,4 @@ const LOGINS: readonly Compared[] = [
 ];
 
 test('roles, secret ids and logins of AppRole are answered as OpenBao answers them', (t) =>
-  answersBeside(t, [...ROLES, ...OPTIONS, ...SECRET_IDS, ...LOGINS]));
+  compareResponses(t, [...ROLES, ...OPTIONS, ...SECRET_IDS, ...LOGINS]));

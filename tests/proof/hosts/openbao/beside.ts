@@ -1,9 +1,9 @@
 /**
- * Asks a server of OpenBao and one of Holdfast the same, request by request, and says where their answers differ.
+ * Sends the same requests to an OpenBao server and a Holdfast server, and reports where their responses differ.
  *
- * A request is one line: `POST auth/approle/login {"role_id":"$id"}`. Before it may stand what is kept of the answer
- * (`id=data.role_id`), a header (`X-Vault-Wrap-TTL:60`) and whose token it carries (`as:$token`; the root token is the rule).
- * `$name` is what was kept of the same server's answers. `shows:web` in place of a header names a certificate for the handshake.
+ * A request is one line: `POST auth/approle/login {"role_id":"$id"}`. It may be preceded by a value to save from the response
+ * (`id=data.role_id`), a header (`X-Vault-Wrap-TTL:60`) and a token (`as:$token`; the root token by default). `$name` is a value
+ * saved from the same server's responses. `shows:web` in place of a header names a client certificate.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -16,10 +16,10 @@ import { freePort } from '../../../../tools/cluster/ports.ts';
 import { needOpenBao } from '../../../../tools/need.ts';
 import { type Cleanup, startSite } from '../../../acceptance/site.ts';
 
-/** A request, and the reason when its answers may differ; a reason that is not needed any more is a failure. */
+/** A request, with the reason if its responses may differ. A reason that is no longer needed fails the test. */
 export type Compared = string | readonly [request: string, reason: string];
 
-/** The rule for all engines: what would fail again just so is the client's mistake, and a 4xx. */
+/** The rule for all engines: a request that would fail the same way again is the client's mistake, and gets a 4xx. */
 export const BLAME = "OpenBao answers a client's mistake with 500, after which clients try again and again";
 
 type Asked = {
@@ -28,7 +28,7 @@ type Asked = {
   readonly body: unknown;
   readonly token: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** What the client shows in the handshake. */
+  /** The client certificate for the handshake. */
   readonly shows?: ApiOptions['shows'] | undefined;
   readonly timeoutMs?: number;
 };
@@ -39,7 +39,7 @@ export type Server = {
   ask(asked: Asked): Promise<{ readonly status: number; readonly json: AnyJson }>;
 };
 
-/** By the name that requests have for them. */
+/** Client certificates, by the name that requests use. */
 export type Certificates = Readonly<Record<string, NonNullable<ApiOptions['shows']>>>;
 
 /** Each server ends a request after 90 s. */
@@ -47,15 +47,15 @@ const ANSWER_MS_MAX = 120_000;
 
 const LINE = /^(?:(\w+)=([\w.]+) )?(?:([\w-]+):(\w+) )?(?:as:(\S*) )?([A-Z]+) (\S+)(?: (.+))?$/;
 
-/** Fails the test with every answer that differs without a reason, and every reason without a difference. */
-export async function answersBeside(
+/** Compares the responses. Fails the test for every difference without a reason, and every reason without a difference. */
+export async function compareResponses(
   t: Cleanup,
   requests: readonly Compared[],
   certificates: Certificates = {},
-  /** Members of `data` that only one of the two has, beside OTHERS. */
+  /** Fields of `data` that only one of the two has, in addition to OTHERS. */
   others: readonly string[] = [],
 ): Promise<void> {
-  const servers = await besides(t);
+  const servers = await startBoth(t);
   const wrong: string[] = [];
   for (const compared of requests) {
     const [line, reason] = typeof compared === 'string' ? [compared, undefined] : compared;
@@ -69,8 +69,8 @@ export async function answersBeside(
   assert.deepEqual(wrong, []);
 }
 
-/** A server of each kind. */
-export function besides(t: Cleanup): Promise<readonly [openBao: Server, holdfast: Server]> {
+/** Starts one server of each kind. */
+export function startBoth(t: Cleanup): Promise<readonly [openBao: Server, holdfast: Server]> {
   return Promise.all([openBao(t), holdfast(t)]);
 }
 
@@ -82,10 +82,10 @@ async function answerTo(
 ): Promise<string> {
   const { status, json } = await send(server, line, certificates);
   for (const other of others) delete json.data?.[other];
-  return `${status} ${JSON.stringify(alike('', json))}`;
+  return `${status} ${JSON.stringify(normalize('', json))}`;
 }
 
-/** Sends one line, and keeps what it asks for. */
+/** Sends one line, and saves the values that it names. */
 export async function send(
   server: Server,
   line: string,
@@ -105,13 +105,13 @@ export async function send(
   });
   if (name !== undefined) {
     const kept = member.split('.').reduce((found, key) => found?.[key], json);
-    // It may stand in a JSON text, and PEM has line ends.
+    // The value may be inserted into JSON text, and PEM contains newlines.
     server.kept.set(name, String(kept).replaceAll('\n', '\\n'));
   }
   return { status, json };
 }
 
-/** Members that OpenBao has and Vault lacks, and the other way round, or that are another at each call. */
+/** Fields that only one of OpenBao and Vault has, or that differ on each call. */
 const OTHERS: ReadonlySet<string> = new Set([
   'allow_wildcards_in_identity_templates',
   'callback_mode',
@@ -139,13 +139,13 @@ const OTHERS: ReadonlySet<string> = new Set([
   'token_strictly_bind_ip',
 ]);
 
-/** Numbers that follow from when the answer was given. */
+/** Numbers that depend on the time of the response. */
 const MOMENTS: ReadonlySet<string> = new Set(['creation_time', 'ttl']);
 
-/** The answer with what is random, or the name of the product, told by its kind; members in the order of their names. */
-function alike(name: string, value: unknown): unknown {
+/** Normalizes a response: replaces random values and the product's name with placeholders, and sorts the fields by name. */
+function normalize(name: string, value: unknown): unknown {
   if (Array.isArray(value)) {
-    const items = value.map((item) => alike(name, item));
+    const items = value.map((item) => normalize(name, item));
     // OpenBao puts them in no order.
     return name === 'identity_policies' ? items.sort() : items;
   }
@@ -156,11 +156,13 @@ function alike(name: string, value: unknown): unknown {
       (member === 'authority_key_id' && 'revocation_time' in value) ||
       (member === 'issuer_id' && 'signed_key' in value);
     const members = Object.entries(value).filter(([member]) => !isOther(member));
-    return Object.fromEntries(members.sort().map(([member, inner]) => [plain(member), alike(member, inner)]));
+    return Object.fromEntries(
+      members.sort().map(([member, inner]) => [plain(member), normalize(member, inner)]),
+    );
   }
   if (typeof value === 'number' && value > 1.7e9) return 'time';
   if (typeof value !== 'string') return MOMENTS.has(name) ? 'time' : value;
-  // Go wraps what its handlers return as an error; the sentence inside is the same.
+  // Go wraps the errors that its handlers return. The message inside is the same.
   const text = value.replace(/^1 error occurred:\n\t\* (.*)\n\n$/s, '$1').replaceAll('OpenBao', 'Vault');
   if (/^\d{4}-\d\d-\d\dT.*Z$/.test(text) && !text.startsWith('0001')) return 'time';
   if (/^(?:hvs\.|s\.)?[A-Za-z0-9]{24}$/.test(text)) return 'token';
@@ -180,7 +182,7 @@ function alike(name: string, value: unknown): unknown {
   return plain(text);
 }
 
-/** Without what each server makes up for itself: ids, accessors, names of what got none, and where it listens. */
+/** Removes what each server generates for itself: IDs, accessors, default names, and its listen address. */
 function plain(text: string): string {
   return text
     .replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'uuid')

@@ -1,7 +1,7 @@
 /** Logins with client certificates answer as OpenBao's do, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { certify, chainPem, revocationList, SERVER } from '@holdfast/core/base/x509/testing/authority';
-import { answersBeside, BLAME, type Compared } from './beside.ts';
+import { BLAME, type Compared, compareResponses } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const VAULT = 'the sentence is that of Vault, which OpenBao changed';
@@ -91,7 +91,7 @@ test('roles, revocation lists and logins are answered as OpenBao answers them', 
     line('certs/one', { token_ttl: '2h', token_max_ttl: '1h' }),
     'DELETE sys/auth/cert',
   ];
-  await answersBeside(
+  await compareResponses(
     t,
     requests,
     {

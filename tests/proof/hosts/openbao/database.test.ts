@@ -1,7 +1,7 @@
 /** The database engine answers as OpenBao's does, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { startPostgresql } from '../../databases/servers.ts';
-import { answersBeside, BLAME } from './beside.ts';
+import { BLAME, compareResponses } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause, or what to do';
 const SCHEDULES = 'OpenBao has no rotation_schedule';
@@ -20,7 +20,7 @@ test('connections, roles and credentials are answered as by OpenBao', async (t) 
     default_ttl: '1h',
     max_ttl: 7200,
   });
-  await answersBeside(t, [
+  await compareResponses(t, [
     'POST sys/mounts/database {"type":"database"}',
     'LIST database/config',
     'GET database/config/pg',

@@ -1,6 +1,6 @@
 /** Identity answers as OpenBao does, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
-import { answersBeside, BLAME, type Compared } from './beside.ts';
+import { BLAME, type Compared, compareResponses } from './beside.ts';
 
 const ONE_ALIAS = 'OpenBao says that it deletes the alias that is not kept, and shows it on';
 const OLD_NAME = 'a persona is what an alias was called once, and no entity';
@@ -246,13 +246,13 @@ const IDENTITY_TOKENS: readonly Compared[] = [
 ];
 
 test('entities, aliases and merges are answered as OpenBao answers them', (t) =>
-  answersBeside(t, [...MOUNTS, ...ENTITIES, ...MERGING, ...METADATA]));
+  compareResponses(t, [...MOUNTS, ...ENTITIES, ...MERGING, ...METADATA]));
 
 test('groups, their aliases and what tokens have by them are answered as OpenBao answers them', (t) =>
-  answersBeside(t, [...MOUNTS, ...GROUPS, ...TOKENS]));
+  compareResponses(t, [...MOUNTS, ...GROUPS, ...TOKENS]));
 
 test('identity tokens are answered as OpenBao answers them', (t) =>
-  answersBeside(t, [
+  compareResponses(t, [
     ...MOUNTS,
     'POST sys/policy/all {"policy":"path \\"*\\" { capabilities = [\\"read\\"] }"}',
     ...IDENTITY_TOKENS,

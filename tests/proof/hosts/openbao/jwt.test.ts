@@ -4,7 +4,7 @@ import { signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../../acceptance/outside.ts';
-import { answersBeside, BLAME, type Compared } from './beside.ts';
+import { BLAME, type Compared, compareResponses } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const EXACT = '1.5 is not 1';
@@ -117,7 +117,7 @@ test('configurations, roles and logins by token are answered as OpenBao answers 
     ['as:$token POST auth/token/renew-self {}', BLAME],
     'DELETE sys/auth/jwt',
   ];
-  await answersBeside(t, requests);
+  await compareResponses(t, requests);
 });
 
 test('service accounts of Kubernetes are answered as OpenBao answers them', async (t) => {
@@ -141,7 +141,7 @@ test('service accounts of Kubernetes are answered as OpenBao answers them', asyn
     const jwt = await key.sign({ ...claims, ...more });
     return line('auth/kubernetes/login', { role: 'App', jwt }).replace('POST', 'as: POST');
   };
-  await answersBeside(t, [
+  await compareResponses(t, [
     'POST sys/auth/kubernetes {"type":"kubernetes"}',
     'GET auth/kubernetes/config',
     'as: POST auth/kubernetes/login {}',

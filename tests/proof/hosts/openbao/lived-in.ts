@@ -4,7 +4,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import type { Server } from './beside.ts';
 
-/** The data of an answer, or its `auth`. Fails the test unless the status is 2xx. */
+/** Sends a request, and returns the `data` or `auth` of its response. Fails the test unless the status is 2xx. */
 export type Ask = (method: string, path: string, body?: object) => Promise<AnyJson>;
 
 export function asking(server: Server): Ask {
@@ -20,7 +20,7 @@ export const MESSAGE = { plaintext: 'bW92ZWQ=', input: 'bW92ZWQ=', context: 'dGV
 
 const CEL = { cel_program: { expression: 'false' } };
 
-/** By their names. The first stays in the server, the second allows a backup, the others only an export. */
+/** Transit keys by name. The first cannot leave the server, the second allows a backup, and the others only an export. */
 export const TRANSIT_KEYS: Readonly<Record<string, object>> = {
   locked: { type: 'xchacha20-poly1305' },
   backed: { exportable: true, allow_plaintext_backup: true },
@@ -31,7 +31,7 @@ export const TRANSIT_KEYS: Readonly<Record<string, object>> = {
   mac: { exportable: true, type: 'hmac', key_size: 40 },
 };
 
-/** `database` is the address of a PostgreSQL with the user `app`. Gives what the clients of the server hold. */
+/** Fills the server, and returns what its clients hold. `database` is the address of a PostgreSQL with the user `app`. */
 export async function liveIn(ask: Ask, database: string) {
   for (const type of ['kv', 'transit', 'ssh', 'totp', 'pki', 'database', 'rabbitmq']) {
     await ask('POST', `sys/mounts/${type}`, {

@@ -1,6 +1,6 @@
 /** Users are locked out, shown and let in again as by OpenBao, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
-import { answersBeside, type Compared } from './beside.ts';
+import { type Compared, compareResponses } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const SECRET = 'an answer of its own would tell that nobody has the name';
@@ -9,7 +9,7 @@ const wrong = (times: number, user: string): readonly Compared[] =>
   Array.from({ length: times }, () => `as: POST auth/userpass/login/${user} {"password":"wrong"}`);
 
 test('lockout is answered as by OpenBao', (t) =>
-  answersBeside(t, [
+  compareResponses(t, [
     'GET sys/locked-users',
     'POST sys/auth/userpass {"type":"userpass"}',
     'POST auth/userpass/users/ann {"password":"right"}',

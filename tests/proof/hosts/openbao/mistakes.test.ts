@@ -3,14 +3,14 @@
  * have the mistakes of the engines and auth methods that they are about.
  */
 import { test } from 'node:test';
-import { answersBeside, BLAME } from './beside.ts';
+import { BLAME, compareResponses } from './beside.ts';
 
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const VAULT = 'the sentence is that of Vault, which OpenBao changed';
 const NEGATIVE = 'OpenBao takes a negative number for another one';
 
 test('mistakes with key-value engines, users and tokens are answered as by OpenBao', (t) =>
-  answersBeside(t, [
+  compareResponses(t, [
     'POST sys/mounts/k1 {"type":"kv"}',
     'POST sys/mounts/k2 {"type":"kv","options":{"version":"2"}}',
     'POST sys/auth/up {"type":"userpass"}',
@@ -124,7 +124,7 @@ test('mistakes with key-value engines, users and tokens are answered as by OpenB
   ]));
 
 test('mistakes with the endpoints of the system are answered as by OpenBao', (t) =>
-  answersBeside(t, [
+  compareResponses(t, [
     'POST sys/mounts/k1 {"type":"kv"}',
     'POST sys/mounts/k2 {"type":"kv","options":{"version":"2"}}',
     'POST sys/auth/up {"type":"userpass"}',

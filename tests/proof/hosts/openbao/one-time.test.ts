@@ -1,6 +1,6 @@
 /** The engines for SSH and TOTP answer as OpenBao's do, save where OpenBao has parted from Vault. */
 import { test } from 'node:test';
-import { answersBeside, BLAME, type Compared } from './beside.ts';
+import { BLAME, type Compared, compareResponses } from './beside.ts';
 
 const ISSUERS = 'OpenBao tells of its issuers here; clients of Vault know the shorter answer';
 const KEY = '"key":"GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"';
@@ -105,4 +105,5 @@ const CODES: readonly Compared[] = [
   'LIST totp/keys',
 ];
 
-test('SSH and TOTP answer as in OpenBao', (t) => answersBeside(t, [...PASSWORDS, ...CERTIFICATES, ...CODES]));
+test('SSH and TOTP answer as in OpenBao', (t) =>
+  compareResponses(t, [...PASSWORDS, ...CERTIFICATES, ...CODES]));

@@ -1,6 +1,6 @@
 /** PKI answers as OpenBao's does, but for a list of differences, each with its reason. */
 import { test } from 'node:test';
-import { answersBeside, BLAME, type Compared } from './beside.ts';
+import { BLAME, type Compared, compareResponses } from './beside.ts';
 
 /** Members of OpenBao alone or that it forgets on an update, then members of Vault that OpenBao lacks. */
 const OTHERS = [
@@ -239,5 +239,5 @@ const REVOCATION: readonly Compared[] = [
 ];
 
 test('issuers, roles, certificates and revocations are answered as OpenBao answers them', async (t) => {
-  await answersBeside(t, [...EMPTY_MOUNT, ...ISSUERS, ...ROLES, ...REVOCATION], {}, OTHERS);
+  await compareResponses(t, [...EMPTY_MOUNT, ...ISSUERS, ...ROLES, ...REVOCATION], {}, OTHERS);
 });

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { constants, createCipheriv, publicEncrypt, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
-import { answersBeside, BLAME, besides, type Compared, type Server } from './beside.ts';
+import { BLAME, type Compared, compareResponses, type Server, startBoth } from './beside.ts';
 
 const NAMES = 'the sentence says what a name may be';
 const PASTED = 'spaces come along when people paste';
@@ -240,7 +240,7 @@ const LOOSE_TYPES: readonly Compared[] = [
 ];
 
 test('keys, ciphertexts and signatures are answered as OpenBao answers them', (t) =>
-  answersBeside(t, [...KEYS, ...CIPHERTEXTS, ...SIGNATURES, ...XCHACHA, ...LOOSE_TYPES, ...SETTINGS]));
+  compareResponses(t, [...KEYS, ...CIPHERTEXTS, ...SIGNATURES, ...XCHACHA, ...LOOSE_TYPES, ...SETTINGS]));
 
 const PASSING = [
   { type: 'aes128-gcm96' },
@@ -265,7 +265,7 @@ async function must(server: Server, method: string, path: string, body?: object)
 }
 
 test('a key that is restored on the other server opens and verifies what its own one made', async (t) => {
-  const servers = await besides(t);
+  const servers = await startBoth(t);
   for (const server of servers) {
     await server.ask({
       method: 'POST',
@@ -323,7 +323,7 @@ function wrapped(wrappingKey: string, key: Uint8Array): string {
 }
 
 test('a derived key that both servers imported opens on each what the other made', async (t) => {
-  const servers = await besides(t);
+  const servers = await startBoth(t);
   const [one, other] = servers;
   const plaintext = Buffer.from('data').toString('base64');
   const context = Buffer.from('context').toString('base64');
