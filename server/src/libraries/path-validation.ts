@@ -118,10 +118,7 @@ function verdictOn(certificates: readonly Pointer[], rules: PathRules, own: Own)
   return isSame ? undefined : NO_PATH;
 }
 
-function setRules(
-  parameters: Pointer,
-  { time, allowsWeakAlgorithms, isClientCertificate: isOfClient }: PathRules,
-): void {
+function setRules(parameters: Pointer, { time, allowsWeakAlgorithms, isOfClient }: PathRules): void {
   const timeFlag = time === undefined ? FLAG_NO_CHECK_TIME : 0;
   succeed(openssl.setFlags(parameters, FLAG_PARTIAL_CHAIN | FLAG_POLICY_CHECK | timeFlag));
   if (time !== undefined) openssl.setTime(parameters, Math.floor(time / 1000));

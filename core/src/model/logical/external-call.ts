@@ -105,7 +105,7 @@ export type ExternalSteps = {
   readonly leaseData?: (input: unknown) => Json;
   readonly onlyLooks?: true;
   /** The handler may respond without these steps, or throw `ExternalCallNeeded`. */
-  readonly hasLocalPath: boolean;
+  readonly isSeldom: boolean;
 };
 
 /** Builds a handler for `route` from its steps. */

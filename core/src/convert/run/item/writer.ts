@@ -141,7 +141,7 @@ async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): P
   const { ahead } = handler;
   if (ahead === undefined) return handler(context);
   try {
-    if (ahead.hasLocalPath) return await tx.savepoint(() => handler(context));
+    if (ahead.isSeldom) return await tx.savepoint(() => handler(context));
   } catch (error) {
     if (!(error instanceof ExternalCallNeeded)) throw error;
   }

@@ -299,7 +299,7 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
  * it.
  */
 async function tryWithoutExternalCall(pass: Pass, steps: readonly Step[]): Promise<boolean> {
-  if (!handlerOf(pass).ahead?.hasLocalPath) return false;
+  if (!handlerOf(pass).ahead?.isSeldom) return false;
   try {
     await runInside(pass, steps);
     return true;

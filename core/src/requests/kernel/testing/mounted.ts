@@ -160,7 +160,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
         operation,
         path,
         asked,
-        async (found) => handlerFor(found).ahead?.hasLocalPath,
+        async (found) => handlerFor(found).ahead?.isSeldom,
       );
       if (!isSeldom) return await theLongWay();
       return await atOnce().catch((failure: unknown) => {
