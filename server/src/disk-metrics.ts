@@ -1,7 +1,7 @@
 /** Reports disk usage as gauges. Disks are measured separately from scrapes, which a hung disk must not block. */
 import { statfs } from 'node:fs/promises';
 import type { Metrics } from '@holdfast/core/base/env';
-import { roomOf } from './raft/member/disk-room.ts';
+import { spaceLevelOf } from './raft/member/disk-space.ts';
 import { sizesFor } from './storage/free-space.ts';
 
 const MEASURE_MS = 1000;
@@ -33,7 +33,7 @@ export function reportDisk(metrics: Metrics, path: string, isRaftMember: () => b
   return watchDisk(path, (disk) => {
     if (disk === undefined) return metrics.withdraw(/^vault\.storage\.disk\./);
     const { free, size } = disk;
-    const isFull = isRaftMember() ? roomOf(free, size) !== 'enough' : free < sizesFor(size).reserve;
+    const isFull = isRaftMember() ? spaceLevelOf(free, size) !== 'enough' : free < sizesFor(size).reserve;
     metrics.gauge('vault.storage.disk.free_bytes', free);
     metrics.gauge('vault.storage.disk.size_bytes', size);
     metrics.gauge('vault.storage.disk.full', Number(isFull));

@@ -19,7 +19,7 @@ import { eventually } from '../../../tools/cluster/eventually.ts';
 import { needRoot } from '../../../tools/need.ts';
 import { parseConfig } from '../config/load.ts';
 import type { SizeLimit } from '../config/size-limit.ts';
-import { enoughBytes } from '../raft/member/disk-room.ts';
+import { enoughBytes } from '../raft/member/disk-space.ts';
 import { requireJournalSpace } from './journal.ts';
 import { auditDevices } from './open-device.ts';
 import { discardDevice } from './streams.ts';

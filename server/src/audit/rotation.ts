@@ -8,7 +8,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { SizeLimit } from '../config/size-limit.ts';
-import { enoughBytes } from '../raft/member/disk-room.ts';
+import { enoughBytes } from '../raft/member/disk-space.ts';
 
 export type RotationSettings = {
   readonly limit: SizeLimit;

@@ -26,7 +26,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** Collects while a configuration is read, so that the operator sees every mistake at once. */
+/** Collects errors and warnings while a configuration is read, so that the operator sees every mistake at once. */
 export class Findings {
   readonly #problems: { readonly place: SourcePosition | undefined; readonly text: string }[] = [];
   readonly #warnings: string[] = [];

@@ -7,7 +7,7 @@ import { messageOf } from '@holdfast/api/values';
 import { DEFAULT_SETTINGS } from '@holdfast/core/model/ha/autopilot-settings';
 import type { Dialler } from '../raft/member/dialler.ts';
 import { type NodeRecord, quorumOf, type Registry, votes } from '../raft/member/registry.ts';
-import { answerTo, type Inspected, statusConnection } from '../raft/member/status.ts';
+import { type Inspected, requestStatus, statusConnection } from '../raft/member/status.ts';
 import type { Check } from './check.ts';
 
 export type ObservedNode = { readonly id: string; readonly isVoter: boolean } & (
@@ -106,9 +106,11 @@ async function inspect(dialler: Dialler, node: NodeRecord, multiplier: number): 
     using _connection = { [Symbol.dispose]: () => void socket.destroy() };
     if (pin !== node.pin)
       return { ...named, kind: 'unreachable', problem: `another node responds at ${node.address}` };
-    const answer = await answerTo<Inspected>(statusConnection(socket), { inspect: true }, multiplier).catch(
-      () => undefined,
-    );
+    const answer = await requestStatus<Inspected>(
+      statusConnection(socket),
+      { inspect: true },
+      multiplier,
+    ).catch(() => undefined);
     return typeof answer === 'object' && 'kind' in answer
       ? { ...named, ...answer }
       : { ...named, kind: 'silent' };

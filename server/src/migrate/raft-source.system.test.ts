@@ -6,7 +6,7 @@ import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { contents } from '@holdfast/core/storage/ledger/testing/world';
 import { needBundledEtcd } from '../../../tools/need.ts';
 import { etcdCommitLog } from '../raft/log/commit-log.ts';
-import { cutLog, foundLog } from '../raft/log/format.ts';
+import { createLog, truncateLog } from '../raft/log/format.ts';
 import { findEtcd } from '../raft/member/find-etcd.ts';
 import { testNodes } from '../raft/member/testing/nodes.ts';
 import { BEHIND, CURRENT, writeStores } from '../raft/member/testing/stores.ts';
@@ -21,7 +21,7 @@ test('a Raft member as the source of a migration', async (t) => {
   const behind = dirname(folder);
   const root = dirname(behind);
   await node.found();
-  await foundLog(node.member.client);
+  await createLog(node.member.client);
   await writeStores(env, etcdCommitLog(node.member.client), { behind, current: join(root, 'current') });
   await node.stop();
 
@@ -50,7 +50,7 @@ test('a Raft member as the source of a migration', async (t) => {
     const path = dirname(trimmed.folder);
     for (const name of STORE_FOLDERS) cpSync(join(behind, name), join(path, name), { recursive: true });
     await trimmed.found();
-    await cutLog(trimmed.member.client, { oldest: 5, last: 4 });
+    await truncateLog(trimmed.member.client, { oldest: 5, last: 4 });
     await trimmed.stop();
     await assert.rejects(migrated(path), /no complete and intact copy/);
   });

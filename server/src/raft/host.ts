@@ -86,13 +86,13 @@ export class MachineHost implements RaftHost {
   async hasRoom(bytes: number): Promise<boolean> {
     const disk = await statfs(this.#options.storage.path).catch(() => undefined);
     if (disk === undefined || disk.blocks === 0) return true;
-    const { roomOf } = await import('./member/disk-room.ts');
+    const { spaceLevelOf: roomOf } = await import('./member/disk-space.ts');
     return roomOf(disk.bavail * disk.bsize - bytes, disk.blocks * disk.bsize) === 'enough';
   }
 
   async foundCluster(self: RaftCandidate): Promise<Member> {
     const { foundCluster } = await import('./member/member.ts');
-    const { foundLog } = await import('./log/format.ts');
+    const { createLog: foundLog } = await import('./log/format.ts');
     return this.#start(self, async (options) => {
       const member = await foundCluster(options);
       await foundLog(member.client).catch((error: unknown) =>

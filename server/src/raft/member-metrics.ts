@@ -2,7 +2,7 @@
 import type { Metrics } from '@holdfast/core/base/env';
 import type { EtcdStatus } from '../storage/etcd/api.ts';
 
-/** Returns the function that takes each status, or undefined when the member gave none. */
+/** Returns a function that reports each status. It is called with undefined when the member gave none. */
 export function memberReporter(metrics: Metrics, nodeId: string): (status: EtcdStatus | undefined) => void {
   const peer = { peer_id: nodeId };
   let counted = '';

@@ -22,7 +22,10 @@ import type { EtcdRows } from './upgrade/old-rows.ts';
 const ROWS_READ = { timeoutMs: 15_000, repeatable: true } as const;
 const FIRST_ROW = { ...withPrefix(`${RAFT_PREFIX}r/g/`), limit: 1, keysOnly: true };
 
-/** Owns `member` from then on. `lost` is told when the storage shows an older state than this node wrote. */
+/**
+ * Adds the storage to `member`, and takes ownership of it. `lost` is called when the storage shows an older state than this node
+ * wrote.
+ */
 export function withStorage(
   env: Env,
   member: RaftMember,
@@ -44,7 +47,7 @@ export function withStorage(
       isErasing = false;
     });
   };
-  const noRoom = (need: SpacePriority) => member.noRoom(need);
+  const whyDiskFull = (need: SpacePriority) => member.whyDiskFull(need);
   const hasRows = async () => (await client.range(FIRST_ROW, ROWS_READ)).kvs.length > 0;
   const commitLog = etcdCommitLog(client, {
     confirm: () => member.logCheck.confirm(),
@@ -52,7 +55,7 @@ export function withStorage(
     log,
     // The frozen rows of a conversion still have what was purged since.
     erase: async () => !(await hasRows()) && erase(),
-    noRoom,
+    whyDiskFull,
   });
   const maintenance = startMaintenance(client, {
     get engine() {
@@ -76,7 +79,7 @@ export function withStorage(
       const hasLog = (await formatOf(client, QUORUM_READ)) === 'log';
       if (hasLog && !(await hasRows())) return undefined;
       const { openOldRows } = await import('./upgrade/old-rows.ts');
-      rows ??= openOldRows(client, { log, lost, erase, noRoom });
+      rows ??= openOldRows(client, { log, lost, erase, whyDiskFull });
       return rows;
     },
     leaser: new UpgradingLeaser(client, etcdLeaser(client, { clock: env.clock, isKnown }), member.leaser),

@@ -25,7 +25,7 @@ export class NodeId {
     return this.#value;
   }
 
-  /** Does nothing when the node has an ID. */
+  /** Stores `id`, unless the node already has one. */
   async save(id: string): Promise<void> {
     if (this.#value !== undefined) return;
     const draft = join(this.#folder, `${FILE}.new`);

@@ -15,7 +15,7 @@ import { LastRun } from './last-run.ts';
 import { exists, hasMember, isolateIfCopy } from './member/directory.ts';
 import { NodeId } from './node-id.ts';
 
-/** How often a single node looks whether its cluster ID is known, or has changed. */
+/** How often a single node checks whether its cluster ID is known, or has changed. */
 const RECORD_MS = 500;
 
 export type OpenRaftNode = { readonly vault: RaftNode; isIsolated(): boolean; close(): Promise<void> };
@@ -27,7 +27,7 @@ export async function openRaftNode(
     /** `id` is '' while the node has none. */
     readonly vault: (node: { id(): string; isMember(): boolean }) => LocalVaultDeps;
     readonly failed: (reason: string) => void;
-    /** Told when the start has to wait for a conversion of the store. */
+    /** Called when startup has to wait for a conversion of the store. */
     readonly waiting?: (() => void) | undefined;
   },
 ): Promise<OpenRaftNode> {

@@ -8,7 +8,7 @@ import { openEtcdEngine } from '../../storage/etcd/open.ts';
 import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { type Behavior, EtcdWorld, HEALTHY, NO_ANSWER } from '../../storage/etcd/testing/world.ts';
 import { etcdCommitLog, type LogOptions } from './commit-log.ts';
-import { cutLog, formatOf, foundLog, logBounds, raiseToLog } from './format.ts';
+import { createLog, formatOf, logBounds, truncateLog, upgradeToLog } from './format.ts';
 import {
   commitKey,
   deleteParts,
@@ -26,7 +26,7 @@ const LARGE = randomBytes(40 * PART_BYTES + 1);
 async function writing(options?: LogOptions) {
   const world = new EtcdWorld();
   const client = world.client();
-  await foundLog(client);
+  await createLog(client);
   const log = etcdCommitLog(client, options);
   const fence = await log.takeOver();
   const append = (sequence: number, commit = SMALL) => log.append(sequence, commit, fence, 'ordinary');
@@ -120,7 +120,7 @@ test('an unfinished commit is invisible, and the next append or writer discards 
 
 test('full disks refuse an append by its need, and no trim', async () => {
   const { log, fence, append, keys } = await writing({
-    noRoom: (need) => (need === 'urgent' ? undefined : 'full'),
+    whyDiskFull: (need) => (need === 'urgent' ? undefined : 'full'),
   });
   await assert.rejects(append(1), NoFreeSpace);
   await log.append(1, SMALL, fence, 'urgent');
@@ -163,13 +163,13 @@ test('several nodes at once raise the rows to a log, which completes a staged co
   await assert.rejects(rows.commit([{ key: 'a', value: LARGE }], fence), /did not apply/);
   world.behavior = HEALTHY;
   for (const refused of [
-    () => foundLog(client),
-    () => cutLog(client, { oldest: 2, last: 1 }),
+    () => createLog(client),
+    () => truncateLog(client, { oldest: 2, last: 1 }),
     () => etcdCommitLog(client).takeOver(),
   ])
     await assert.rejects(refused, /format of version 0.2.0/);
   assert.equal(await formatOf(client), 'rows');
-  await Promise.all([raiseToLog(client), raiseToLog(world.client())]);
+  await Promise.all([upgradeToLog(client), upgradeToLog(world.client())]);
   assert.equal(await formatOf(client), 'log');
   assert.deepEqual(Buffer.from((await rows.get('a')) ?? []), LARGE);
   await assert.rejects(rows.acquire(), /format 2/);
@@ -177,10 +177,10 @@ test('several nodes at once raise the rows to a log, which completes a staged co
 
 test('founding and raising leave a log alone, and a restart empties it and fences its writer', async () => {
   const { client, append, keys } = await writing();
-  await foundLog(client);
-  await raiseToLog(client);
+  await createLog(client);
+  await upgradeToLog(client);
   await append(1, LARGE);
-  await cutLog(client, { oldest: 41, last: 40 });
+  await truncateLog(client, { oldest: 41, last: 40 });
   await assert.rejects(append(2), FencedError);
   assert.deepEqual([await logBounds(client), keys()], [{ oldest: 41, last: 40 }, 0]);
 });

@@ -32,7 +32,7 @@ const PARTS_MAX = 8;
 export type LogOptions = {
   readonly log?: Log;
   /** Returns the reason if the members' disks have no space for a commit. */
-  readonly noRoom?: (need: SpacePriority) => string | undefined;
+  readonly whyDiskFull?: (need: SpacePriority) => string | undefined;
   /** Implements `CommitLog.compact`. */
   readonly erase?: () => Promise<boolean>;
   /** Rejects unless the member that this node writes through agrees with the others. */
@@ -185,7 +185,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   #requireDiskSpace(need: SpacePriority): void {
-    const diskFull = this.#options.noRoom?.(need);
+    const diskFull = this.#options.whyDiskFull?.(need);
     if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
   }
 

@@ -1,6 +1,7 @@
 /**
- * The transport of a copy by files between members, on one connection. The receiver sends a request. The sender answers with the list
- * of files, then with their bytes in frames that never span two files. An empty frame says that the sender is still at work.
+ * The transport of a file-level copy between members, on one connection. The receiver sends a request. The sender responds with
+ * the list of files, then with their bytes in frames that never span two files. An empty frame is a heartbeat from a sender that
+ * is still working.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
@@ -26,7 +27,7 @@ export type CopyChannel = {
 type Request = { readonly swapId?: string | undefined };
 type Offer = Pick<HeldFiles, 'files'> | { readonly refusal: string };
 
-/** However it ends, the connection is closed and the export released. */
+/** Serves one copy request. However it ends, the connection is closed and the export released. */
 export async function sendCopy(
   { connection, timers, multiplier }: CopyChannel,
   exportCopy: (swapId: string | undefined) => Promise<FileExport>,
@@ -62,7 +63,7 @@ export async function sendCopy(
       await inTime(connection.send(own));
     }
     void heartbeats.end();
-    // To close first would discard the bytes under way. The receiver reports whether it has them all.
+    // Closing first would discard the bytes in flight. The receiver reports whether it has them all.
     await inTime(connection.receive()).catch(() => undefined);
   } finally {
     connection.close();
@@ -71,7 +72,7 @@ export async function sendCopy(
   }
 }
 
-/** Owns the connection from then on. */
+/** Requests a copy, and takes ownership of the connection. */
 export async function requestCopy(
   channel: CopyChannel,
   swapId: string | undefined,

@@ -17,8 +17,8 @@ const PREFIX = `${RAFT_PREFIX}log/`;
 export const WRITER_KEY: Buffer = new Layout(RAFT_PREFIX).writer;
 export const LOG_KEYS: Span = withPrefix(PREFIX);
 
-/** What the key of a commit holds. */
-export type Stored = { readonly bytes: number; readonly inline: Bytes | undefined };
+/** The value under a commit's key: its size, and its bytes if it is stored inline. */
+export type StoredCommit = { readonly bytes: number; readonly inline: Bytes | undefined };
 
 export function commitKey(sequence: number): Buffer {
   return Buffer.from(`${PREFIX}c/${sortable(sequence, 16)}`);
@@ -28,7 +28,7 @@ export function partKey(sequence: number, index: number): Buffer {
   return Buffer.from(`${PREFIX}p/${sortable(sequence, 16)}/${sortable(index, 6)}`);
 }
 
-/** Views of `commit`. None if it is stored inline. */
+/** Splits a commit into parts, as views of `commit`. Returns none if it is stored inline. */
 export function partsOf(commit: Bytes): readonly Bytes[] {
   if (commit.length <= INLINE_BYTES_MAX) return [];
   return Array.from({ length: Math.ceil(commit.length / PART_BYTES) }, (_, i) =>
@@ -45,8 +45,8 @@ export function encodeStored(commit: Bytes): Buffer {
   return value;
 }
 
-/** Undefined if it is malformed. */
-export function decodeStored(value: Bytes): Stored | undefined {
+/** Decodes the value under a commit's key. Undefined if it is malformed. */
+export function decodeStored(value: Bytes): StoredCommit | undefined {
   if (value[0] === INLINE) return { bytes: value.length - 1, inline: value.subarray(1) };
   if (value[0] !== IN_PARTS || value.length !== 1 + SIZE_BYTES) return undefined;
   return { bytes: Buffer.from(value).readUIntBE(1, SIZE_BYTES), inline: undefined };

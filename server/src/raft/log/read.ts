@@ -14,7 +14,7 @@ import {
   INLINE_BYTES_MAX,
   PART_BYTES,
   partKey,
-  type Stored,
+  type StoredCommit,
   WRITER_KEY,
 } from './keys.ts';
 
@@ -23,7 +23,7 @@ const READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
 /** etcd holds several copies of a response while it sends it. */
 const RESPONSE_BYTES_MAX: number = 2 * 1024 * 1024;
 
-/** The member that answered lacks a commit that it claims to have, or has a malformed key. */
+/** The member that responded lacks a commit that it claims to have, or has a malformed key. */
 export class DamagedLog extends DamagedData {}
 
 type Found = { readonly bounds: LogBounds; readonly kvs: readonly KeyValue[]; readonly revision: number };
@@ -63,7 +63,7 @@ export class LogReader {
     };
   }
 
-  /** The range and the log's bounds at one revision. etcd answers by its read index, without a Raft entry. */
+  /** Reads the range and the log's bounds at one revision. etcd serves it by its read index, without a Raft entry. */
   async #range(range: Request<'range'>, consistency: LogConsistency, revisionMin = 0): Promise<Found> {
     const ranges = [{ key: WRITER_KEY }, range];
     const response = await (consistency === 'latest'
@@ -92,8 +92,8 @@ function storedIn(
   from: number,
   count: number,
   bytesMax: number,
-): readonly Stored[] {
-  const all: Stored[] = [];
+): readonly StoredCommit[] {
+  const all: StoredCommit[] = [];
   for (let i = 0, bytes = 0; i < count; i++) {
     const value = valueAt(kvs[i], commitKey(from + i));
     const stored = value && decodeStored(value);
@@ -107,7 +107,7 @@ function storedIn(
 }
 
 /** The parts of these commits, by response. They are listed lazily, because a damaged size may be huge. */
-function* partBatches(stored: readonly Stored[], from: number): Iterable<readonly Part[]> {
+function* partBatches(stored: readonly StoredCommit[], from: number): Iterable<readonly Part[]> {
   let batch: Part[] = [];
   let batchBytes = 0;
   for (const [i, commit] of stored.entries()) {

@@ -16,7 +16,7 @@ import type { Roster } from '../member/roster.ts';
 import type { Tunnels } from '../member/tunnels.ts';
 import { type CopyChannel, requestCopy, sendCopy } from './copy-channel.ts';
 
-/** Copies that a node sends at once: a swap in a cluster of five. Each keeps files on its disk. */
+/** The most copies that a node sends at once, which covers a swap in a cluster of five. Each keeps files on its disk. */
 const COPIES_MAX = 4;
 
 type Parts = {
@@ -37,7 +37,7 @@ export class ReplicaPeers implements Peers {
     this.#parts = parts;
   }
 
-  /** That of this node's store. */
+  /** The status of this node's store. */
   get status(): StoreStatus | undefined {
     return this.#service?.status();
   }
@@ -80,7 +80,7 @@ export class ReplicaPeers implements Peers {
     this.#service = service;
   }
 
-  /** The tunnels have admitted `caller`. */
+  /** Serves a copy request from `caller`, which the tunnels have admitted. */
   accept(socket: TLSSocket, caller: Remote): void {
     const { options, roster } = this.#parts;
     const id = roster.peer(caller.pin)?.id ?? '';

@@ -1,12 +1,13 @@
 /**
  * Batches what etcd's leader sends to its followers. For each commit it sends every follower the entry and then a commit notice,
- * and each is answered. Every message wakes two servers and an etcd, which costs more than the commit itself. So while commits
- * follow each other, a notice waits for the next entry. With several in a period, the followers that the quorum does not need get
- * one batch in each. Now and then one of them changes places with another, and the choice with more commits stays.
+ * and each is acknowledged. Every message wakes two servers and an etcd, which costs more than the commit itself. So while
+ * commits follow each other, a notice waits for the next entry. With several commits in a period, the followers that the quorum
+ * does not need get one batch per period. Occasionally a batched follower is swapped with an unbatched one, and the choice that
+ * yields more commits is kept.
  *
  * Invariants
- *   -    Bytes are only delayed: entries by one period at most. Raft is safe under any delay.
- *   -    Nothing waits on its way to a follower that serves a linearizable read.
+ *   -    Bytes are only delayed, entries by at most one period. Raft is safe under any delay.
+ *   -    Nothing is delayed for a follower that serves a linearizable read.
  *   -    Heartbeats, votes and read indexes have another connection, and are never delayed.
  */
 import type { Writable } from 'node:stream';
@@ -14,13 +15,13 @@ import { backoffMs } from '@holdfast/api/retry';
 import type { EtcdTime } from '../../storage/etcd/time.ts';
 
 export const PERIOD_MS = 15;
-/** How long a notice waits, if the one before it is no older. A standby node looks at its log less often. */
+/** How long a notice waits, if the one before it is no older. A standby node polls its log less often. */
 export const NOTICE_MS = 100;
 /** With fewer commits in a period, nothing is batched in the next. */
 const COMMITS_MIN = 2;
-/** One period in so many tries another follower. */
+/** One period in this many tries another follower. */
 const TRIAL_PERIODS = 32;
-/** The part of the mean that the last period makes. */
+/** The weight of the last period in the moving average. */
 const MEAN_WEIGHT = 0.25;
 /** A message without entries has 23 bytes, with its HTTP chunk (etcd, `msgappv2_codec.go`). */
 const NOTICE_BYTES = 23;
@@ -35,7 +36,7 @@ type Stream = {
   readonly pin: string;
   readonly socket: Writable;
   isBatched: boolean;
-  /** In this period. */
+  /** Commit notices in this period. */
   notices: number;
   noticeAt: number;
   readAt: number;
@@ -47,21 +48,21 @@ type Parts = {
   readonly time: EtcdTime;
   /** Whether this node writes. A writer on another node would wait for each notice. */
   isActive(): boolean;
-  /** Whether this node and these are a majority of the voters. */
+  /** Whether this node and the nodes `pins` are a majority of the voters. */
   isQuorum(pins: readonly string[]): boolean;
 };
 
 export class Batching {
   readonly #parts: Parts;
-  /** The first are batched. */
+  /** The followers' streams, with the batched ones first. */
   #streams: readonly Stream[] = [];
   #isCounting = false;
   #period = 0;
   #meanCommits = 0;
   #swaps = 0;
-  /** The streams that have changed places for this period. */
+  /** The streams that are swapped for this period. */
   #trial: readonly Stream[] | undefined;
-  /** Choices in a row with which the commits stopped. After each, no follower is batched for twice as many periods. */
+  /** Consecutive choices under which commits stalled. Each doubles the number of periods in which no follower is batched. */
   #stalls = 0;
   #resumeAt = 0;
 
@@ -69,7 +70,7 @@ export class Batching {
     this.#parts = parts;
   }
 
-  /** Returns what takes the place of `socket.write` for the answer to `request` of the node `pin`, if anything does. */
+  /** Returns a replacement for `socket.write`, for the response to `request` from the node `pin`. Undefined if none is needed. */
   writerFor(request: Buffer, pin: string, socket: Writable): ((chunk: Buffer) => boolean) | undefined {
     const start = request.toString('latin1', 0, MESSAGE_STREAM.length);
     if (start === MESSAGE_STREAM) {
@@ -103,9 +104,9 @@ export class Batching {
       socket.cork();
       stream.stopTimer = time.after(NOTICE_MS, () => flush(stream));
     }
-    const hasRoom = socket.write(chunk);
-    if (!waits || !hasRoom) flush(stream);
-    return hasRoom;
+    const canWriteMore = socket.write(chunk);
+    if (!waits || !canWriteMore) flush(stream);
+    return canWriteMore;
   }
 
   /** The notice that the read needs may also be written a moment later. */
@@ -140,7 +141,7 @@ export class Batching {
     this.#begin();
   }
 
-  /** Judges the choice of the period that has ended. */
+  /** Evaluates the choice of the period that has ended. */
   #review(commits: number): void {
     if (this.#trial !== undefined) {
       if (commits < this.#meanCommits) this.#swap(this.#trial);
@@ -157,7 +158,7 @@ export class Batching {
     }
   }
 
-  /** Each pair of a batched stream and another in turn. */
+  /** The next pair to try. It cycles through all pairs of a batched and an unbatched stream. */
   #nextPair(): readonly Stream[] {
     const others = this.#streams.filter(({ isBatched }) => !isBatched);
     const pairs = this.#streams.flatMap((one) => (one.isBatched ? others.map((other) => [one, other]) : []));

@@ -1,13 +1,14 @@
 /**
- * A copy of a node's disk has the node's key, so the key alone does not identify the node. In each status exchange both
- * processes make a claim, and each decides from it whether the other belongs to its cluster. Pure.
+ * A copy of a node's disk has the node's key, so the key alone does not identify the node. In each status exchange both processes
+ * make a claim, and each decides from it whether the other belongs to its cluster. These functions are pure.
  */
-import type { Move } from './place.ts';
+import type { Move } from './location.ts';
 
+/** What a process states about itself in a status exchange. */
 export type Claim = {
   /** Its `cluster_addr`. */
   readonly address: string;
-  /** That of its registry, or the one that its `peers.json` leads to. */
+  /** The generation of its registry, or the one that its `peers.json` leads to. */
   readonly generation: number;
   readonly isolated?: boolean;
   /** Its latest change of address. */
@@ -16,8 +17,8 @@ export type Claim = {
   readonly inTransit?: boolean;
 };
 
-/** What this node last saw of another. */
-export type Sighting = {
+/** What this node last observed of another node. */
+export type NodeObservation = {
   readonly address: string;
   /** The Raft index that it had applied. */
   readonly index: number;
@@ -25,6 +26,7 @@ export type Sighting = {
   readonly forked?: boolean;
 };
 
+/** Why a node refuses another process as a member of its cluster. */
 export type Objection = 'isolated' | 'recovered' | 'outdated' | 'duplicate';
 
 export const OBJECTIONS: { readonly [objection in Objection]: string } = {
@@ -35,12 +37,15 @@ export const OBJECTIONS: { readonly [objection in Objection]: string } = {
   duplicate: 'the same node is running in another process',
 };
 
-/** `isExpected`: the other process is at the address that the registry, or `peers.json`, has for its node. */
+/**
+ * Decides whether to refuse the other process. `isExpected` means that it is at the address that the registry, or `peers.json`,
+ * has for its node.
+ */
 export function objectionTo(
   other: Claim,
   own: Claim,
   isExpected: boolean,
-  last: Sighting | undefined,
+  last: NodeObservation | undefined,
 ): Objection | undefined {
   if ((other.isolated === true) !== (own.isolated === true)) return 'isolated';
   if (isExpected) return undefined;
@@ -48,16 +53,21 @@ export function objectionTo(
   if (other.generation !== own.generation && earlier.inTransit !== true) return 'recovered';
   const { move } = other;
   if (last === undefined || move?.index === undefined) return undefined;
-  // A move that ended long ago says nothing about a sighting at a third address, which may have been that of a copy.
+  // A move that ended long ago says nothing about an observation at a third address, which may have been that of a copy.
   const isComparable = other.inTransit ? last.address !== other.address : move.from.includes(last.address);
   return isComparable && move.index < last.index ? 'outdated' : undefined;
 }
 
 /**
- * Whether a removal that `other` reports is that of another cluster. A current copy of a stopped node passes for the node after
- * a move. If it is then recovered alone, it must not remove the nodes that never lost their quorum.
+ * Whether a removal that `other` reports is that of another cluster. A current copy of a stopped node is accepted as the node
+ * after a move. If it is then recovered alone, it must not remove the nodes that never lost their quorum.
  */
-export function isFork(other: Claim, own: Claim, hasLeader: boolean, last: Sighting | undefined): boolean {
+export function isFork(
+  other: Claim,
+  own: Claim,
+  hasLeader: boolean,
+  last: NodeObservation | undefined,
+): boolean {
   return (
     other.generation > own.generation && other.move !== undefined && (hasLeader || last?.forked === true)
   );

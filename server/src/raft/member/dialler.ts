@@ -1,4 +1,4 @@
-/** Opens TLS connections to the cluster ports of other nodes, and tells who answered. */
+/** Opens TLS connections to the cluster ports of other nodes, and identifies the peer. */
 import type { TLSSocket } from 'node:tls';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -46,7 +46,7 @@ export class Dialler {
     }
   }
 
-  /** Undefined unless a node of this cluster answers. */
+  /** Identifies the process at `address`. Undefined unless a node of this cluster responds. */
   async identify(address: string, msMax?: number): Promise<Remote | undefined> {
     const dialled = await this.dial(address, 'status', msMax).catch(() => undefined);
     dialled?.socket.destroy();

@@ -6,9 +6,9 @@ import { isObject, messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { makeFolder } from '../../process/make-folder.ts';
-import type { Sighting } from './claim.ts';
+import type { NodeObservation } from './claim.ts';
 import type { Credentials } from './identity.ts';
-import type { Place } from './place.ts';
+import type { NodeLocation } from './location.ts';
 import { asRegistry, type Registry } from './registry.ts';
 
 export const STATE_FILE = 'member.json';
@@ -16,8 +16,8 @@ const DATA_FOLDER = 'etcd';
 const OLD_DATA_FOLDER = 'etcd.old';
 
 /**
- * The file begins with a second copy of the state behind its SHA-256, which is preferred while it matches. Version 0.2.0 carries
- * an outdated one along, but writes no space before the colon.
+ * The file begins with a SHA-256 and a second copy of the state, which is preferred while the hash matches. Version 0.2.0
+ * preserves an outdated copy, but writes no space before the colon.
  */
 const CHECKED_COPY = /^\{"checked" :"([0-9a-f]{64})([^"]*)"/;
 
@@ -34,16 +34,16 @@ export type MemberState = Credentials & {
   readonly recovery?: { readonly listed: readonly string[]; readonly generation: number } | undefined;
   /** The etcd member to which the data folder belongs, and whether it has ever served. */
   readonly data?: { readonly memberId: string; readonly served: boolean } | undefined;
-  readonly place?: Place | undefined;
-  /** By pin. */
-  readonly seen?: Readonly<Record<string, Sighting>> | undefined;
+  readonly place?: NodeLocation | undefined;
+  /** The last observation of each other node, by pin. */
+  readonly seen?: Readonly<Record<string, NodeObservation>> | undefined;
 };
 
 export async function hasMember(folder: string): Promise<boolean> {
   return exists(join(folder, STATE_FILE));
 }
 
-/** Makes the folder that of a node without a member. The data is kept in `etcd.old`. */
+/** Removes the member from the folder. Its data is kept in `etcd.old`. */
 export async function discardMember(folder: string): Promise<void> {
   await rm(join(folder, STATE_FILE), { force: true });
   // It was not written for the member that comes next.
@@ -51,11 +51,14 @@ export async function discardMember(folder: string): Promise<void> {
   await setDataAside(folder);
 }
 
-/** The same for a member that never had the only copy of anything. Its data may be what filled the disk. */
+/**
+ * Like `discardMember`, but deletes the data, which may be what filled the disk. Only for a member that never had the only copy
+ * of anything.
+ */
 export async function deleteMember(folder: string): Promise<void> {
   await rm(dataFolder(folder), { recursive: true, force: true });
   await discardMember(folder);
-  // The caller goes on to forget the member, so its files must not come back after a power loss.
+  // The caller forgets the member next, so its files must not reappear after a power loss.
   if (await exists(folder)) await syncFolder(folder);
 }
 
@@ -128,14 +131,14 @@ export function isIsolated(folder: string): Promise<boolean> {
   return exists(isolationFile(folder));
 }
 
-/** Only an operator deletes the file. */
+/** Marks the directory as an isolated copy. Only an operator deletes the marker file. */
 export async function isolate(folder: string, reason: string): Promise<void> {
   await makeFolder(folder, 0o700);
   await writeFile(isolationFile(folder), `${reason}\n`, { mode: 0o600, flush: true });
   await syncFolder(folder);
 }
 
-/** `findOriginal` gives the evidence that the directory is a copy. */
+/** Isolates the directory if `findOriginal` returns evidence that it is a copy. */
 export async function isolateIfCopy(
   { log }: Env,
   folder: string,
@@ -161,7 +164,7 @@ export async function walFiles(data: string): Promise<readonly string[]> {
     .map((name) => join(wal, name));
 }
 
-/** Only the latest copy is kept. */
+/** Moves etcd's data to `etcd.old`. Only the latest copy is kept. */
 export async function setDataAside(folder: string): Promise<void> {
   if (!(await exists(dataFolder(folder)))) return;
   const old = join(folder, OLD_DATA_FOLDER);

@@ -1,7 +1,7 @@
 /** What etcd writes to stderr, as lines of our log. The member reports elections and lost peers itself, by node ID. */
 import { isObject } from '@holdfast/api/values';
 import type { LogLevel } from '@holdfast/core/base/env';
-import type { Room } from './disk-room.ts';
+import type { SpaceLevel } from './disk-space.ts';
 
 export type EtcdLine = {
   readonly level: LogLevel;
@@ -36,10 +36,10 @@ export function readLine(text: string): EtcdLine {
   return { level: !fatal && WORTH_A_WARNING.test(message) ? 'warn' : 'debug', message, fatal };
 }
 
-/** Whether etcd's last words blame its files. They also do when it has no room to repair the torn end of its WAL. */
-export function suggestsDamage(fatalMessage: string, room: Room): boolean {
+/** Whether etcd's fatal error points to damaged files. It also does when etcd has no space to repair the torn end of its WAL. */
+export function suggestsDamage(fatalMessage: string, spaceLevel: SpaceLevel): boolean {
   if (NOT_THE_DATA.test(fatalMessage) || FAILED_WRITE.test(fatalMessage)) return false;
-  return room === 'enough' && !fatalMessage.startsWith('flag provided');
+  return spaceLevel === 'enough' && !fatalMessage.startsWith('flag provided');
 }
 
 function parsed(text: string): Readonly<Record<string, unknown>> | undefined {

@@ -30,8 +30,8 @@ const STOP_MS_MAX = 1000;
 const WARNING_EVERY_MS = 60_000;
 const WARNINGS_MAX = 100;
 const START_POLL_MS = 25;
-/** The part of the node's memory near which etcd collects garbage more often. */
-const HEAP_PART = 0.6;
+/** The fraction of the node's memory near which etcd collects garbage more often. */
+const HEAP_FRACTION = 0.6;
 /** A commit passes through a dozen goroutines in turn. With a spare thread, Go wakes that thread for each of them. */
 const CORES_PER_THREAD = 4;
 /** How far the heap grows beyond the live data between two collections, in percent. */
@@ -45,7 +45,7 @@ export type Exit = {
 
 export type Run = {
   readonly exited: Promise<Exit>;
-  /** `kill` ends the wait for an orderly exit early. */
+  /** Stops etcd. `kill` cuts the wait for a clean exit short. */
   stop(kill?: Promise<void>): Promise<void>;
 };
 
@@ -56,7 +56,7 @@ export class EtcdRunner {
   readonly #guard: Guard;
   readonly #warned = new Map<string, number>();
 
-  /** Owns the folder `sockets` from then on. */
+  /** Takes ownership of the folder `sockets`. */
   constructor(env: Pick<Env, 'log' | 'clock'>, folder: string, sockets: string) {
     this.#env = env;
     this.#folder = folder;
@@ -123,7 +123,7 @@ export class EtcdRunner {
   }
 }
 
-export function leads(status: EtcdStatus | undefined): status is EtcdStatus {
+export function isLeader(status: EtcdStatus | undefined): status is EtcdStatus {
   return status !== undefined && status.leader === status.header?.memberId;
 }
 
@@ -136,7 +136,7 @@ export async function untilLeading(
 ): Promise<string> {
   for (;;) {
     const now = await status();
-    if (leads(now)) return now.leader;
+    if (isLeader(now)) return now.leader;
     const exit = await Promise.race([run.exited, timers.sleep(START_POLL_MS, signal)]);
     if (exit !== undefined) throw new Fault(`etcd did not start: ${exit.fatal ?? exit.how}`);
   }
@@ -160,10 +160,10 @@ export async function endLeftover(folder: string): Promise<void> {
   }
 }
 
-/** Go does not know the memory limit of a container. */
+/** The Go runtime settings for etcd. Go does not know the memory limit of a container. */
 function goSettings(): Record<string, string> {
   return {
-    GOMEMLIMIT: String(Math.floor(HEAP_PART * memoryBytes())),
+    GOMEMLIMIT: String(Math.floor(HEAP_FRACTION * memoryBytes())),
     GOGC: String(HEAP_GROWTH),
     GOMAXPROCS: String(Math.ceil(availableParallelism() / CORES_PER_THREAD)),
   };

@@ -31,7 +31,7 @@ export async function findEtcd(
   waitMs: number = VERSION_MS_MAX,
 ): Promise<EtcdProgram> {
   const named = environment['HOLDFAST_ETCD']?.trim();
-  const path = named ? resolve(named) : await firstProgram(usualPlaces(environment));
+  const path = named ? resolve(named) : await firstProgram(searchPaths(environment));
   if (path === undefined) throw await missing('no etcd was found');
   const shown = named ? `HOLDFAST_ETCD (${path})` : path;
   // The option `timeout` discards the output of a program that has just exited, and reports success.
@@ -46,7 +46,10 @@ export async function findEtcd(
   return { path, version };
 }
 
-/** etcd inherits nothing: it takes `ETCD_*` variables for flags, and the others may hold the credentials of a seal. */
+/**
+ * The environment for etcd, which inherits nothing: it reads `ETCD_*` variables as flags, and the others may hold the credentials
+ * of a seal.
+ */
 export function etcdEnvironment(): Record<string, string> {
   // etcd 3.4 starts on ARM only when told so.
   return process.arch === 'arm64' ? { ETCD_UNSUPPORTED_ARCH: 'arm64' } : {};
@@ -59,7 +62,7 @@ export function installCommand(platform: string, osRelease: string): string | un
   return [...ids, platform].map((id) => INSTALL_COMMANDS[id]).find((command) => command !== undefined);
 }
 
-function usualPlaces(environment: Environment): readonly string[] {
+function searchPaths(environment: Environment): readonly string[] {
   const root = typeof HOLDFAST_BUILD === 'undefined' ? '../../../../' : '../../';
   const folders = (environment['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
   return [

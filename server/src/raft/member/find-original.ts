@@ -1,32 +1,42 @@
 /**
- * Looks for evidence that a starting node is a copy: its original answers, or the cluster that its `peers.json` leaves is still
- * running. This runs before the node listens, so it cannot reach itself. Silence is no evidence: a real move or loss looks the same.
+ * Looks for evidence that a starting node is a copy: its original responds, or the cluster that its `peers.json` leaves is still
+ * running. This runs before the node listens, so it cannot reach itself. No response is not evidence: a real move or loss looks
+ * the same.
  */
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Dialler } from './dialler.ts';
 import type { MemberState } from './directory.ts';
-import { entryOf, type Listed } from './peers-file.ts';
-import { type Place, placeOf, standingOf } from './place.ts';
+import { locationOf, locationStatusOf, type NodeLocation } from './location.ts';
+import { entryOf, type PeerEntry } from './peers-file.ts';
 import { type NodeRecord, nodeWithPin, quorumOf, votes } from './registry.ts';
-import { answerTo, editionOf, isRemoval, type Question, statusConnection } from './status.ts';
+import {
+  isRemoval,
+  registryVersionOf,
+  requestStatus,
+  type StatusRequest,
+  statusConnection,
+} from './status.ts';
 
 /** Every start dials the node's own address, which may drop packets until the node listens, ms. */
 const OWN_ADDRESS_MS_MAX = 500;
 
 type Search = { readonly dialler: Dialler; readonly state: MemberState; readonly pin: string };
 
-/** The evidence, for the operator. Throws Fault when a copy cannot be told from an unfinished change of addresses. */
+/**
+ * Returns the evidence for the operator, if there is any. Throws Fault when a copy cannot be distinguished from an unfinished
+ * change of addresses.
+ */
 export async function findOriginal(
   search: Search,
-  listed: readonly Listed[] | undefined,
+  listed: readonly PeerEntry[] | undefined,
 ): Promise<string | undefined> {
-  const place = placeOf(search.state, search.pin);
+  const place = locationOf(search.state, search.pin);
   if (place === undefined) return undefined;
   return (await findNode(search, place)) ?? (listed && findCluster(search, listed));
 }
 
-async function findNode({ dialler, state, pin }: Search, place: Place): Promise<string | undefined> {
-  const former = standingOf(state, pin) === 'moving' ? (place.move?.from ?? []) : [];
+async function findNode({ dialler, state, pin }: Search, place: NodeLocation): Promise<string | undefined> {
+  const former = locationStatusOf(state, pin) === 'moving' ? (place.move?.from ?? []) : [];
   const addresses = [place.address, ...former];
   const found = await Promise.all(
     addresses.map((address, at) => dialler.identify(address, at === 0 ? OWN_ADDRESS_MS_MAX : undefined)),
@@ -35,7 +45,7 @@ async function findNode({ dialler, state, pin }: Search, place: Place): Promise<
   return address && `the original node is running at ${address}`;
 }
 
-async function findCluster(search: Search, listed: readonly Listed[]): Promise<string | undefined> {
+async function findCluster(search: Search, listed: readonly PeerEntry[]): Promise<string | undefined> {
   const { state, pin } = search;
   const others = state.registry.nodes.filter((node) => node.pin !== pin);
   const found = await Promise.all(others.map((node) => outsiderAt(search, node, listed)));
@@ -56,16 +66,16 @@ async function findCluster(search: Search, listed: readonly Listed[]): Promise<s
 async function outsiderAt(
   search: Search,
   node: NodeRecord,
-  listed: readonly Listed[],
+  listed: readonly PeerEntry[],
 ): Promise<'voter' | 'cluster' | 'unmoved' | undefined> {
   const { dialler, state, pin } = search;
   if (listed.some(({ address }) => address === node.address)) return undefined;
-  const asked = await ask(search, node.address).catch(() => undefined);
+  const asked = await queryNode(search, node.address).catch(() => undefined);
   if (asked === undefined || asked.answer === 'late') return undefined;
   const { answer, remote } = asked;
   const known = nodeWithPin(state.registry, remote.pin);
   const entry = known && entryOf(listed, known);
-  const isMoving = standingOf(state, pin) === 'moving';
+  const isMoving = locationStatusOf(state, pin) === 'moving';
   if (entry !== undefined) {
     // The file may have another name for the same machine.
     const there = isMoving ? await dialler.identify(entry.address) : remote;
@@ -79,12 +89,12 @@ async function outsiderAt(
   return votes(known ?? node) && (answer.report ?? answer.objection)?.hasLeader ? 'voter' : undefined;
 }
 
-/** As an isolated copy at the recorded address, which changes nothing on a node of any version. */
-async function ask({ dialler, state: { registry }, pin }: Search, at: string) {
+/** Queries a node as an isolated copy at the recorded address, which changes nothing on a node of any version. */
+async function queryNode({ dialler, state: { registry }, pin }: Search, at: string) {
   const address = nodeWithPin(registry, pin)?.address ?? '';
   const claim = { address, generation: registry.generation, isolated: true };
-  const question: Question = { address, edition: editionOf(registry), claim };
+  const question: StatusRequest = { address, edition: registryVersionOf(registry), claim };
   const remote = await dialler.dial(at, 'status');
   const connection = statusConnection(remote.socket);
-  return { remote, answer: await answerTo(connection, question).finally(() => connection.close()) };
+  return { remote, answer: await requestStatus(connection, question).finally(() => connection.close()) };
 }

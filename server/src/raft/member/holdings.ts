@@ -1,4 +1,7 @@
-/** What this node brings to a recovery with `peers.json`, and whether the operator has accepted what the survivors lack. */
+/**
+ * The data that this node has for a recovery with `peers.json`, and whether the operator has accepted the loss of what the
+ * survivors lack.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -16,9 +19,9 @@ import { formatOf } from '../log/format.ts';
 import { dataFolder } from './directory.ts';
 import { startOnCopy } from './offline.ts';
 import type { MemberOptions } from './options.ts';
-import type { Listed } from './peers-file.ts';
+import type { PeerEntry } from './peers-file.ts';
 
-/** Without the log. Undefined unless this node knows that the members keep the data in their stores. */
+/** What this node's store holds, without the log. Undefined unless this node knows that the members keep the data in their stores. */
 export async function storeHoldings({ env, embedded }: MemberOptions): Promise<Holdings | undefined> {
   if (embedded === undefined || !(await isMemberStore(embedded))) return undefined;
   return { store: await summarizeStore(embedded, (message) => env.crypto.sha256(message)) };
@@ -49,8 +52,8 @@ export function unreadableLog(folder: string, error: unknown): Fault {
   );
 }
 
-/** Throws a Fault that names the loss, unless `listed` accepts it. */
-export function acceptedPlan(survivors: readonly Survivor[], listed: readonly Listed[]): RecoveryPlan {
+/** Plans the recovery. Throws a Fault that names the loss, unless `listed` accepts it. */
+export function acceptedPlan(survivors: readonly Survivor[], listed: readonly PeerEntry[]): RecoveryPlan {
   const plan = planRecovery(survivors);
   if (plan === undefined) throw noCopy(listed);
   const { last, known, source, store } = plan;
@@ -60,7 +63,7 @@ export function acceptedPlan(survivors: readonly Survivor[], listed: readonly Li
   );
 }
 
-export function noCopy(listed: readonly Listed[]): Fault {
+export function noCopy(listed: readonly PeerEntry[]): Fault {
   return new Fault(
     listed.length === 1
       ? 'this node has no copy of the data'

@@ -1,7 +1,7 @@
 /**
- * A node's credentials for the tunnels. The cluster's CA only keeps strangers out of the TLS handshake: every node has its
- * key, to admit others. What makes a node trusted is its pin in the registry, so a removed node gains nothing from the key.
- * For the same reason the certificates do not expire, and no clock has to be right.
+ * A node's credentials for the tunnels. The cluster's CA only keeps outsiders out of the TLS handshake: every node has its key,
+ * to admit others. What makes a node trusted is its pin in the registry, so a removed node gains nothing from the key. For the
+ * same reason the certificates do not expire, and no clock has to be right.
  */
 import { randomBytes, sign } from 'node:crypto';
 import { type Bytes, toBase64, toHex } from '@holdfast/core/base/bytes';
@@ -24,7 +24,7 @@ const SERIAL_RANDOM_BYTES = 15;
 const NODE_NAME = 'node.raft.holdfast.internal';
 const LEAF = { ...PROFILE, commonName: NODE_NAME, dnsNames: [NODE_NAME] };
 
-export async function newAuthority(crypto: Crypto): Promise<StoredCertificate> {
+export async function newCa(crypto: Crypto): Promise<StoredCertificate> {
   return stored(await crypto.createAuthority({ ...PROFILE, commonName: 'Holdfast Raft CA' }));
 }
 

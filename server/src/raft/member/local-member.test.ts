@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lackingSpace, noRoomAmong, roomOf, UNKNOWN_DISK } from './disk-room.ts';
+import { lackingSpace, spaceLevelOf, UNKNOWN_DISK, whyQuorumDiskFull } from './disk-space.ts';
 import { readLine, suggestsDamage } from './etcd-log.ts';
-import { dutyOf } from './local-member.ts';
+import { memberActionOf } from './local-member.ts';
 import { nodeWithId } from './registry.ts';
 import { canTakeWrites, type Report } from './status.ts';
 import { votersOf } from './testing/registries.ts';
@@ -23,7 +23,7 @@ test('a member that may have voted or acknowledged entries never starts without 
     [{ ...voter, member: undefined }, undefined, 'absent', 'idle'],
     [undefined, { memberId: 'a', served: true }, 'usable', 'idle'],
   ] as const) {
-    assert.equal(dutyOf(node, data, files), duty);
+    assert.equal(memberActionOf(node, data, files), duty);
   }
 });
 
@@ -49,7 +49,8 @@ test('a sync is refused when the voters on which it fits are not a quorum', () =
     lackingSpace(
       freeMb.map((free, at) => ({
         id: `n${at}`,
-        disk: free === undefined ? undefined : { room: roomOf(free * 1e6, 1e10), freeBytes: free * 1e6 },
+        disk:
+          free === undefined ? undefined : { room: spaceLevelOf(free * 1e6, 1e10), freeBytes: free * 1e6 },
       })),
       1e9,
     );
@@ -62,16 +63,16 @@ test('writes are refused when the voters with disk space are not a quorum', () =
   const rooms = (...freeMb: readonly (number | undefined)[]) =>
     freeMb.map((free, at) => ({
       id: `n${at}`,
-      room: free === undefined ? undefined : roomOf(free * 1e6, 1e10),
+      room: free === undefined ? undefined : spaceLevelOf(free * 1e6, 1e10),
     }));
-  assert.equal(noRoomAmong(rooms(0, 500, 500), 'ordinary'), undefined);
+  assert.equal(whyQuorumDiskFull(rooms(0, 500, 500), 'ordinary'), undefined);
   assert.match(
-    noRoomAmong(rooms(0, 100, 500), 'ordinary') ?? '',
+    whyQuorumDiskFull(rooms(0, 100, 500), 'ordinary') ?? '',
     /no space left on device \(Raft node "n0", "n1"\)/,
   );
-  assert.equal(noRoomAmong(rooms(0, 100, 500), 'urgent'), undefined);
-  assert.match(noRoomAmong(rooms(100, undefined, 500), 'ordinary') ?? '', /"n0"/);
-  assert.equal(noRoomAmong(rooms(500, undefined, undefined), 'ordinary'), undefined);
+  assert.equal(whyQuorumDiskFull(rooms(0, 100, 500), 'urgent'), undefined);
+  assert.match(whyQuorumDiskFull(rooms(100, undefined, 500), 'ordinary') ?? '', /"n0"/);
+  assert.equal(whyQuorumDiskFull(rooms(500, undefined, undefined), 'ordinary'), undefined);
 });
 
 test('a node with a full disk does not hand over while etcd has no leader', () => {

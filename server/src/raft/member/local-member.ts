@@ -8,7 +8,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { dataFolder, hasDataAside, type MemberState, setDataAside, walFiles } from './directory.ts';
-import type { Room } from './disk-room.ts';
+import type { SpaceLevel } from './disk-space.ts';
 import { etcdFlags, type Launch } from './etcd-flags.ts';
 import { suggestsDamage } from './etcd-log.ts';
 import { type EtcdRunner, type Exit, type Run, untilLeading } from './etcd-process.ts';
@@ -22,11 +22,12 @@ const RESTART_MS_MIN = 100;
 const RESTART_MS_MAX = 5000;
 /** After running this long, etcd's earlier exits no longer count, ms. */
 const STABLE_MS = 30_000;
-/** Fatal errors in a row after which the data counts as damaged. */
+/** Consecutive fatal errors after which the data counts as damaged. */
 const DAMAGE_EXITS = 3;
 const STATUS_MS_MAX = 500;
 
-export type Duty =
+/** What this node has to do about its etcd member. */
+export type MemberAction =
   /** It has no member: it waits for the learner slot, or was removed. */
   | 'idle'
   | 'run'
@@ -35,11 +36,11 @@ export type Duty =
   /** Its member needs to be replaced, because the data is lost. */
   | 'ask-for-member';
 
-export function dutyOf(
+export function memberActionOf(
   node: NodeRecord | undefined,
   data: MemberState['data'],
   files: 'usable' | 'absent' | 'damaged',
-): Duty {
+): MemberAction {
   if (node?.member === undefined) return 'idle';
   if (data?.memberId !== node.member.id) return node.member.voter ? 'ask-for-member' : 'start-empty';
   if (files === 'damaged' || (files === 'absent' && (data.served || node.member.voter)))
@@ -54,7 +55,7 @@ type Parts = {
   readonly sockets: string;
   readonly client: EtcdClient;
   readonly store: RegistryStore;
-  room(): Room;
+  room(): SpaceLevel;
 };
 
 type Running = { readonly run: Run; readonly since: number };
@@ -78,8 +79,8 @@ export class LocalMember {
   }
 
   /**
-   * A new member listens at once, but answers only after it has questioned the others and created its log. Two that start
-   * together would wait for each other.
+   * Connects to the local etcd. A new member listens immediately, but responds only after it has queried the others and created
+   * its log. Two that start together would wait for each other.
    */
   async open(channel: keyof typeof SOCKETS): Promise<Socket> {
     const { options, sockets } = this.#parts;
@@ -88,7 +89,7 @@ export class LocalMember {
     return connectTo(join(sockets, SOCKETS[channel]));
   }
 
-  /** Undefined unless etcd answers. */
+  /** etcd's status. Undefined unless it responds. */
   async status(): Promise<EtcdStatus | undefined> {
     if (this.#running === undefined) return undefined;
     const { client, options } = this.#parts;
@@ -98,11 +99,11 @@ export class LocalMember {
   async converge(status: EtcdStatus | undefined): Promise<void> {
     const { options, roster } = this.#parts;
     const { self, state } = roster;
-    const duty = dutyOf(self, state.data, await this.#files());
+    const duty = memberActionOf(self, state.data, await this.#files());
     if (duty !== 'run') await this.stop();
     if (self?.member === undefined) return;
     const memberId = self.member.id;
-    if (duty === 'ask-for-member') return this.#askForMember(memberId);
+    if (duty === 'ask-for-member') return this.#requestNewMember(memberId);
     if (duty === 'start-empty') {
       // A rebuild that fails must not replace the files of the member that was lost first.
       const wasDamaged =
@@ -161,8 +162,11 @@ export class LocalMember {
     return this.#fatalExits >= DAMAGE_EXITS ? 'damaged' : 'usable';
   }
 
-  /** The registry changes only if the other nodes have a quorum, and the files stay where they are until then. */
-  async #askForMember(memberId: string): Promise<void> {
+  /**
+   * Requests a replacement member. The registry changes only if the other nodes have a quorum, and the files stay where they are
+   * until then.
+   */
+  async #requestNewMember(memberId: string): Promise<void> {
     const { options, roster, store } = this.#parts;
     if (this.#lost !== memberId) {
       options.env.log.write(
@@ -175,7 +179,7 @@ export class LocalMember {
     try {
       await store.update((registry) => withNewMember(registry, roster.pin, memberId));
     } catch (error) {
-      // The quorum may depend on this member, and what made etcd fail may have passed. So its files get another try.
+      // The quorum may depend on this member, and what made etcd fail may have been transient. So its files get another try.
       this.#fatalExits = Math.min(this.#fatalExits, DAMAGE_EXITS - 1);
       throw error;
     }

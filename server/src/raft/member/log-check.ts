@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    Such a member goes on voting until the reconciler can remove it: its Raft log has checksums, only its database has none.
- *   -    A member is given up only after two comparisons in a row, and only if no absent voter could change the result.
+ *   -    A member is replaced only after two comparisons in a row, and only if no absent voter could change the result.
  */
 import type { Signal } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';
@@ -12,20 +12,26 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { writerRowIn } from '../../storage/etcd/writer.ts';
 import { commitKey, LOG_KEYS, partKey, WRITER_KEY } from '../log/keys.ts';
-import { type ComparedSpan, type Group, groupMembers, type Judgement, judge } from './log-comparison.ts';
+import {
+  type ComparedSpan,
+  type ComparisonResult,
+  type Group,
+  groupMembers,
+  judge,
+} from './log-comparison.ts';
 import type { MemberOptions } from './options.ts';
 import { hasDamagedMember, type NodeRecord, quorumOf, votes, withDamagedMember } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
 import type { Report } from './status.ts';
 
-/** Between two comparisons, ms: without any sign of trouble, and at least. */
+/** The interval between comparisons without any sign of trouble, and the minimum interval, ms. */
 const ROUTINE_MS = 60_000;
 const PAUSE_MS_MIN = 2000;
 const TIMEOUT_MS = 2000;
 const TAKEOVER_ATTEMPTS_MAX = 20;
 const TAKEOVER_RETRY_MS = 100;
-const AGREEMENT: Judgement = { odd: [], isFinal: true, disputed: [] };
+const AGREEMENT: ComparisonResult = { odd: [], isFinal: true, disputed: [] };
 
 /** The keys that transactions compare: those of the leader lease, then `writer` and the registry. */
 const DECIDING_KEYS: readonly ComparedSpan[] = [
@@ -39,13 +45,13 @@ type Parts = {
   readonly client: EtcdClient;
   readonly store: RegistryStore;
   readonly signal: Signal;
-  /** By pin, with that of this node. */
+  /** The nodes' reports by pin, including this node's. */
   reports(): ReadonlyMap<string, Report>;
 };
 
 export class LogCheck {
   readonly #parts: Parts;
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   #judgement = AGREEMENT;
   /** The members at the last comparison that covered all of them. One that starts or returns is compared at once. */
   #compared = '';
@@ -58,13 +64,13 @@ export class LogCheck {
   }
 
   /** Whether the member of `node` must not be used. */
-  isOdd(node: NodeRecord): boolean {
+  isDiverged(node: NodeRecord): boolean {
     return hasDamagedMember(node) || this.#judgement.odd.includes(node.member?.id ?? '');
   }
 
-  /** Also if it is unknown which of two is right. */
+  /** Whether the member of `node` differs from the others, even if it is unknown which is right. */
   differs(node: NodeRecord): boolean {
-    return this.isOdd(node) || this.#judgement.disputed.includes(node.member?.id ?? '');
+    return this.isDiverged(node) || this.#judgement.disputed.includes(node.member?.id ?? '');
   }
 
   suspect(from?: number): void {
@@ -81,14 +87,17 @@ export class LogCheck {
     if (!isCalm || agoMs >= ROUTINE_MS || this.#compared !== members.join()) await this.#compare();
   }
 
-  /** Before a takeover. It waits for no more voters than a quorum. Rejects with Fault unless the local member may be used. */
+  /**
+   * Checks the local member before a takeover, and waits for no more voters than a quorum. Rejects with Fault unless the member
+   * may be used.
+   */
   async confirm(): Promise<void> {
     const { options, roster, signal } = this.#parts;
     const attemptsMax = TAKEOVER_ATTEMPTS_MAX * (options.performanceMultiplier ?? 1);
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const outcome = await this.#askVoters();
       if (outcome === 'differs') await this.#compare();
-      if (roster.self !== undefined && this.isOdd(roster.self))
+      if (roster.self !== undefined && this.isDiverged(roster.self))
         throw new Fault('the Raft log of this node differs from those of the other nodes');
       if (outcome === 'agrees' || (outcome === 'differs' && this.#judgement !== AGREEMENT)) return;
       await options.env.timers.sleep(TAKEOVER_RETRY_MS, signal);
@@ -96,13 +105,15 @@ export class LogCheck {
     throw new Fault('the Raft log of this node could not be compared with those of the other voters');
   }
 
-  /** After each change of the registry or of the judgement. */
-  steer(): void {
+  /** Keeps the client's calls away from diverged members. Call it after each change of the registry or of the comparison's result. */
+  updateRouting(): void {
     const { client, roster } = this.#parts;
     const { nodes } = roster.registry;
-    const hasOther = nodes.some((node) => votes(node) && !this.isOdd(node));
+    const hasOther = nodes.some((node) => votes(node) && !this.isDiverged(node));
     if (!hasOther) this.#judgement = AGREEMENT;
-    client.avoid(nodes.filter((node) => hasOther && this.isOdd(node)).map((node) => this.#endpointOf(node)));
+    client.avoid(
+      nodes.filter((node) => hasOther && this.isDiverged(node)).map((node) => this.#endpointOf(node)),
+    );
   }
 
   #askVoters(): Promise<'agrees' | 'differs' | 'unknown'> {
@@ -110,7 +121,7 @@ export class LogCheck {
     const [voters, members] = [this.#voters(), this.#members()];
     const others = voters.filter((id) => id !== own && !this.#judgement.odd.includes(id));
     const needed = Math.min(quorumOf(voters.length) - 1, others.filter((id) => this.#isLive(id)).length);
-    // Without a local member that answers, the calls go to those of the others.
+    // Without a local member that responds, the calls go to those of the others.
     if (needed <= 0 || !members.includes(own)) return Promise.resolve('agrees');
     return new Promise((resolve) => {
       let agreeing = 0;
@@ -124,7 +135,7 @@ export class LogCheck {
   }
 
   #compare(): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       this.#comparedAt = this.#parts.options.env.clock.monotonic();
       const first = await this.#judge();
       if (first === AGREEMENT) this.#suspicion = undefined;
@@ -133,8 +144,8 @@ export class LogCheck {
     });
   }
 
-  /** Undefined if too few members answered. */
-  async #judge(): Promise<Judgement | undefined> {
+  /** Compares the members. Undefined if too few responded. */
+  async #judge(): Promise<ComparisonResult | undefined> {
     const { roster, reports } = this.#parts;
     const members = this.#members();
     const stored = Math.max(0, ...[...reports().values()].map(({ store }) => store?.applied ?? 0));
@@ -151,11 +162,11 @@ export class LogCheck {
     return judge(measured, this.#voters(), this.#suspicion && roster.self?.member?.id);
   }
 
-  async #act(judgement: Judgement): Promise<void> {
+  async #act(judgement: ComparisonResult): Promise<void> {
     const { options, roster, store } = this.#parts;
     const known = roster.registry.nodes.filter((node) => this.differs(node));
     this.#judgement = judgement;
-    this.steer();
+    this.updateRouting();
     for (const node of roster.registry.nodes.filter((one) => this.differs(one) && !known.includes(one))) {
       options.env.log.write(
         'error',
@@ -177,7 +188,7 @@ export class LogCheck {
     );
   }
 
-  /** -1 if their row `writer` is unreadable. */
+  /** The last commit of a group of members. -1 if their writer row is unreadable. */
   async #lastCommitOf({ names: [member = ''] }: Group): Promise<number> {
     const { client, signal } = this.#parts;
     const { kvs } = await client.rangeAt(
@@ -192,7 +203,7 @@ export class LogCheck {
     }
   }
 
-  /** A member with as many Raft entries as another, and a lower revision. A status is not atomic, so this is only a hint. */
+  /** Whether a member has as many Raft entries as another, but a lower revision. A status is not atomic, so this is only a hint. */
   #hasSkipped(): boolean {
     const { reports } = this.#parts;
     const states = this.#current().flatMap(({ pin }) => {
@@ -211,7 +222,7 @@ export class LogCheck {
     );
   }
 
-  /** Those that answered last. */
+  /** The members that responded last. */
   #members(): readonly string[] {
     const reports = this.#parts.reports();
     return this.#current().flatMap(({ pin, member }) => (member && reports.get(pin)?.raft ? member.id : []));
@@ -235,7 +246,10 @@ export class LogCheck {
   }
 }
 
-/** Each commit is checked against its hash when it is read. So only the newest are compared, or those of a read that failed. */
+/**
+ * The keys of the commits to compare. Each commit is checked against its hash when it is read, so only the newest are compared,
+ * or those of a read that failed.
+ */
 function commitsAround(last: number, failed: number | undefined): readonly ComparedSpan[] {
   const [from, to] = failed === undefined ? [Math.max(0, last - 63), last + 1] : [failed, failed + 512];
   return [

@@ -15,15 +15,15 @@ import { quorumOf } from './registry.ts';
 
 const POLL_MS = 20;
 
-/** Only its first pages are compared, each of `limit` keys. */
+/** A key range to compare. Only its first pages are compared, each of `limit` keys. */
 export type ComparedSpan = Span & { readonly limit: number; readonly pagesMax: number };
 
-export type Comparing = {
+export type ComparisonDeps = {
   readonly client: Pick<EtcdClient, 'status' | 'rangeAt'>;
   readonly timers: Timers;
   endpointOf(member: string): string;
   readonly spans: readonly ComparedSpan[];
-  /** For each call. The client multiplies it. */
+  /** The timeout of each call. The client applies its multiplier. */
   readonly timeoutMs: number;
   readonly catchUpMsMax: number;
   readonly signal: Signal;
@@ -32,7 +32,7 @@ export type Comparing = {
 /** Members with equal keys. Those of a higher `lag` have applied fewer transactions from the same Raft entries. */
 export type Group = { readonly names: readonly string[]; readonly lag: number };
 
-export type Judgement = {
+export type ComparisonResult = {
   /** The members that must not be used. */
   readonly odd: readonly string[];
   /** No voter that is absent could change the result. */
@@ -41,9 +41,9 @@ export type Judgement = {
   readonly disputed: readonly string[];
 };
 
-/** `names` are member IDs. A member that does not answer or catch up in time is in no group. */
+/** Groups members by equal content. `names` are member IDs. A member that does not respond or catch up in time is in no group. */
 export async function groupMembers(
-  parts: Comparing,
+  parts: ComparisonDeps,
   names: readonly string[],
   lag = 0,
 ): Promise<readonly Group[]> {
@@ -53,13 +53,13 @@ export async function groupMembers(
     if (found.header?.memberId !== name) throw new EtcdProblem('unavailable', 'the node has another member');
     return found;
   };
-  const first = await ofEach(names, status);
+  const first = await queryEach(names, status);
   const revision = Math.max(...[...first.values()].map(revisionOf));
-  // Asked afterwards, so this index includes the entry that wrote that revision, if its member answers again.
-  const second = await ofEach([...first.keys()], status);
+  // Queried afterwards, so this index includes the entry that wrote that revision, if its member responds again.
+  const second = await queryEach([...first.keys()], status);
   if (![...first].some(([name, one]) => revisionOf(one) === revision && second.has(name))) return [];
   const index = Math.max(...[...second.values()].map(({ raftIndex }) => raftIndex));
-  const digests = await ofEach([...second.keys()], async (name) => {
+  const digests = await queryEach([...second.keys()], async (name) => {
     let applied = second.get(name)?.raftAppliedIndex ?? 0;
     for (let waited = 0; applied < index; waited += POLL_MS) {
       if (waited >= parts.catchUpMsMax) throw new EtcdProblem('unavailable', 'the member is catching up');
@@ -79,15 +79,16 @@ export async function groupMembers(
 }
 
 /**
- * A group that `isShort` lacks commits that a store has applied, and is wrong unless all are. Of the others a majority of the
- * voters is right. Without one, those are that have skipped no transaction, and of these the ones that are not `suspect` for a
- * failed checksum. The right group always has a voter, so the cluster can go on.
+ * Decides which group is right. A group that `isShort` lacks commits that a store has applied, and is wrong unless all groups are
+ * short. Among the others, a majority of the voters wins. Without one, the groups that have skipped no transaction win, and among
+ * those the ones that are not `suspect` after a failed checksum. The winning group always has a voter, so the cluster can
+ * continue.
  */
 export function judge(
   groups: readonly (Group & { readonly isShort: boolean })[],
   voters: readonly string[],
   suspect?: string,
-): Judgement {
+): ComparisonResult {
   const votesOf = ({ names }: Group) => names.filter((name) => voters.includes(name)).length;
   const voting = groups.filter((group) => votesOf(group) > 0);
   const whole = voting.filter(({ isShort }) => !isShort || voting.every((other) => other.isShort));
@@ -106,8 +107,8 @@ export function judge(
   };
 }
 
-/** Undefined if the member lacks the revision. */
-async function digestOf(parts: Comparing, name: string, revision: number): Promise<string | undefined> {
+/** A digest of a member's keys at `revision`. Undefined if the member lacks the revision. */
+async function digestOf(parts: ComparisonDeps, name: string, revision: number): Promise<string | undefined> {
   const hash = createHash('sha256');
   try {
     for (const { pagesMax, ...span } of parts.spans) {
@@ -131,15 +132,15 @@ async function digestOf(parts: Comparing, name: string, revision: number): Promi
   }
 }
 
-function optionsOf({ timeoutMs, signal }: Comparing) {
+function optionsOf({ timeoutMs, signal }: ComparisonDeps) {
   return { timeoutMs, signal };
 }
 
-/** The answers of those that give one. */
-async function ofEach<T>(
+/** Calls `query` for each member, and returns the results of those that respond. */
+async function queryEach<T>(
   names: readonly string[],
-  ask: (name: string) => Promise<T>,
+  query: (name: string) => Promise<T>,
 ): Promise<Map<string, T>> {
-  const answers = await Promise.allSettled(names.map(async (name) => [name, await ask(name)] as const));
+  const answers = await Promise.allSettled(names.map(async (name) => [name, await query(name)] as const));
   return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : [])));
 }

@@ -19,9 +19,9 @@ import {
 } from './directory.ts';
 import { endLeftover } from './etcd-process.ts';
 import { findOriginal } from './find-original.ts';
-import { type Credentials, newAuthority, newCredentials, newInstance, ownPin } from './identity.ts';
+import { type Credentials, newCa, newCredentials, newInstance, ownPin } from './identity.ts';
+import { locationOf, movedTo, withoutOldMove } from './location.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
-import { movedTo, placeOf, withoutOldMove } from './place.ts';
 import { type RecoveryRequest, readRecoveryRequest } from './recovery.ts';
 import { firstRegistry, mustKeepId, nodeWithPin, withNode } from './registry.ts';
 import { RunningMember } from './running-member.ts';
@@ -31,15 +31,19 @@ import { logEnd } from './wal.ts';
 
 export type { MemberOptions, RaftMember };
 
-/** Starts a new cluster with this node as its only voter, in place of any member in the folder. Resolves when it takes writes. */
+/** Starts a new cluster with this node as its only voter, in place of any member in the folder. Resolves when it accepts writes. */
 export async function foundCluster(options: MemberOptions): Promise<RaftMember> {
   const { env, folder, self, etcd } = options;
   await claim(folder);
   await discardMember(folder);
-  const credentials = await newCredentials(env.crypto, await newAuthority(env.crypto));
+  const credentials = await newCredentials(env.crypto, await newCa(env.crypto));
   const pin = ownPin(env.crypto, credentials);
   const registry = firstRegistry({ ...self, etcdVersion: etcd.version }, pin);
-  const state = await placed(options, { format: await formatOf(folder), ...credentials, registry });
+  const state = await withCurrentLocation(options, {
+    format: await formatOf(folder),
+    ...credentials,
+    registry,
+  });
   return started(options, state, diallerOf(options, state), async (member) => {
     // Nothing is saved before the end, so a crash leaves a folder without a member.
     const memberId = await member.local.startAlone('found');
@@ -51,7 +55,10 @@ export async function foundCluster(options: MemberOptions): Promise<RaftMember> 
   });
 }
 
-/** `grant` is what `RaftCluster.admit` returned. Replaces any member in the folder. The client works at once. */
+/**
+ * Joins an existing cluster. `grant` is what `RaftCluster.admit` returned. Replaces any member in the folder. The client works at
+ * once.
+ */
 export async function joinCluster(options: MemberOptions, grant: Bytes): Promise<RaftMember> {
   let state: MemberState;
   try {
@@ -64,14 +71,14 @@ export async function joinCluster(options: MemberOptions, grant: Bytes): Promise
   else if (await isIsolated(options.folder))
     throw new Fault('this node is an isolated copy: empty its storage directory to join this cluster');
   await discardMember(options.folder);
-  state = await placed(options, state);
+  state = await withCurrentLocation(options, state);
   return started(options, state, diallerOf(options, state), async (member) => {
     await writeState(options.folder, state);
     member.run();
   });
 }
 
-/** Does not wait for a quorum. */
+/** Restarts the member in the folder. Does not wait for a quorum. */
 export async function resumeMember(options: MemberOptions): Promise<RaftMember> {
   const { env, folder, self, etcd } = options;
   await claim(folder);
@@ -80,7 +87,7 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   const dialler = diallerOf(options, saved);
   const request = await readRecoveryRequest(options, recovering, dialler);
   const pin = ownPin(env.crypto, saved);
-  const state = await placed(
+  const state = await withCurrentLocation(
     options,
     request === undefined
       ? { ...saved, recovery: undefined }
@@ -93,16 +100,19 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   await isolateIfCopy(env, folder, () => findOriginal({ dialler, state, pin }, request?.listed));
   const next = { ...state, format: await formatOf(folder) };
   // A start that changes none of this works on a full disk.
-  const durable = (one: MemberState) => [one.format, one.recovery, placeOf(one, pin)];
+  const durable = (one: MemberState) => [one.format, one.recovery, locationOf(one, pin)];
   if (!isDeepStrictEqual(durable(next), durable(saved))) await writeState(folder, next);
   return started(options, next, dialler, async (member) => member.run(), request);
 }
 
-async function placed({ env, folder, self }: MemberOptions, state: MemberState): Promise<MemberState> {
+async function withCurrentLocation(
+  { env, folder, self }: MemberOptions,
+  state: MemberState,
+): Promise<MemberState> {
   const pin = ownPin(env.crypto, state);
-  const place = placeOf(state, pin);
-  if (place === undefined) return state;
-  if (place.address === self.address) return { ...state, place };
+  const location = locationOf(state, pin);
+  if (location === undefined) return state;
+  if (location.address === self.address) return { ...state, place: location };
   // A damaged log is found and replaced when etcd starts.
   const end = await logEnd(dataFolder(folder)).catch(() => undefined);
   return movedTo(state, pin, self.address, { index: end?.index || undefined, time: env.clock.now() });

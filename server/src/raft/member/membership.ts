@@ -1,21 +1,21 @@
-/** `RaftCluster`: changes of the registry, as core asks for them. */
+/** Implements `RaftCluster`: the registry changes that core requests. */
 import { type Bytes, utf8 } from '@holdfast/core/base/bytes';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/model/ha/raft';
 import type { MemberState } from './directory.ts';
-import { type Disk, lackingSpace } from './disk-room.ts';
+import { type Disk, lackingSpace } from './disk-space.ts';
 import { newCredentials, ownPin } from './identity.ts';
 import type { LogCheck } from './log-check.ts';
 import type { MemberOptions } from './options.ts';
 import type { Peers } from './peers.ts';
 import {
-  admitted,
   areStoresPending,
-  type Live,
+  type LivePins,
   nodeWithId,
   type Registry,
   type Stores,
   votes,
+  withAdmitted,
   withLeaving,
   withNode,
   withVote,
@@ -34,7 +34,7 @@ const STORES_POLL_MS = 100;
 /** How long the first list of servers waits for the voters to store a change of the voters. */
 const VOTERS_MS_MAX = 1000;
 const VOTERS_POLL_MS = 50;
-/** How long a node that was admitted and has not answered yet counts as running, ms. */
+/** How long a node that was admitted and has not responded yet counts as running, ms. */
 const STARTING_MS = 15_000;
 
 type Parts = {
@@ -84,7 +84,7 @@ export class Membership implements RaftCluster {
     return this.#parts.roster.registry.nodes.filter(({ leaving }) => !leaving).map(({ id }) => id);
   }
 
-  /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
+  /** Lists the servers. Works without a quorum: the exchange with the other nodes also brings the newest registry. */
   async servers(): Promise<readonly RaftServer[]> {
     const { roster, logCheck } = this.#parts;
     const reports = await this.#settledReports();
@@ -113,11 +113,11 @@ export class Membership implements RaftCluster {
     const rivals = roster.peers.filter(
       ({ id, address }) => id === candidate.id || address === candidate.address,
     );
-    await Promise.all(rivals.map((rival) => peers.ask(rival.pin)));
+    await Promise.all(rivals.map((rival) => peers.poll(rival.pin)));
     if (rivals.length > 0) await this.#refreshWithout(candidate.id);
     this.#admittedAt.set(pin, clock.monotonic());
     await this.#update((registry) =>
-      admitted(registry, candidate, pin, peers.live, this.#starting(), this.#parts.stores()),
+      withAdmitted(registry, candidate, pin, peers.live, this.#starting(), this.#parts.stores()),
     );
     log.write('info', 'added node to the Raft configuration', {
       node_id: candidate.id,
@@ -162,7 +162,7 @@ export class Membership implements RaftCluster {
       await options.env.timers.sleep(REMOVAL_POLL_MS);
   }
 
-  /** By pin. The short wait keeps the failure tolerance from dipping after each promotion and takeover. */
+  /** The nodes' reports, by pin. The short wait keeps the failure tolerance from dipping after each promotion and takeover. */
   async #settledReports(): Promise<ReadonlyMap<string, Report>> {
     const { options, roster, peers, report } = this.#parts;
     const { clock, timers } = options.env;
@@ -192,7 +192,7 @@ export class Membership implements RaftCluster {
     }
   }
 
-  #starting(): Live {
+  #starting(): LivePins {
     const { options, peers } = this.#parts;
     const since = options.env.clock.monotonic() - STARTING_MS * (options.performanceMultiplier ?? 1);
     for (const [pin, at] of this.#admittedAt)

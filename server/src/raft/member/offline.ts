@@ -16,7 +16,7 @@ const COPY_FOLDER = 'etcd.offline';
 
 export type StoppedMember = { readonly client: EtcdClient; close(): Promise<void> };
 
-/** Rejects with Fault while a server uses the folder. */
+/** Opens the data of a stopped member. Rejects with Fault while a server uses the folder. */
 export async function openStoppedMember(
   folder: string,
   env: Pick<Env, 'log' | 'clock' | 'timers'>,
@@ -42,7 +42,7 @@ export async function openStoppedMember(
   return startOnCopy(folder, data.memberId, env, etcd);
 }
 
-/** The same for a folder that has lost `member.json`. Undefined if it has lost the log too. */
+/** Like `openStoppedMember`, for a folder that has lost `member.json`. Undefined if it has lost the log too. */
 export async function openOrphanedLog(
   folder: string,
   env: Pick<Env, 'log' | 'clock' | 'timers'>,

@@ -21,7 +21,7 @@ export type MemberOptions = {
   readonly isSealed?: () => boolean;
   /** `performance_multiplier`. */
   readonly performanceMultiplier?: number | undefined;
-  /** Hosts at which other nodes may run, such as those of `retry_join`. Asked while no other node can be reached. */
+  /** Hosts at which other nodes may run, such as those of `retry_join`. Called while no other node can be reached. */
   readonly seeds?: (signal: AbortSignal) => Promise<readonly string[]>;
 };
 
@@ -29,9 +29,9 @@ export interface RaftMember {
   /** Its calls fail while no member with a quorum has started: etcd serves nothing until it has seen one. */
   readonly client: EtcdClient;
   readonly cluster: RaftCluster;
-  /** It answers the other nodes from the start, also while this one is sealed. */
+  /** The leader lease. It responds to the other nodes from the start, even while this one is sealed. */
   readonly leaser: QuorumLeaser;
-  /** As those of `Consensus`. */
+  /** As in `Consensus`. */
   readonly multiplier: number;
   room(): RaftFreeSpace;
   canTakeOver(nodeId: string): boolean;
@@ -42,15 +42,15 @@ export interface RaftMember {
   isVoter(): boolean;
   /** Whether this `node_id`, at this host and port, is this process or one that it has accepted. */
   hasNode(id: string, address: string): boolean;
-  /** etcd's leadership follows the active node. */
+  /** Reports whether this node is active. etcd's leadership follows the active node. */
   setActive(active: boolean): void;
-  /** Why the cluster should take no writes now: too few voters have disk space. */
-  noRoom(need: SpacePriority): string | undefined;
-  /** Whether a node's disk can take `bytes` more, as defragmentation needs. */
+  /** Returns the reason if the cluster should accept no writes now, because too few voters have disk space. */
+  whyDiskFull(need: SpacePriority): string | undefined;
+  /** Whether a node's disk has space for `bytes` more, as defragmentation needs. */
   hasDiskRoom(nodeId: string, bytes: number): boolean;
   /** Resolves when this node has been removed from the cluster, also after every later start. */
   readonly removed: Promise<void>;
-  /** As that of `Member`. It asks the other nodes often, from the first call until the member is closed. */
+  /** As in `Member`. It polls the other nodes often, from the first call until the member is closed. */
   quorumLost(): Promise<void>;
   /** Hands etcd's leadership over, then stops etcd and closes the client. */
   close(): Promise<void>;

@@ -15,14 +15,14 @@ import { type EtcdStatus, METHODS, type Operation, type Request } from '../../st
 import { sizeOf } from '../../storage/etcd/staging.ts';
 import { within } from './status.ts';
 
-/** The average entry, at most. */
+/** The target for the average size of an entry. */
 export const ENTRY_BYTES = 3072;
 /** Entries in one message. etcd refuses writes while 5,000 wait to be applied. */
 const BATCH_MIN = 256;
 const BATCH_MAX = 2048;
-/** More than etcd keeps would displace nothing. */
+/** The most empty entries that may be pending. More than etcd keeps would displace nothing. */
 const OWED_MAX = 8192;
-const ANSWER_MS_MAX = 5000;
+const RESPONSE_MS_MAX = 5000;
 
 /** Field numbers of `raft.proto` and `raft_internal.proto`. */
 const HEADER = { id: [1, 'int'] } as const;
@@ -47,7 +47,7 @@ const EMPTY_ENTRY = {
 type Parts = {
   readonly log: Log;
   readonly multiplier: number;
-  /** Of the local member. */
+  /** The status of the local member. */
   status(): EtcdStatus | undefined;
   openPeerSocket(): Promise<Duplex>;
 };
@@ -62,7 +62,7 @@ export class Padding {
     this.#parts = parts;
   }
 
-  /** Takes each transaction that etcd has answered. */
+  /** Accounts for a transaction that etcd has answered, and sends padding if it is due. */
   follow(request: Request<'txn'>): void {
     const bytes = writtenBy(request);
     if (bytes === 0) return;
@@ -105,7 +105,7 @@ export class Padding {
     try {
       socket.write(Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`), body]));
       // etcd 3.4 may take seconds to close the connection.
-      const answer = await within(socket.take(1).toArray(), ANSWER_MS_MAX * this.#parts.multiplier);
+      const answer = await within(socket.take(1).toArray(), RESPONSE_MS_MAX * this.#parts.multiplier);
       const [line = ''] = answer === 'late' ? [] : answer.join('').split('\r\n');
       if (!line.includes(' 204 ')) throw new Fault(line || 'no answer');
     } finally {
@@ -114,7 +114,7 @@ export class Padding {
   }
 }
 
-/** 0 for a transaction of reads, which becomes no entry. */
+/** The bytes that a transaction writes. 0 for a read-only one, which creates no entry. */
 function writtenBy({ success = [], failure = [] }: Request<'txn'>): number {
   const bytesOf = (each: Operation) => (each.txn ? writtenBy(each.txn) : each.range ? 0 : sizeOf(each));
   return [...success, ...failure].reduce((sum, each) => sum + bytesOf(each), 0);

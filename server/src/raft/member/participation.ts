@@ -7,7 +7,7 @@
  */
 import type { MemberOptions } from './options.ts';
 import type { Peers } from './peers.ts';
-import { described, withNewMember } from './registry.ts';
+import { withNewMember, withNodeDetails } from './registry.ts';
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
 import type { Tunnels } from './tunnels.ts';
@@ -36,7 +36,7 @@ export class Participation {
   async introduce(): Promise<void> {
     const { roster, peers } = this.#parts;
     if (roster.standing === 'settled') await peers.refresh();
-    else await Promise.all(roster.peers.map(({ pin }) => peers.ask(pin)));
+    else await Promise.all(roster.peers.map(({ pin }) => peers.poll(pin)));
     this.review();
   }
 
@@ -70,7 +70,7 @@ export class Participation {
     return refusal === undefined && (this.#displaced === undefined || this.#displaced !== self?.member?.id);
   }
 
-  /** After a start, and again whenever the registry has another address for this node. */
+  /** Records this node's details in the registry: after a start, and again whenever the registry has another address for it. */
   async record(): Promise<void> {
     const { options, roster, store, peers } = this.#parts;
     roster.settle();
@@ -78,7 +78,10 @@ export class Participation {
     await store.update((registry) => {
       // Reading the registry may have shown that this directory is displaced.
       this.review();
-      const next = described(registry, roster.pin, { ...options.self, etcdVersion: options.etcd.version });
+      const next = withNodeDetails(registry, roster.pin, {
+        ...options.self,
+        etcdVersion: options.etcd.version,
+      });
       return this.#displaced === undefined ? next : withNewMember(next, roster.pin, this.#displaced);
     });
     this.#isRecorded = true;

@@ -8,7 +8,7 @@ import {
   withListedOnly,
   withOnlyMember,
 } from './peers-file.ts';
-import { admitted } from './registry.ts';
+import { withAdmitted } from './registry.ts';
 import { candidate, votersOf } from './testing/registries.ts';
 import type { LogEnd } from './wal.ts';
 
@@ -81,7 +81,7 @@ test('a forced recovery removes the unlisted nodes, and ends the need for force'
 test('the file of a survivor that starts late removes no node that has joined since the recovery', () => {
   const first = recovered(five, listed('abcd'), five.generation);
   assert.deepEqual(first.removed, ['e']);
-  const grown = admitted(first, candidate('f'), 'f', new Set());
+  const grown = withAdmitted(first, candidate('f'), 'f', new Set());
   assert.equal(recovered(grown, listed('abcd'), five.generation), grown);
   assert.deepEqual(recovered(grown, listed('abcd'), grown.generation).removed, ['e', 'f']);
 });

@@ -6,11 +6,12 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { keepsVote, type NodeRecord, quorumOf, type Registry, votes, withoutNodes } from './registry.ts';
 import type { LogEnd } from './wal.ts';
 
-export type Listed = {
+/** One entry of `peers.json`. */
+export type PeerEntry = {
   readonly id: string;
   readonly address: string;
   readonly nonVoter: boolean;
-  /** The operator gives up the commits after this one. */
+  /** The operator accepts the loss of the commits after this one. */
   readonly acceptLossAfter?: number;
   /** Set where the registry knows the node by another ID. */
   readonly pin?: string;
@@ -19,8 +20,8 @@ export type Listed = {
 const EXAMPLE = '[{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]';
 const FIELDS: readonly string[] = ['id', 'address', 'non_voter', 'accept_loss_after'];
 
-/** Throws a Fault that names the mistake. */
-export function parsePeers(text: string, ownId: string): readonly Listed[] {
+/** Parses the file. Throws a Fault that names the mistake. */
+export function parsePeers(text: string, ownId: string): readonly PeerEntry[] {
   try {
     return readPeers(text, ownId);
   } catch (error) {
@@ -31,15 +32,18 @@ export function parsePeers(text: string, ownId: string): readonly Listed[] {
   }
 }
 
-export function entryOf(listed: readonly Listed[], node: Pick<NodeRecord, 'id' | 'pin'>): Listed | undefined {
+export function entryOf(
+  listed: readonly PeerEntry[],
+  node: Pick<NodeRecord, 'id' | 'pin'>,
+): PeerEntry | undefined {
   return (
     listed.find(({ pin }) => pin === node.pin) ??
     listed.find(({ id, pin }) => pin === undefined && id === node.id)
   );
 }
 
-/** The entries that stand for no node of the registry. */
-export function unknownAmong(listed: readonly Listed[], registry: Registry): readonly Listed[] {
+/** The entries that match no node of the registry. */
+export function unknownAmong(listed: readonly PeerEntry[], registry: Registry): readonly PeerEntry[] {
   return listed.filter((entry) => !registry.nodes.some((node) => entryOf(listed, node) === entry));
 }
 
@@ -49,7 +53,7 @@ export function unknownAmong(listed: readonly Listed[], registry: Registry): rea
  */
 export function needsForce(
   registry: Registry,
-  listed: readonly Listed[],
+  listed: readonly PeerEntry[],
   hasLog: (node: NodeRecord) => boolean = () => true,
 ): boolean {
   const voters = registry.nodes.filter(votes);
@@ -65,7 +69,7 @@ export function mostRecent(ends: ReadonlyMap<string, LogEnd>): string | undefine
   return order[0]?.[0];
 }
 
-export function withListedOnly(registry: Registry, listed: readonly Listed[]): Registry {
+export function withListedOnly(registry: Registry, listed: readonly PeerEntry[]): Registry {
   const rest = withoutNodes(
     registry,
     registry.nodes.filter((node) => entryOf(listed, node) === undefined),
@@ -79,13 +83,16 @@ export function withListedOnly(registry: Registry, listed: readonly Listed[]): R
   return { ...rest, nodes };
 }
 
-/** The first of the listed nodes applies the file. For the others, the cluster may have changed again since then. */
-export function recovered(registry: Registry, listed: readonly Listed[], generation: number): Registry {
+/**
+ * The registry after the recovery. The first of the listed nodes applies the file. For the others, the cluster may have changed
+ * again since then.
+ */
+export function recovered(registry: Registry, listed: readonly PeerEntry[], generation: number): Registry {
   if (registry.generation > generation) return registry;
   return { ...withListedOnly(registry, listed), generation: generation + 1 };
 }
 
-/** After the member of `pin` was forced to be the only one. The other listed nodes get new members. */
+/** The registry after the member of `pin` was forced to be the only one. The other listed nodes get new members. */
 export function withOnlyMember(registry: Registry, pin: string, generation: number): Registry {
   if (registry.generation >= generation) return registry;
   const nodes = registry.nodes.map((node) =>
@@ -101,7 +108,7 @@ export function withOnlyMember(registry: Registry, pin: string, generation: numb
   return { ...registry, generation, forced: generation, nodes };
 }
 
-function readPeers(text: string, ownId: string): readonly Listed[] {
+function readPeers(text: string, ownId: string): readonly PeerEntry[] {
   let document: unknown;
   try {
     document = JSON.parse(text.trim());
@@ -119,7 +126,7 @@ function readPeers(text: string, ownId: string): readonly Listed[] {
   return listed;
 }
 
-function parseEntry(entry: unknown): Listed {
+function parseEntry(entry: unknown): PeerEntry {
   const { id, address, non_voter: given = false } = isObject(entry) ? entry : {};
   if (!isObject(entry) || typeof id !== 'string' || typeof address !== 'string') {
     throw new Fault(`each entry needs an "id" and an "address", as in ${EXAMPLE}`);

@@ -1,6 +1,6 @@
 /**
- * The status exchange between nodes. It needs no quorum, and tells who can be reached, how far each member is, and where a
- * node has moved. Whoever has the newer registry passes it on, which is also how a node learns that it was removed.
+ * The status exchange between nodes. It needs no quorum, and shows which nodes are reachable, how far each member is, and where a
+ * node has moved. The node with the newer registry passes it on, which is also how a node learns that it was removed.
  *
  * Invariants
  *   -    A process counts as a node only after this node has dialled it and accepted its claim. A caller only suggests an address.
@@ -18,18 +18,18 @@ import { type Claim, isFork, OBJECTIONS, type Objection, objectionTo } from './c
 import type { Dialler } from './dialler.ts';
 import type { Remote } from './identity.ts';
 import type { MemberOptions } from './options.ts';
-import { asRegistry, type Edition, isNewer, type Live, removalNotice } from './registry.ts';
+import { asRegistry, isNewer, type LivePins, type RegistryVersion, removalNotice } from './registry.ts';
 import type { Roster } from './roster.ts';
 import {
-  type Answer,
-  answerTo,
   claimOf,
-  editionOf,
   type Inspection,
   isRemoval,
-  type Question,
   type Report,
+  registryVersionOf,
+  requestStatus,
   SILENCE_MS,
+  type StatusRequest,
+  type StatusResponse,
   send,
   statusConnection,
   within,
@@ -38,7 +38,7 @@ import type { Tunnels } from './tunnels.ts';
 
 /** How long a caller waits for fresh reports before it uses the last ones, ms. */
 const FRESH_MS_MAX = 700;
-/** How long a node that answered still counts as live, ms: a restart should not cost it the learner slot. */
+/** How long a node that responded still counts as live, ms: a restart should not cost it the learner slot. */
 const LIVE_MS = 2000;
 /** Between two warnings about copies of one node, ms. */
 const REMINDER_MS = 60_000;
@@ -57,8 +57,8 @@ type Session = {
   readonly address: string;
   /** The expected address that was tried before, or is `address`. Undefined when it is worth another try. */
   tried: string | undefined;
-  /** That of its registry, once it is accepted. */
-  edition?: Edition;
+  /** The version of its registry, once it is accepted. */
+  edition?: RegistryVersion;
 };
 
 type Link = {
@@ -99,7 +99,7 @@ export class Peers {
     return this.#roster.peers.map(({ pin }) => this.#links.get(pin)?.refusal).find(Boolean);
   }
 
-  /** The latest report of each other node that answers, by pin. */
+  /** The latest report of each other node that responds, by pin. */
   get reports(): ReadonlyMap<string, Report> {
     return new Map(
       this.#roster.peers.flatMap(({ pin }) => {
@@ -113,7 +113,7 @@ export class Peers {
     return this.#links.get(pin)?.report;
   }
 
-  /** From its last report, also if it has been silent since. */
+  /** A node's store status from its last report, even if it has been silent since. */
   lastStoreOf(pin: string): StoreStatus | undefined {
     return this.#links.get(pin)?.store;
   }
@@ -127,13 +127,13 @@ export class Peers {
     return this.#links.get(pin)?.answeredAt !== undefined;
   }
 
-  /** This node, and those that answer. */
-  get live(): Live {
+  /** This node, and those that respond. */
+  get live(): LivePins {
     return new Set([this.#roster.pin, ...this.reports.keys()]);
   }
 
-  /** Also those that answered a moment ago. */
-  get recentlyLive(): Live {
+  /** Like `live`, and includes the nodes that responded a moment ago. */
+  get recentlyLive(): LivePins {
     const since = this.#options.env.clock.monotonic() - LIVE_MS * this.#multiplier;
     const recent = [...this.#links].filter(
       ([, { answeredAt }]) => answeredAt !== undefined && answeredAt > since,
@@ -141,11 +141,11 @@ export class Peers {
     return new Set([...this.live, ...recent.map(([pin]) => pin)]);
   }
 
-  /** Asks every node, and waits a short time for those that answered last time. */
+  /** Polls every node, and waits a short time for those that responded last time. */
   async refresh(): Promise<void> {
     this.dropUntrusted();
     const awaited = this.#roster.peers.flatMap(({ pin }) => {
-      const asking = this.ask(pin);
+      const asking = this.poll(pin);
       return this.#links.get(pin)?.problem === undefined ? [asking] : [];
     });
     await within(Promise.all(awaited), FRESH_MS_MAX);
@@ -159,8 +159,8 @@ export class Peers {
     }
   }
 
-  /** One exchange with a node. Never rejects. */
-  ask(pin: string): Promise<void> {
+  /** Runs one status exchange with a node. Never rejects. */
+  poll(pin: string): Promise<void> {
     const link = this.#link(pin);
     link.asking ??= this.#exchange(pin, link)
       .then(
@@ -200,7 +200,7 @@ export class Peers {
       const isRemoved = roster.peer(caller.pin) === undefined && roster.registry.removed.includes(caller.pin);
       const isKnown = roster.peer(caller.pin) !== undefined || isRemoved;
       if (!isKnown && caller.pin !== roster.pin) break;
-      const question: Question | Inspection = JSON.parse(text(frame));
+      const question: StatusRequest | Inspection = JSON.parse(text(frame));
       if ('inspect' in question) {
         const isSealed = this.#options.isSealed?.();
         await send(
@@ -213,12 +213,16 @@ export class Peers {
       }
       if (!isKnown) break;
       const answer = await this.#answer(question, caller);
-      await send(connection, { ...answer, edition: editionOf(roster.registry), claim: this.#claim() });
+      await send(connection, {
+        ...answer,
+        edition: registryVersionOf(roster.registry),
+        claim: this.#claim(),
+      });
     }
     connection.close();
   }
 
-  async #answer(question: Question, caller: Remote): Promise<Omit<Answer, 'edition'>> {
+  async #answer(question: StatusRequest, caller: Remote): Promise<Omit<StatusResponse, 'edition'>> {
     const { roster, tunnels, report } = this.#parts;
     const { pin } = caller;
     const claim = claimOf(question, question.address);
@@ -236,12 +240,12 @@ export class Peers {
       roster.learn(asRegistry(question.registry));
     if (!this.reports.has(pin)) {
       this.#suggest(pin, claim.address);
-      void this.ask(pin);
+      void this.poll(pin);
     }
     return { report: await report(), registry: roster.newerThan(question.edition) };
   }
 
-  /** For a caller that is not the accepted process of its node. */
+  /** Why to refuse a caller that is not the accepted process of its node. */
   async #objectionTo(caller: Remote, claim: Claim): Promise<Objection | undefined> {
     const { roster, tunnels } = this.#parts;
     const { pin } = caller;
@@ -251,7 +255,7 @@ export class Peers {
     const { session } = this.#link(pin);
     if (isExpected && session !== undefined) session.tried = undefined;
     // The accepted process may just have ended.
-    const isLate = (await within(this.ask(pin), FRESH_MS_MAX)) === 'late';
+    const isLate = (await within(this.poll(pin), FRESH_MS_MAX)) === 'late';
     return !isLate && this.reports.has(pin) && !tunnels.isBound(caller) ? 'duplicate' : undefined;
   }
 
@@ -288,15 +292,15 @@ export class Peers {
   async #converse(session: Session): Promise<Report> {
     const { options, roster, tunnels } = this.#parts;
     const { remote, address } = session;
-    const question: Question = {
+    const question: StatusRequest = {
       address: options.self.address,
-      edition: editionOf(roster.registry),
+      edition: registryVersionOf(roster.registry),
       claim: this.#claim(),
       registry: session.edition && roster.newerThan(session.edition),
     };
-    const answer = await answerTo(session.connection, question, this.#multiplier);
+    const answer = await requestStatus(session.connection, question, this.#multiplier);
     if (answer === 'late') {
-      tunnels.cut(remote.pin);
+      tunnels.disconnect(remote.pin);
       throw new Fault('no answer');
     }
     const claim = claimOf(answer, address);
@@ -317,8 +321,12 @@ export class Peers {
     return answer.report;
   }
 
-  /** Rejects with Fault if the process that answered is not of this cluster. */
-  async #checkClaim({ remote: { pin }, address }: Session, claim: Claim, answer: Answer): Promise<void> {
+  /** Rejects with Fault if the process that responded is not of this cluster. */
+  async #checkClaim(
+    { remote: { pin }, address }: Session,
+    claim: Claim,
+    answer: StatusResponse,
+  ): Promise<void> {
     const { roster, report } = this.#parts;
     const last = roster.sightingOf(pin);
     const expected = roster.addressOf(pin);
@@ -332,7 +340,7 @@ export class Peers {
       isFork(claim, this.#claim(), (await report()).hasLeader, last)
     ) {
       roster.sight(pin, { address, index: 0, ...last, forked: true });
-      roster.keepSightings();
+      roster.keepObservations();
       objection = 'recovered';
     }
     if (objection === undefined) return;
@@ -381,7 +389,7 @@ export class Peers {
       const level = link.report === undefined ? 'debug' : 'warn';
       this.#options.env.log.write(level, 'cannot reach Raft peer', { ...this.#named(pin), reason: problem });
     }
-    if (link.report !== undefined) this.#roster.keepSightings();
+    if (link.report !== undefined) this.#roster.keepObservations();
     // A connection that broke says nothing about the next one.
     else this.#parts.tunnels.setUnreachable(pin);
     link.session?.connection.close();

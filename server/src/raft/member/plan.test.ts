@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import { withOnlyMember } from './peers-file.ts';
-import { nextStep, progressOf, TRANSFER_AFTER_MS, type View } from './plan.ts';
-import { admitted, peerUrl, type Registry, withLeaving, withNewMember, withVote } from './registry.ts';
+import { nextStep, progressOf, type ReconcilerView, TRANSFER_AFTER_MS } from './plan.ts';
+import { peerUrl, type Registry, withAdmitted, withLeaving, withNewMember, withVote } from './registry.ts';
 import { candidate, votersOf } from './testing/registries.ts';
 
 /** A membership that does what the steps say. */
 class Cluster {
   registry: Registry;
-  members: View['members'];
+  members: ReconcilerView['members'];
   leader = 'a';
   ledMs = TRANSFER_AFTER_MS;
   active: string | undefined;
-  stores: View['stores'];
+  stores: ReconcilerView['stores'];
   readonly silent = new Set<string>();
   readonly behind = new Set<string>();
 
@@ -31,7 +31,7 @@ class Cluster {
   }
 
   admit(id: string, wantsVote: boolean, pin = id): void {
-    const registry = admitted(
+    const registry = withAdmitted(
       this.registry,
       candidate(id, this.registry.nodes[0]?.etcdVersion),
       pin,

@@ -8,7 +8,7 @@ import type { EtcdMember } from '../../storage/etcd/api.ts';
 import {
   hasDamagedMember,
   keepsVote,
-  type Live,
+  type LivePins,
   type NodeRecord,
   peerUrl,
   quorumOf,
@@ -27,13 +27,13 @@ const TRAILING_ENTRIES_MAX = 1000;
 /** Longer than the takeover that may follow an election, ms. */
 export const TRANSFER_AFTER_MS = 4000;
 
-export type View = {
+export type ReconcilerView = {
   readonly registry: Registry;
   readonly members: readonly Pick<EtcdMember, 'id' | 'peerUrls' | 'isLearner'>[];
   /** The pin of this node, whose member is etcd's leader. */
   readonly self: string;
-  readonly live: Live;
-  /** By pin, for the members that serve. */
+  readonly live: LivePins;
+  /** The applied Raft index of each member that serves, by pin. */
   readonly applied: ReadonlyMap<string, number>;
   readonly stores?: Stores;
   /** The pin of the active node. */
@@ -48,20 +48,25 @@ export type Step =
   | { readonly kind: 'promote' | 'move-leader'; readonly node: NodeRecord; readonly memberId: string }
   | { readonly kind: 'remove'; readonly memberId: string };
 
-export function nextStep(view: View): Step | undefined {
+export function nextStep(view: ReconcilerView): Step | undefined {
   return (
-    record(view) ?? abdication(view) ?? removal(view) ?? promotion(view) ?? addition(view) ?? leadership(view)
+    record(view) ??
+    stepDownIfDamaged(view) ??
+    removal(view) ??
+    promotion(view) ??
+    addition(view) ??
+    leadership(view)
   );
 }
 
 /**
- * What the nodes' reports, by pin, tell the leader `self`. Only those of its own term count: the last report of a former leader
- * outlives the election, and etcd drops every write while it tries to hand over to a member that is gone.
+ * Summarizes the nodes' reports, by pin, for the leader `self`. Only those of its own term count: the last report of a former
+ * leader outlives the election, and etcd drops every write while it tries to hand over to a member that is gone.
  */
 export function progressOf(
   self: string,
   reports: ReadonlyMap<string, Pick<Report, 'active' | 'raft'>>,
-): Pick<View, 'applied' | 'active'> {
+): Pick<ReconcilerView, 'applied' | 'active'> {
   const own = reports.get(self);
   const current = [...reports].flatMap(([pin, { active, raft }]) =>
     raft !== undefined && raft.term === own?.raft?.term ? [{ pin, active, index: raft.appliedIndex }] : [],
@@ -78,14 +83,14 @@ export function successor({
   self,
   applied,
   active,
-}: Omit<View, 'members' | 'live' | 'ledMs'>): NodeRecord | undefined {
+}: Omit<ReconcilerView, 'members' | 'live' | 'ledMs'>): NodeRecord | undefined {
   const able = registry.nodes.filter((node) => node.pin !== self && keepsVote(node) && applied.has(node.pin));
   const progress = ({ pin }: NodeRecord) => applied.get(pin) ?? 0;
   return able.find(({ pin }) => pin === active) ?? able.toSorted((a, b) => progress(b) - progress(a))[0];
 }
 
 /** Whether the registry asks for nothing that a reconciler could do soon. */
-export function isSettled(registry: Registry, live: Live): boolean {
+export function isSettled(registry: Registry, live: LivePins): boolean {
   return registry.nodes.every(
     (node) =>
       !node.leaving &&
@@ -95,7 +100,7 @@ export function isSettled(registry: Registry, live: Live): boolean {
 }
 
 /** Brings the registry's `member` fields up to date. All later rules rely on them. */
-function record({ registry, members }: View): Step | undefined {
+function record({ registry, members }: ReconcilerView): Step | undefined {
   for (const node of registry.nodes) {
     const [member] = [node.serial, node.member?.serial ?? node.serial].flatMap((serial) =>
       members
@@ -111,13 +116,13 @@ function record({ registry, members }: View): Step | undefined {
   return undefined;
 }
 
-/** A leader sends its database to each member that is new or far behind. */
-function abdication(view: View): Step | undefined {
+/** Moves the leadership away from a damaged member, because a leader sends its database to each member that is new or far behind. */
+function stepDownIfDamaged(view: ReconcilerView): Step | undefined {
   const isDamaged = view.registry.nodes.some((node) => node.pin === view.self && hasDamagedMember(node));
   return isDamaged ? moveTo(successor(view)) : undefined;
 }
 
-function removal(view: View): Step | undefined {
+function removal(view: ReconcilerView): Step | undefined {
   const { registry, members, self } = view;
   const owner = (id: string) => registry.nodes.find((node) => node.member?.id === id);
   const unwanted = members.filter(({ id }) => {
@@ -134,7 +139,7 @@ function removal(view: View): Step | undefined {
   return unwanted.some(({ id }) => owner(id)?.pin === self) ? moveTo(successor(view)) : undefined;
 }
 
-function promotion(view: View): Step | undefined {
+function promotion(view: ReconcilerView): Step | undefined {
   for (const node of view.registry.nodes) {
     const { member } = node;
     if (member === undefined || member.voter || member.serial !== node.serial || !node.wantsVote) continue;
@@ -149,8 +154,11 @@ function promotion(view: View): Step | undefined {
   return undefined;
 }
 
-/** Learner slots go to future voters first, and never stay with a silent node while another waits. */
-function addition({ registry, members, live }: View): Step | undefined {
+/**
+ * Chooses the next learner to add. Learner slots go to future voters first, and never stay with a silent node while another
+ * waits.
+ */
+function addition({ registry, members, live }: ReconcilerView): Step | undefined {
   const rank = (node: NodeRecord) => (!live.has(node.pin) ? 0 : node.wantsVote ? 2 : 1);
   const [node] = registry.nodes
     .filter((one) => one.member === undefined && live.has(one.pin))
@@ -167,10 +175,10 @@ function addition({ registry, members, live }: View): Step | undefined {
 }
 
 /**
- * A commit on the leader's own node saves a round trip. A transfer is another election, though: right after one it would
- * interrupt a takeover, or go back to a node that has just been too slow to lead.
+ * Moves the leadership to the active node. A commit on the leader's own node saves a round trip. A transfer is another election,
+ * though: right after one it would interrupt a takeover, or go back to a node that has just been too slow to lead.
  */
-function leadership(view: View): Step | undefined {
+function leadership(view: ReconcilerView): Step | undefined {
   if (view.ledMs < TRANSFER_AFTER_MS) return undefined;
   const node = successor(view);
   return node !== undefined && node.pin === view.active && hasCaughtUp(view, node) ? moveTo(node) : undefined;
@@ -180,30 +188,30 @@ function moveTo(node: NodeRecord | undefined): Step | undefined {
   return node?.member && { kind: 'move-leader', node, memberId: node.member.id };
 }
 
-function hasCaughtUp({ applied, self }: View, { pin }: NodeRecord): boolean {
+function hasCaughtUp({ applied, self }: ReconcilerView, { pin }: NodeRecord): boolean {
   const index = applied.get(pin);
   return index !== undefined && (applied.get(self) ?? 0) - index <= TRAILING_ENTRIES_MAX;
 }
 
-function hasStoreToVote({ registry, stores }: View, { pin }: NodeRecord): boolean {
+function hasStoreToVote({ registry, stores }: ReconcilerView, { pin }: NodeRecord): boolean {
   if (stores === undefined) return true;
   const [store, all] = [stores.get(pin), [...stores.values()]];
   const voters = registry.nodes.filter(votes).map((voter) => stores.get(voter.pin));
   return isCurrent(store, all) || isLastResort(store, voters, all);
 }
 
-function hasStoreMajority({ registry, stores }: View, voters: readonly string[]): boolean {
+function hasStoreMajority({ registry, stores }: ReconcilerView, voters: readonly string[]): boolean {
   if (stores === undefined) return true;
   const storeOf = (id: string) =>
     stores.get(registry.nodes.find(({ member }) => member?.id === id)?.pin ?? '');
   return whyNoStoreMajority(voters.map(storeOf), [...stores.values()]) === undefined;
 }
 
-function voterIds({ members }: View): readonly string[] {
+function voterIds({ members }: ReconcilerView): readonly string[] {
   return members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
 }
 
-function hasQuorum({ registry, applied }: View, voters: readonly string[]): boolean {
+function hasQuorum({ registry, applied }: ReconcilerView, voters: readonly string[]): boolean {
   const serving = registry.nodes.filter(
     ({ pin, member }) => member && voters.includes(member.id) && applied.has(pin),
   );

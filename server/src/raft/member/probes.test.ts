@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ANSWER_VALID_MS, Probes } from './probes.ts';
+import { Probes, RESPONSE_VALID_MS } from './probes.ts';
 
 const RESPONSE = Buffer.from(
   'HTTP/1.1 200 OK\r\n\r\n{"OK":true,"Now":"2026-01-01T01:00:00.123456789+01:00"}\n',
@@ -10,12 +10,12 @@ const SENT = Date.UTC(2026, 0, 1);
 test('a real answer stands for the probes of a few minutes', () => {
   let ms = 0;
   const probes = new Probes({ now: () => SENT + ms, monotonic: () => ms });
-  assert.equal(probes.answer(), undefined);
-  probes.note(RESPONSE);
+  assert.equal(probes.localResponse(), undefined);
+  probes.recordResponse(RESPONSE);
   ms = 4000;
-  assert.match(probes.answer() ?? '', /\r\n\r\n\{"OK":true,"Now":"2026-01-01T00:00:04.000Z"\}$/);
-  ms = ANSWER_VALID_MS;
-  assert.equal(probes.answer(), undefined);
+  assert.match(probes.localResponse() ?? '', /\r\n\r\n\{"OK":true,"Now":"2026-01-01T00:00:04.000Z"\}$/);
+  ms = RESPONSE_VALID_MS;
+  assert.equal(probes.localResponse(), undefined);
 });
 
 test('every probe reaches a member whose clock differs, or whose answer is not understood', () => {
@@ -25,7 +25,7 @@ test('every probe reaches a member whose clock differs, or whose answer is not u
     [0, Buffer.from('HTTP/1.1 404 Not Found\r\n\r\n')],
   ] as const) {
     const probes = new Probes({ now: () => SENT + driftMs, monotonic: () => 0 });
-    probes.note(response);
-    assert.equal(probes.answer(), undefined);
+    probes.recordResponse(response);
+    assert.equal(probes.localResponse(), undefined);
   }
 });

@@ -1,9 +1,9 @@
-/** Tells the operator when the quorum is lost, what to do about it, and when it is back. */
+/** Logs when the quorum is lost, what to do about it, and when it is back. */
 import type { Env } from '@holdfast/core/base/env';
-import { type Live, quorumOf, type Registry, votes } from './registry.ts';
+import { type LivePins, quorumOf, type Registry, votes } from './registry.ts';
 
 /** Longer than an election, or a start of all nodes, ms. */
-const PATIENCE_MS = 5000;
+const GRACE_MS = 5000;
 const REMINDER_MS = 60_000;
 
 type State =
@@ -18,13 +18,13 @@ export class QuorumWatch {
   #state: State = { kind: 'quorum' };
 
   constructor(env: Pick<Env, 'clock' | 'log' | 'metrics'>, peersFile: string, multiplier = 1) {
-    this.#patienceMs = PATIENCE_MS * multiplier;
+    this.#patienceMs = GRACE_MS * multiplier;
     this.#env = env;
     this.#peersFile = peersFile;
   }
 
-  /** `hasLeader`: the local member, or that of a node that answers, knows a leader. */
-  observe(hasLeader: boolean, registry: Registry, live: Live): void {
+  /** Records the current state. `hasLeader` means that the local member, or that of a responding node, knows a leader. */
+  observe(hasLeader: boolean, registry: Registry, live: LivePins): void {
     const { clock, log, metrics } = this.#env;
     const [state, now] = [this.#state, clock.monotonic()];
     metrics.gauge('vault.raft.quorum', hasLeader ? 1 : 0);

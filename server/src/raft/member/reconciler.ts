@@ -1,13 +1,13 @@
 /** Carries out the steps of `plan.ts`. It runs on the node whose member is etcd's leader, sealed or not. */
 import type { Log, Signal } from '@holdfast/core/base/env';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
-import { nextStep, type Step, type View } from './plan.ts';
+import { nextStep, type ReconcilerView, type Step } from './plan.ts';
 import { peerUrl } from './registry.ts';
-import type { RegistryStore, Stored } from './registry-store.ts';
+import type { RegistryStore, StoredRegistry } from './registry-store.ts';
 
 export const MOVE_LEADER_MS_MAX = 1000;
 
-export type Reconciling = {
+export type ReconcilerDeps = {
   readonly client: EtcdClient;
   readonly store: RegistryStore;
   readonly log: Log;
@@ -15,10 +15,10 @@ export type Reconciling = {
   readonly endpoint: string;
 };
 
-/** Takes at most one step, and says whether there was one. */
+/** Executes at most one step, and returns whether there was one. */
 export async function reconcile(
-  parts: Reconciling,
-  seen: Omit<View, 'registry' | 'members'>,
+  parts: ReconcilerDeps,
+  seen: Omit<ReconcilerView, 'registry' | 'members'>,
   signal: Signal,
 ): Promise<boolean> {
   const before = await parts.store.read();
@@ -26,14 +26,14 @@ export async function reconcile(
   const step = nextStep({ ...seen, registry: before.registry, members });
   if (step === undefined) return false;
   // A member that a newer leader added meanwhile would look like one that no node owns.
-  if ((await parts.store.read()).revision === before.revision) await take(parts, step, before, signal);
+  if ((await parts.store.read()).revision === before.revision) await executeStep(parts, step, before, signal);
   return true;
 }
 
-async function take(
-  { client, store, log, endpoint }: Reconciling,
+async function executeStep(
+  { client, store, log, endpoint }: ReconcilerDeps,
   step: Step,
-  before: Stored,
+  before: StoredRegistry,
   signal: Signal,
 ): Promise<void> {
   switch (step.kind) {

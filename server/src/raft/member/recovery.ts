@@ -18,7 +18,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { rfc3339 } from '@holdfast/core/base/time';
 import type { Holdings, RecoveryPlan, Survivor } from '@holdfast/core/cluster/membership/recovery-plan';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
-import { cutLog } from '../log/format.ts';
+import { truncateLog } from '../log/format.ts';
 import type { Dialler } from './dialler.ts';
 import { dataFolder, exists, type MemberState, peersFile, setDataAside, syncFolder } from './directory.ts';
 import { acceptedPlan, noCopy, storeHoldings, unreadableLog, withLog } from './holdings.ts';
@@ -28,9 +28,9 @@ import type { MemberOptions } from './options.ts';
 import type { Peers } from './peers.ts';
 import {
   entryOf,
-  type Listed,
   mostRecent,
   needsForce,
+  type PeerEntry,
   parsePeers,
   recovered,
   unknownAmong,
@@ -48,7 +48,7 @@ const REMINDER_MS = 10_000;
 
 /** What the operator asked for, and what this node has. */
 export type RecoveryRequest = {
-  readonly listed: readonly Listed[];
+  readonly listed: readonly PeerEntry[];
   readonly end: LogEnd;
   /** The member whose log this node has. */
   readonly memberId: string | undefined;
@@ -83,7 +83,7 @@ export async function readRecoveryRequest(
     const pin = ownPin(env.crypto, state);
     const node = nodeWithPin(registry, pin);
     const listed = await listedNodes(path, { id: self.id, pin }, registry, dialler);
-    // The files of a member that was removed are of no use: etcd never takes its ID back.
+    // The files of a member that was removed are of no use: etcd never accepts its ID again.
     const hasCopy = data !== undefined && node?.member?.id === data.memberId;
     return await examined(options, listed, hasCopy ? data.memberId : undefined);
   } catch (error) {
@@ -97,7 +97,7 @@ export async function listedNodes(
   { id: ownId, pin }: { readonly id: string; readonly pin: string },
   registry: MemberState['registry'],
   dialler: Dialler,
-): Promise<readonly Listed[]> {
+): Promise<readonly PeerEntry[]> {
   const isRenamed = nodeWithPin(registry, pin)?.id !== ownId;
   const entries = parsePeers(await readFile(path, 'utf8'), ownId).map((entry) =>
     entry.id === ownId ? { ...entry, pin } : entry,
@@ -115,7 +115,7 @@ export async function listedNodes(
 
 async function examined(
   options: MemberOptions,
-  listed: readonly Listed[],
+  listed: readonly PeerEntry[],
   member: string | undefined,
 ): Promise<RecoveryRequest> {
   const { folder, self } = options;
@@ -134,9 +134,9 @@ export class Recovery {
   readonly #parts: Parts;
   readonly #request: RecoveryRequest;
   readonly #ids: readonly string[];
-  /** That of the registry before this recovery. */
+  /** The registry's generation before this recovery. */
   readonly #generation: number;
-  #listed: readonly Listed[];
+  #listed: readonly PeerEntry[];
   /** Reading the log starts an etcd, so that waits until the log is needed. */
   #holdings: Offer['holdings'];
   #isDone: boolean;
@@ -167,7 +167,10 @@ export class Recovery {
     return this.#isDone ? undefined : this.#offer();
   }
 
-  /** Until the log is fitted to the chosen store, that store may seem to be of another history. No copy must replace it then. */
+  /**
+   * Whether store copies are refused. Until the log is truncated to match the chosen store, that store may seem to have another
+   * history, and no copy must replace it.
+   */
   get withholdsCopies(): boolean {
     return !this.#isPrepared;
   }
@@ -205,7 +208,7 @@ export class Recovery {
     if (self !== undefined && self.member?.id !== state.data?.memberId) await setDataAside(options.folder);
   }
 
-  /** Needs the quorum. */
+  /** Completes the recovery. Needs the quorum. */
   async finish(signal: Signal): Promise<void> {
     const { options, roster, store } = this.#parts;
     await this.#awaitStore(signal);
@@ -234,7 +237,10 @@ export class Recovery {
     );
   }
 
-  /** Not once a listed node has passed on a registry that is recovered, or that lacks this node. */
+  /**
+   * Whether a member has to be forced. Not once a listed node has passed on a registry that is recovered, or that lacks this
+   * node.
+   */
   #needsForce(): boolean {
     const { self, registry } = this.#parts.roster;
     return (
@@ -244,7 +250,7 @@ export class Recovery {
     );
   }
 
-  /** A survivor with only its store cannot vote. One that has not answered is waited for either way. */
+  /** Whether a survivor has its log. One with only its store cannot vote. One that has not responded is waited for either way. */
   #hasLog(pin: string): boolean {
     const { roster, peers } = this.#parts;
     if (this.#request.holdings === undefined) return true;
@@ -252,7 +258,7 @@ export class Recovery {
     return report !== undefined && report.recovery?.end.index !== 0;
   }
 
-  /** Of the nodes that recover with the same list. */
+  /** The offers of the nodes that recover with the same list. */
   #offers(): ReadonlyMap<string, Offer> {
     const { options, roster, peers } = this.#parts;
     const offers = new Map([[options.self.id, this.#offer()]]);
@@ -313,7 +319,7 @@ export class Recovery {
   async #fitLog({ leader: { log }, store, last, known }: RecoveryPlan, signal: Signal): Promise<void> {
     const { options, client } = this.#parts;
     if (log?.last === last && log.obstacles.every(({ swapId }) => swapId !== undefined)) return;
-    await cutLog(client, { oldest: store.applied + 1, last }, { signal });
+    await truncateLog(client, { oldest: store.applied + 1, last }, { signal });
     const fields = { last_commit: last, last_stored_write: rfc3339(store.time) };
     if (last < known)
       options.env.log.write('warn', 'raft recovery has dropped acknowledged writes, as peers.json allows', {
@@ -328,7 +334,10 @@ export class Recovery {
       );
   }
 
-  /** A quorum of votes need not have the data, and the unlisted nodes may be the only ones that do. */
+  /**
+   * Waits for a node with the data. A quorum of votes need not have the data, and the unlisted nodes may be the only ones that
+   * do.
+   */
   async #awaitStore(signal: Signal): Promise<void> {
     const { options, roster, stores } = this.#parts;
     const isOpen = () =>
@@ -347,12 +356,15 @@ export class Recovery {
   }
 }
 
-/** An ID that the registry lacks stands for the node that answers at its address, unless that node is listed already. */
+/**
+ * Resolves entries whose ID the registry lacks. Such an ID means the node that responds at its address, unless that node is
+ * listed already.
+ */
 async function identified(
-  listed: readonly Listed[],
+  listed: readonly PeerEntry[],
   registry: Registry,
   dialler: Dialler,
-): Promise<readonly Listed[]> {
+): Promise<readonly PeerEntry[]> {
   const unknown = unknownAmong(listed, registry);
   return Promise.all(
     listed.map(async (entry) => {

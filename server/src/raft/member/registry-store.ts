@@ -13,10 +13,10 @@ const SUM_KEY = Buffer.from('raft/registry-sum');
 const BOTH_KEYS = withPrefix(KEY.toString());
 const ATTEMPTS_MAX = 20;
 
-export type Stored = { readonly registry: Registry; readonly revision: number };
+export type StoredRegistry = { readonly registry: Registry; readonly revision: number };
 
 export class RegistryStore {
-  /** Told when a member has given a registry that does not match its checksum. */
+  /** Called when a member has returned a registry that does not match its checksum. */
   onDamage: () => void = () => undefined;
   readonly #client: EtcdClient;
   readonly #roster: Roster;
@@ -28,8 +28,8 @@ export class RegistryStore {
     this.#signal = signal;
   }
 
-  /** Until the founder has stored the first registry, its own copy stands for it. */
-  async read(): Promise<Stored> {
+  /** Reads the registry. Until the founder has stored the first one, its own copy is returned. */
+  async read(): Promise<StoredRegistry> {
     const { kvs } = await this.#client.range(BOTH_KEYS, { signal: this.#signal });
     const [row, sum] = [KEY, SUM_KEY].map((wanted) => kvs.find(({ key }) => wanted.equals(key)));
     if (row === undefined && sum !== undefined) {
@@ -43,8 +43,8 @@ export class RegistryStore {
     return { registry, revision: row.modRevision };
   }
 
-  /** False if the registry has changed since `before` was read. */
-  async replace(before: Stored, changed: Registry): Promise<boolean> {
+  /** Replaces the registry. Returns false if it has changed since `before` was read. */
+  async replace(before: StoredRegistry, changed: Registry): Promise<boolean> {
     const registry = { ...changed, version: changed.version + 1 };
     const put = { key: KEY, value: Buffer.from(JSON.stringify(registry)) };
     const { succeeded } = await this.#client.txn(
@@ -58,7 +58,7 @@ export class RegistryStore {
     return succeeded;
   }
 
-  /** `change` is idempotent: it may be applied to its own result. */
+  /** Applies `change`, which must be idempotent: it may be applied to its own result. */
   async update(change: (registry: Registry) => Registry): Promise<void> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const before = await this.read();
@@ -71,7 +71,10 @@ export class RegistryStore {
     throw new Fault('the Raft configuration is being changed by other requests');
   }
 
-  /** Every node passes a newer registry on, so a damaged one must never be learned. This node's copy may stand in for it. */
+  /**
+   * Checks the registry's checksum. Every node passes a newer registry on, so a damaged one must never be adopted. This node's
+   * copy may replace it.
+   */
   #verified(value: Uint8Array, sum: Uint8Array): Uint8Array {
     if (sumOf(value).equals(sum)) return value;
     this.onDamage();

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import {
-  admitted,
   asRegistry,
-  described,
+  withAdmitted,
   withLeaving,
   withNode,
+  withNodeDetails,
   withoutNodes,
   withVote,
 } from './registry.ts';
@@ -22,7 +22,7 @@ test('a voter is not removed, demoted or replaced while the others lack a majori
   for (const change of [
     (id: string) => withLeaving(three, id, all, stores),
     (id: string) => withVote(three, id, false, all, stores),
-    (id: string) => admitted(three, candidate(id), 'pin', new Set('a'), new Set(), stores),
+    (id: string) => withAdmitted(three, candidate(id), 'pin', new Set('a'), new Set(), stores),
   ]) {
     assert.throws(
       () => change('c'),
@@ -34,27 +34,27 @@ test('a voter is not removed, demoted or replaced while the others lack a majori
 
 test('the ID and the address of a running node are refused', () => {
   assert.throws(
-    () => admitted(three, candidate('c'), 'pin', all),
+    () => withAdmitted(three, candidate('c'), 'pin', all),
     /node_id "c" is in use by the running node at c:8201/,
   );
   assert.throws(
-    () => admitted(three, { ...candidate('d'), address: 'b:8201' }, 'pin', all),
+    () => withAdmitted(three, { ...candidate('d'), address: 'b:8201' }, 'pin', all),
     /in use by the running node "b"/,
   );
 });
 
 test('a node that is still starting keeps its ID and address, unless it repeats its own join', () => {
-  const first = admitted(three, candidate('d'), 'first', all);
+  const first = withAdmitted(three, candidate('d'), 'first', all);
   const join = (changes: object) =>
-    admitted(first, { ...candidate('d'), ...changes }, 'second', all, new Set(['first']));
+    withAdmitted(first, { ...candidate('d'), ...changes }, 'second', all, new Set(['first']));
   assert.throws(() => join({ address: 'twin:8201' }), /node_id "d" is in use by the running node at d:8201/);
   assert.throws(() => join({ id: 'twin' }), /in use by the running node "d"/);
   assert.deepEqual(join({}).removed, ['first']);
 });
 
 test('a join whose write is repeated changes nothing more', () => {
-  const once = admitted(three, candidate('d'), 'pin', all);
-  assert.equal(admitted(once, candidate('d'), 'pin', all), once);
+  const once = withAdmitted(three, candidate('d'), 'pin', all);
+  assert.equal(withAdmitted(once, candidate('d'), 'pin', all), once);
 });
 
 test('a removal or demotion that would cost the quorum is refused, and that of a dead voter is not', () => {
@@ -72,20 +72,20 @@ test('removals under way count against the quorum', () => {
 
 test('a restart does not undo a demotion by the operator', () => {
   const demoted = withNode(three, 'c', { nonVoter: true });
-  assert.equal(described(demoted, 'c', candidate('c')).nodes[2]?.nonVoter, true);
+  assert.equal(withNodeDetails(demoted, 'c', candidate('c')).nodes[2]?.nonVoter, true);
 });
 
 test('the cluster moves to the next etcd when its last old node is upgraded or removed', () => {
   const upgraded = (ids: string) =>
-    [...ids].reduce((registry, id) => described(registry, id, candidate(id, '3.5.26')), three);
+    [...ids].reduce((registry, id) => withNodeDetails(registry, id, candidate(id, '3.5.26')), three);
   const mixed = upgraded('ab');
   assert.throws(
-    () => admitted(mixed, candidate('d', '3.6.1'), 'pin', all),
+    () => withAdmitted(mixed, candidate('d', '3.6.1'), 'pin', all),
     /has etcd 3.6.1, but the cluster runs etcd 3.4/,
   );
   for (const registry of [upgraded('abc'), withoutNodes(mixed, mixed.nodes.slice(2))]) {
-    assert.equal(admitted(registry, candidate('d', '3.6.1'), 'pin', all).nodes.at(-1)?.id, 'd');
-    assert.throws(() => admitted(registry, candidate('d'), 'pin', all), /cannot be downgraded/);
+    assert.equal(withAdmitted(registry, candidate('d', '3.6.1'), 'pin', all).nodes.at(-1)?.id, 'd');
+    assert.throws(() => withAdmitted(registry, candidate('d'), 'pin', all), /cannot be downgraded/);
   }
 });
 

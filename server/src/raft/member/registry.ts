@@ -15,7 +15,7 @@ import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-sta
 import { minorOf, versionProblem } from './versions.ts';
 
 const FORMAT = 1;
-/** An older removed node is still refused, but is no longer told why. */
+/** How many removed nodes are remembered. An older one is still refused, but is no longer told why. */
 const REMOVED_MAX = 256;
 
 export type NodeRecord = RaftCandidate & {
@@ -23,9 +23,9 @@ export type NodeRecord = RaftCandidate & {
   readonly pin: string;
   readonly wantsVote: boolean;
   readonly leaving: boolean;
-  /** Counts the node's etcd members: this is the one that it should have. */
+  /** The serial number of the etcd member that the node should have. It grows with each replacement. */
   readonly serial: number;
-  /** The one that it has, as the reconciler last saw it. */
+  /** The member that it has, as the reconciler last saw it. */
   readonly member?: { readonly id: string; readonly serial: number; readonly voter: boolean } | undefined;
   /** The ID of its last member that differed from the others. */
   readonly damagedMember?: string | undefined;
@@ -46,12 +46,13 @@ export type Registry = {
   readonly removed: readonly string[];
 };
 
-export type Edition = Pick<Registry, 'generation' | 'version'>;
+/** The fields by which two registries are ordered. */
+export type RegistryVersion = Pick<Registry, 'generation' | 'version'>;
 
-/** Pins of the nodes that answer. */
-export type Live = ReadonlySet<string>;
+/** The pins of the nodes that respond. */
+export type LivePins = ReadonlySet<string>;
 
-/** The stores of the nodes that answer, by pin. Undefined while the cluster keeps its data in etcd: then every voter has it. */
+/** The stores of the nodes that respond, by pin. Undefined while the cluster keeps its data in etcd: then every voter has it. */
 export type Stores = ReadonlyMap<string, StoreStatus | undefined> | undefined;
 
 export function firstRegistry(founder: RaftCandidate, pin: string): Registry {
@@ -74,7 +75,7 @@ export function asRegistry(document: unknown): Registry {
   return document as Registry;
 }
 
-export function isNewer(one: Edition, other: Edition): boolean {
+export function isNewer(one: RegistryVersion, other: RegistryVersion): boolean {
   return (one.generation - other.generation || one.version - other.version) > 0;
 }
 
@@ -106,7 +107,7 @@ export function nodeWithPin(registry: Registry, pin: string): NodeRecord | undef
   return registry.nodes.find((node) => node.pin === pin);
 }
 
-/** Only a recovery gives the member in `folder` another ID. */
+/** Throws if the node's ID has changed. Only a recovery gives the member in `folder` another ID. */
 export function mustKeepId(node: NodeRecord, id: string, folder: string): void {
   if (node.id === id) return;
   throw new Fault(
@@ -118,7 +119,7 @@ export function votes(node: NodeRecord): boolean {
   return node.member?.voter === true;
 }
 
-/** Whether it votes, and is meant to go on. */
+/** Whether the node votes, and is meant to keep voting. */
 export function keepsVote(node: NodeRecord): boolean {
   return votes(node) && !node.leaving && node.member?.serial === node.serial;
 }
@@ -143,15 +144,15 @@ export function withoutNodes(registry: Registry, gone: readonly NodeRecord[]): R
 }
 
 /**
- * A silent node with the same ID is replaced: it lost its directory, or never got the answer to its join. One that is `starting`
- * was admitted a moment ago and cannot answer yet, so only a repetition of its own join replaces it.
+ * Adds a joining node. A silent node with the same ID is replaced: it lost its directory, or never got the response to its join.
+ * One that is `starting` was admitted a moment ago and cannot respond yet, so only a repetition of its own join replaces it.
  */
-export function admitted(
+export function withAdmitted(
   registry: Registry,
   candidate: RaftCandidate,
   pin: string,
-  live: Live,
-  starting: Live = new Set(),
+  live: LivePins,
+  starting: LivePins = new Set(),
   stores?: Stores,
 ): Registry {
   if (nodeWithPin(registry, pin) !== undefined) return registry;
@@ -182,12 +183,12 @@ export function admitted(
   };
 }
 
-/** etcd cannot demote a member, so a voter that loses its vote gets a new one. */
+/** Makes a node a voter or a non-voter. etcd cannot demote a member, so a voter that loses its vote gets a new one. */
 export function withVote(
   registry: Registry,
   id: string,
   wantsVote: boolean,
-  live: Live,
+  live: LivePins,
   stores?: Stores,
 ): Registry {
   const node = nodeWithId(registry, id);
@@ -197,7 +198,7 @@ export function withVote(
   return withNode(registry, node.pin, { wantsVote, serial: node.serial + 1 });
 }
 
-export function withLeaving(registry: Registry, id: string, live: Live, stores?: Stores): Registry {
+export function withLeaving(registry: Registry, id: string, live: LivePins, stores?: Stores): Registry {
   const node = nodeWithId(registry, id);
   if (keepsVote(node)) assertQuorumWithout(registry, node, live, 'remove');
   // A non-voter may have one of the few complete stores.
@@ -206,8 +207,8 @@ export function withLeaving(registry: Registry, id: string, live: Live, stores?:
   return withNode(registry, node.pin, { leaving: true, wantsVote: false });
 }
 
-/** What a node says about itself after a start. Whether it is a non-voter is the operator's decision by then. */
-export function described(registry: Registry, pin: string, self: RaftCandidate): Registry {
+/** Updates what a node reports about itself after a start. Whether it is a non-voter is the operator's decision by then. */
+export function withNodeDetails(registry: Registry, pin: string, self: RaftCandidate): Registry {
   const { address, version, upgradeVersion, zone, etcdVersion } = self;
   return withEtcdMinor(withNode(registry, pin, { address, version, upgradeVersion, zone, etcdVersion }));
 }
@@ -219,7 +220,7 @@ export function withNewMember(registry: Registry, pin: string, memberId: string)
   return withNode(registry, pin, { serial: node.serial + 1 });
 }
 
-/** Has a member replaced that differs from the others, unless no other voter would be left to copy from. */
+/** Marks a member that differs from the others for replacement, unless no other voter would be left to copy from. */
 export function withDamagedMember(registry: Registry, memberId: string): Registry {
   const node = registry.nodes.find(({ member }) => member?.id === memberId);
   if (node === undefined || !registry.nodes.some((other) => other !== node && keepsVote(other)))
@@ -258,7 +259,7 @@ function assertStoresWithout(registry: Registry, node: NodeRecord, stores: Store
   if (why !== undefined) throw badRequest(`cannot ${operation} node "${node.id}": ${why}`);
 }
 
-function assertQuorumWithout(registry: Registry, node: NodeRecord, live: Live, operation: string): void {
+function assertQuorumWithout(registry: Registry, node: NodeRecord, live: LivePins, operation: string): void {
   const rest = registry.nodes.filter((other) => other !== node && keepsVote(other));
   const reachable = rest.filter(({ pin }) => live.has(pin)).length;
   if (reachable >= quorumOf(rest.length)) return;

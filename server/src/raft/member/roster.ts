@@ -2,18 +2,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Mutex } from '@holdfast/core/base/mutex';
-import type { Claim, Sighting } from './claim.ts';
+import type { Claim, NodeObservation } from './claim.ts';
 import { ISOLATED_FORMAT, type MemberState, writeState } from './directory.ts';
 import { ownPin } from './identity.ts';
-import { entryOf, type Listed } from './peers-file.ts';
-import { type Standing, standingOf } from './place.ts';
+import { type LocationStatus, locationStatusOf } from './location.ts';
+import { entryOf, type PeerEntry } from './peers-file.ts';
 import {
-  type Edition,
   isNewer,
   isRemovalNotice,
   type NodeRecord,
   nodeWithPin,
   type Registry,
+  type RegistryVersion,
 } from './registry.ts';
 
 export class Roster {
@@ -24,16 +24,16 @@ export class Roster {
   #state: MemberState;
   #saved: MemberState;
   /** During a recovery, what `peers.json` lists. */
-  #listed: readonly Listed[] | undefined;
-  /** They change with every exchange, so `keepSightings` decides when they are saved. */
-  readonly #sightings: Map<string, Sighting>;
+  #listed: readonly PeerEntry[] | undefined;
+  /** The observations of other nodes. They change with every exchange, so `keepObservations` decides when they are saved. */
+  readonly #observations: Map<string, NodeObservation>;
 
   constructor(folder: string, state: MemberState, crypto: Crypto) {
     this.pin = ownPin(crypto, state);
     this.#folder = folder;
     this.#state = state;
     this.#saved = state;
-    this.#sightings = new Map(Object.entries(state.seen ?? {}));
+    this.#observations = new Map(Object.entries(state.seen ?? {}));
   }
 
   get state(): MemberState {
@@ -44,12 +44,12 @@ export class Roster {
     return this.#state.registry;
   }
 
-  /** The one that a crash would leave. */
+  /** The registry on disk, which a crash would leave. */
   get savedRegistry(): Registry {
     return this.#saved.registry;
   }
 
-  /** Undefined once this node has been removed. */
+  /** This node's record. Undefined once it has been removed. */
   get self(): NodeRecord | undefined {
     return nodeWithPin(this.registry, this.pin);
   }
@@ -73,8 +73,8 @@ export class Roster {
     return node && (entryOf(this.#listed ?? [], node) ?? node).address;
   }
 
-  get standing(): Standing {
-    return standingOf(this.#state, this.pin);
+  get standing(): LocationStatus {
+    return locationStatusOf(this.#state, this.pin);
   }
 
   claimAt(address: string): Claim {
@@ -95,19 +95,19 @@ export class Roster {
       this.#state = { ...this.#state, place: { ...place, generation: registry.generation } };
   }
 
-  sightingOf(pin: string): Sighting | undefined {
-    return this.#sightings.get(pin);
+  sightingOf(pin: string): NodeObservation | undefined {
+    return this.#observations.get(pin);
   }
 
-  sight(pin: string, sighting: Sighting): void {
-    this.#sightings.set(pin, sighting);
+  sight(pin: string, sighting: NodeObservation): void {
+    this.#observations.set(pin, sighting);
   }
 
-  /** The next `save` writes them. */
-  keepSightings(): void {
-    for (const pin of this.#sightings.keys())
-      if (nodeWithPin(this.registry, pin) === undefined) this.#sightings.delete(pin);
-    const seen = Object.fromEntries(this.#sightings);
+  /** Marks the observations to be written by the next `save`. */
+  keepObservations(): void {
+    for (const pin of this.#observations.keys())
+      if (nodeWithPin(this.registry, pin) === undefined) this.#observations.delete(pin);
+    const seen = Object.fromEntries(this.#observations);
     if (!isDeepStrictEqual(seen, this.#state.seen ?? {})) this.#state = { ...this.#state, seen };
   }
 
@@ -116,11 +116,11 @@ export class Roster {
   }
 
   /** The registry, if a node that has `edition` lacks it. Never a removal notice: version 0.2.0 would apply it to itself. */
-  newerThan(edition: Edition): Registry | undefined {
+  newerThan(edition: RegistryVersion): Registry | undefined {
     return isNewer(this.registry, edition) && !isRemovalNotice(this.registry) ? this.registry : undefined;
   }
 
-  /** Takes `registry` if it is newer. */
+  /** Adopts `registry` if it is newer. */
   learn(registry: Registry): void {
     if (!isNewer(registry, this.registry)) return;
     // A removed node of version 0.2.0 passes its own notice on.
@@ -130,7 +130,7 @@ export class Roster {
     for (const listener of this.#listeners) listener();
   }
 
-  trustOnly(listed: readonly Listed[] | undefined): void {
+  trustOnly(listed: readonly PeerEntry[] | undefined): void {
     this.#listed = listed;
     for (const listener of this.#listeners) listener();
   }
@@ -145,19 +145,19 @@ export class Roster {
     await this.save();
   }
 
-  /** Writes what has changed. A full disk does not stop a node for its sightings alone: they are written with the next change. */
+  /** Writes what has changed. A full disk does not stop a node for its observations alone: they are written with the next change. */
   save(): Promise<void> {
     return this.#writing.run(async () => {
       const state = this.#state;
       if (state === this.#saved) return;
       await writeState(this.#folder, state).catch((error: unknown) => {
-        if (!isDeepStrictEqual(withoutSightings(state), withoutSightings(this.#saved))) throw error;
+        if (!isDeepStrictEqual(withoutObservations(state), withoutObservations(this.#saved))) throw error;
       });
       this.#saved = state;
     });
   }
 }
 
-function withoutSightings(state: MemberState): MemberState {
+function withoutObservations(state: MemberState): MemberState {
   return { ...state, seen: undefined };
 }

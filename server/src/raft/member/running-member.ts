@@ -1,4 +1,4 @@
-/** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
+/** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them running. */
 import type { Signal } from '@holdfast/core/base/env';
 import { type Job, Jobs } from '@holdfast/core/base/jobs';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
@@ -13,19 +13,19 @@ import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { serveLease, TunnelNetwork } from '../lease/network.ts';
 import { leaseRecord } from '../lease/record.ts';
 import { ReplicaPeers } from '../log/replica-peers.ts';
+import { type Activity, ActivityTracker } from './activity.ts';
 import type { Dialler } from './dialler.ts';
 import { type MemberState, peersFile } from './directory.ts';
-import { type Disk, diskOf, fits, noRoomAmong, UNKNOWN_DISK } from './disk-room.ts';
-import { EtcdRunner, leads } from './etcd-process.ts';
+import { type Disk, diskOf, fits, UNKNOWN_DISK, whyQuorumDiskFull } from './disk-space.ts';
+import { EtcdRunner, isLeader } from './etcd-process.ts';
 import { LocalMember } from './local-member.ts';
 import { LogCheck } from './log-check.ts';
 import { Membership } from './membership.ts';
 import type { MemberOptions, RaftMember } from './options.ts';
-import { type Activity, Pace } from './pace.ts';
 import { Padding } from './padding.ts';
 import { Participation } from './participation.ts';
 import { Peers } from './peers.ts';
-import { isSettled, progressOf, successor, type View } from './plan.ts';
+import { isSettled, progressOf, type ReconcilerView, successor } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
 import { Recovery, type RecoveryRequest } from './recovery.ts';
@@ -39,19 +39,28 @@ import { Tunnels } from './tunnels.ts';
 const IDLE_MS = 4000;
 const CALM_MS = 500;
 const BUSY_MS = 100;
-/** Of the tasks, ms. Under writes, the reports tell how far the log may be trimmed, and whether the disks have room. */
+/**
+ * The pause of the tasks by activity, ms. Under writes, the reports show how far the log may be trimmed, and whether the disks
+ * have space.
+ */
 const PAUSES_MS: Readonly<Record<Activity, number>> = { changing: CALM_MS, writing: 1000, idle: IDLE_MS };
 const SEARCH_MS = 5000;
-/** Sightings are also saved when a node goes silent, and at a stop. This is for a crash of all nodes, ms. */
-const SIGHTINGS_MS = 10_000;
+/**
+ * How often observations of other nodes are saved, ms. They are also saved when a node goes silent and at a stop, so this only
+ * matters for a crash of all nodes.
+ */
+const OBSERVATIONS_MS = 10_000;
 const REVIEW_MS = 1000;
-/** Lets the answer to a `remove-peer` of this node get out, ms. */
+/** A delay that lets the response to a `remove-peer` of this node be sent, ms. */
 const REMOVED_AFTER_MS = 1000;
 /** An idle node checks its disk and its etcd process this often, ms. */
 const IDLE_TEND_MS = 1000;
 /** A report does not wait longer for etcd, whatever the multiplier: the node that asks may have a smaller one, ms. */
 const REPORT_MS_MAX = 600;
-/** Status exchanges in a row after which a stopping node gives the quorum up. The first may fail on an old connection. */
+/**
+ * Consecutive failed status exchanges after which a stopping node treats the quorum as lost. The first may fail on an old
+ * connection.
+ */
 const QUORUM_MISSES_MAX = 2;
 
 export class RunningMember implements RaftMember {
@@ -75,7 +84,7 @@ export class RunningMember implements RaftMember {
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
   readonly #jobs: Jobs;
-  readonly #pace: Pace;
+  readonly #pace: ActivityTracker;
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
   #quorumLost: Promise<void> | undefined;
@@ -88,7 +97,7 @@ export class RunningMember implements RaftMember {
   #disk = UNKNOWN_DISK;
   #active = false;
 
-  /** Owns the folder `sockets` from then on. */
+  /** Takes ownership of the folder `sockets`. */
   constructor(
     options: MemberOptions,
     state: MemberState,
@@ -109,7 +118,7 @@ export class RunningMember implements RaftMember {
     const store = new RegistryStore(client, roster, this.#scope.signal);
     this.client = client;
     this.multiplier = multiplier;
-    this.#pace = new Pace(env.clock);
+    this.#pace = new ActivityTracker(env.clock);
     this.#options = options;
     this.#sockets = sockets;
     this.#jobs = new Jobs(env, undefined, this.#scope);
@@ -123,7 +132,7 @@ export class RunningMember implements RaftMember {
       roster,
       dialler,
       sockets,
-      ask: (pin) => this.peers.ask(pin),
+      ask: (pin) => this.peers.poll(pin),
       isActive: () => this.#active,
     });
     this.peers = new Peers({ options, roster, dialler, tunnels: this.tunnels, report });
@@ -187,35 +196,35 @@ export class RunningMember implements RaftMember {
     const recovery = this.#recovery;
     const { env, folder } = this.#options;
     const quorum = new QuorumWatch(env, peersFile(folder), this.multiplier);
-    this.#keep('exchange status with Raft peers', async () => {
+    this.#startJob('exchange status with Raft peers', async () => {
       await this.peers.refresh();
       return this.#pause();
     });
-    this.#keep('start Raft storage', async (signal) => {
+    this.#startJob('start Raft storage', async (signal) => {
       await recovery?.prepare(signal);
       await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
-        this.#keep('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
-      this.#keep('run etcd', () => this.#tend(quorum));
-      this.#keep('change the Raft membership', (ending) => this.#lead(ending));
-      this.#keep('record this node in the Raft configuration', () =>
+        this.#startJob('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
+      this.#startJob('run etcd', () => this.#tend(quorum));
+      this.#startJob('change the Raft membership', (ending) => this.#lead(ending));
+      this.#startJob('record this node in the Raft configuration', () =>
         this.#participation.record().then(() => Math.max(CALM_MS, this.#pause())),
       );
-      this.#keep('compare the Raft logs', () => this.logCheck.review().then(() => REVIEW_MS));
-      this.#keep('remember the Raft peers', async () => {
-        this.roster.keepSightings();
-        return SIGHTINGS_MS;
+      this.#startJob('compare the Raft logs', () => this.logCheck.review().then(() => REVIEW_MS));
+      this.#startJob('remember the Raft peers', async () => {
+        this.roster.keepObservations();
+        return OBSERVATIONS_MS;
       });
-      this.#keep('look for Raft peers', (ending) => this.#search(ending));
-      this.#keep('keep the sockets of etcd', () =>
+      this.#startJob('look for Raft peers', (ending) => this.#search(ending));
+      this.#startJob('keep the sockets of etcd', () =>
         touchSockets(this.#sockets, new Date(env.clock.now())).then(() => TOUCH_MS),
       );
       return 'done';
     });
   }
 
-  /** Failures of etcd are expected without a quorum, which is logged elsewhere. */
-  #keep(name: string, run: Job<number | 'done'>['run']): void {
+  /** Runs a background job in a loop. Failures of etcd are expected without a quorum, which is logged elsewhere. */
+  #startJob(name: string, run: Job<number | 'done'>['run']): void {
     this.#jobs.loop({
       name,
       run,
@@ -229,7 +238,7 @@ export class RunningMember implements RaftMember {
     return (
       self !== undefined &&
       keepsVote(self) &&
-      !this.logCheck.isOdd(self) &&
+      !this.logCheck.isDiverged(self) &&
       this.#recovery?.report === undefined
     );
   }
@@ -244,16 +253,16 @@ export class RunningMember implements RaftMember {
     this.#jobs.wake();
   }
 
-  noRoom(need: SpacePriority): string | undefined {
+  whyDiskFull(need: SpacePriority): string | undefined {
     const voters = this.roster.registry.nodes.filter(votes);
-    return noRoomAmong(
+    return whyQuorumDiskFull(
       voters.map(({ id, pin }) => ({ id, room: this.#diskOf(pin)?.room })),
       need,
     );
   }
 
   room(): RaftFreeSpace {
-    return { isShort: this.#disk.room !== 'enough', whyQuorumFull: this.noRoom('ordinary') };
+    return { isShort: this.#disk.room !== 'enough', whyQuorumFull: this.whyDiskFull('ordinary') };
   }
 
   canTakeOver(nodeId: string): boolean {
@@ -281,15 +290,15 @@ export class RunningMember implements RaftMember {
     if (this.roster.self?.leaving) await this.cluster.awaitRemoval(this.#options.self.id);
     this.leaser.close();
     await this.#scope.end();
-    // An election takes the place of a hand-over that fails.
+    // If the leadership transfer fails, an election follows.
     await Promise.race([this.#handOver(), this.quorumLost()]).catch(() => undefined);
     // A leader that is told to stop attempts a hand-over of its own.
-    const kill = leads(this.#status) ? this.quorumLost() : undefined;
+    const kill = isLeader(this.#status) ? this.quorumLost() : undefined;
     this.client.close();
     await this.local.stop(kill);
     this.#isStopped = true;
     this.roster.trustOnly([]);
-    this.roster.keepSightings();
+    this.roster.keepObservations();
     this.peers.dropUntrusted();
     this.tunnels.close();
     await this.#listener?.close();
@@ -310,7 +319,7 @@ export class RunningMember implements RaftMember {
 
   async #handOver(): Promise<void> {
     await this.#askStatus();
-    if (!leads(this.#status)) return;
+    if (!isLeader(this.#status)) return;
     await this.peers.refresh();
     const next = successor({ ...this.#seen(), registry: this.roster.registry })?.member;
     if (next !== undefined)
@@ -347,14 +356,14 @@ export class RunningMember implements RaftMember {
 
   async #lead(signal: Signal): Promise<number> {
     const { env, self } = this.#options;
-    if (!leads(this.#status)) return this.#pause();
+    if (!isLeader(this.#status)) return this.#pause();
     const parts = { client: this.client, store: this.store, log: env.log, endpoint: self.id };
     if (!(await reconcile(parts, this.#seen(), signal))) return this.#pause();
     await this.#askStatus();
     return 0;
   }
 
-  /** Nodes that moved find those that did not. This is for when all of them have moved. */
+  /** Searches for the other nodes when all of them have moved. Otherwise the nodes that moved find those that did not. */
   async #search(signal: Signal): Promise<number> {
     const { env, seeds } = this.#options;
     await env.timers.sleep(CALM_MS, signal);
@@ -384,7 +393,7 @@ export class RunningMember implements RaftMember {
     this.#statusAt = this.#options.env.clock.monotonic();
     if (status !== undefined && status.raftTerm !== this.#term.number)
       this.#term = { number: status.raftTerm, since: this.#options.env.clock.monotonic() };
-    if (leads(status) && !leads(before)) this.#jobs.wake();
+    if (isLeader(status) && !isLeader(before)) this.#jobs.wake();
   }
 
   #lastReport(): Report {
@@ -406,7 +415,7 @@ export class RunningMember implements RaftMember {
     return pin === this.roster.pin ? this.#disk : this.peers.reportOf(pin)?.disk;
   }
 
-  #seen(): Omit<View, 'registry' | 'members'> {
+  #seen(): Omit<ReconcilerView, 'registry' | 'members'> {
     const self = this.roster.pin;
     const ledMs = (this.#options.env.clock.monotonic() - this.#term.since) / this.multiplier;
     return {
@@ -446,7 +455,7 @@ export class RunningMember implements RaftMember {
       roster.registry.version === 0 ||
       this.#recovery?.report !== undefined;
     this.client.setEndpoints(hasMember ? [local, ...remote] : remote);
-    this.logCheck.steer();
+    this.logCheck.updateRouting();
   }
 
   #pause(): number {

@@ -17,7 +17,7 @@ export function createSocketFolder(folder: string): Promise<string> {
   return privateSocketFolder(folder, PREFIX, 'Raft storage');
 }
 
-/** Those that a power cut left. */
+/** Removes the socket folders that a power cut left behind. */
 export async function removeSocketFolders(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
     if (name.startsWith(PREFIX)) await rm(join(folder, name), { recursive: true, force: true });

@@ -6,20 +6,20 @@ import type { Holdings } from '@holdfast/core/cluster/membership/recovery-plan';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
 import type { Claim, Objection } from './claim.ts';
-import type { Disk } from './disk-room.ts';
-import type { Edition, Registry } from './registry.ts';
+import type { Disk } from './disk-space.ts';
+import type { Registry, RegistryVersion } from './registry.ts';
 import type { LogEnd } from './wal.ts';
 
-/** After how long without an answer a node's connections count as half-open, ms. */
+/** A node's connections count as half-open after this long without a response, ms. */
 export const SILENCE_MS = 3000;
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 export type Report = {
   readonly active: boolean;
   readonly disk: Disk;
-  /** Undefined while its etcd does not answer. */
+  /** Undefined while its etcd does not respond. */
   readonly raft?: { readonly term: number; readonly appliedIndex: number } | undefined;
-  /** That of its etcd's keys. */
+  /** The revision of its etcd's keys. */
   readonly revision?: number | undefined;
   readonly hasLeader: boolean;
   /** `votersKey` of the registry on its disk. Version 0.4.0 and earlier send none. */
@@ -37,15 +37,18 @@ export type Report = {
 };
 
 type Message = {
-  readonly edition: Edition;
+  readonly edition: RegistryVersion;
   readonly claim?: Claim;
   readonly registry?: Registry | undefined;
 };
 
-export type Question = Message & { readonly address: string };
+export type StatusRequest = Message & { readonly address: string };
 
-/** One with an objection has no report and no registry, so a caller of version 0.2.0 takes nothing from it. */
-export type Answer = Message & {
+/**
+ * The response of a status exchange. One with an objection has no report and no registry, so a caller of version 0.2.0 takes
+ * nothing from it.
+ */
+export type StatusResponse = Message & {
   readonly report?: Report;
   readonly objection?: { readonly kind: Objection; readonly hasLeader: boolean };
 };
@@ -63,18 +66,18 @@ export function statusConnection(socket: TLSSocket): FrameSocket {
 
 export function send(
   connection: FrameSocket,
-  message: Question | Answer | Inspection | Inspected,
+  message: StatusRequest | StatusResponse | Inspection | Inspected,
 ): Promise<void> {
   return connection.send(utf8(JSON.stringify(message)));
 }
 
-export async function answerTo<T extends Answer | Inspected = Answer>(
+export async function requestStatus<T extends StatusResponse | Inspected = StatusResponse>(
   connection: FrameSocket,
-  question: Question | Inspection,
+  request: StatusRequest | Inspection,
   multiplier = 1,
 ): Promise<T | 'late'> {
   const frame = await within(
-    send(connection, question).then(() => connection.receive()),
+    send(connection, request).then(() => connection.receive()),
     SILENCE_MS * multiplier,
   );
   if (frame === undefined) throw new Fault('connection closed');
@@ -85,15 +88,18 @@ export function claimOf({ claim, edition }: Message, address: string): Claim {
   return claim ?? { address, generation: edition.generation };
 }
 
-export function isRemoval({ report, objection }: Answer): boolean {
+export function isRemoval({ report, objection }: StatusResponse): boolean {
   return report === undefined && objection === undefined;
 }
 
-export function editionOf({ generation, version }: Edition): Edition {
+export function registryVersionOf({ generation, version }: RegistryVersion): RegistryVersion {
   return { generation, version };
 }
 
-/** Late only after pending I/O was read: when this process was busy, the answer may be there already. */
+/**
+ * Waits for `promise` for at most `ms`. It reports 'late' only after pending I/O was read: if this process was busy, the response
+ * may already be there.
+ */
 export function within<T>(promise: Promise<T>, ms: number): Promise<T | 'late'> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => setImmediate(resolve, 'late'), ms);
@@ -101,7 +107,7 @@ export function within<T>(promise: Promise<T>, ms: number): Promise<T | 'late'> 
   });
 }
 
-/** A takeover needs etcd's leader. Without one, handing over would only end the reads. */
+/** Whether a node could take over as the writer. That needs an etcd leader: without one, handing over would only end the reads. */
 export function canTakeWrites({ disk, store, hasLeader }: Partial<Report> = {}): boolean {
   return (
     hasLeader === true &&

@@ -8,7 +8,10 @@
 import { type Registry, votersKey } from './registry.ts';
 import type { Report } from './status.ts';
 
-/** Version 0.4.0 and earlier do not report what they saved. They save at least once a second, so this has to do, ms. */
+/**
+ * Version 0.4.0 and earlier do not report what they saved. They save at least once a second, so they are assumed to have saved
+ * after this long, ms.
+ */
 const UNREPORTED_SAVE_MS = 3000;
 
 export class StoredVoters {

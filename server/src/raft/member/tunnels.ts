@@ -43,7 +43,7 @@ export class Tunnels {
   readonly #parts: Parts;
   readonly #open = new Map<Socket, Remote & { readonly channel: Channel }>();
   /** Where the local etcd calls the other members, by member name. */
-  readonly #entrances = new Map<string, Server>();
+  readonly #listeners = new Map<string, Server>();
   /** The process of each node, by pin. Its address may be newer than the registry's, which cannot change without a quorum. */
   readonly #bound = new Map<string, { readonly instance: string; readonly address: string }>();
   /** Nodes that only the status exchange dials, so that etcd's retries do not pile up behind a slow name lookup. */
@@ -61,7 +61,7 @@ export class Tunnels {
     parts.roster.onChange(() => this.#closeUntrusted());
   }
 
-  /** `acceptStatus` decides by itself what it tells whom. */
+  /** The services for the cluster port. `acceptStatus` decides by itself what it reveals to whom. */
   services(
     openLocal: (channel: keyof typeof SOCKETS) => Promise<Socket>,
     acceptStatus: (socket: TLSSocket, caller: Remote) => void,
@@ -92,7 +92,7 @@ export class Tunnels {
     }));
   }
 
-  /** Makes this process the node, and ends the connections with any other. */
+  /** Accepts this process as the node, and closes the connections with any other. */
   bind({ pin, instance }: Remote, address: string): void {
     const isNew = !this.isBound({ pin, instance });
     this.#bound.set(pin, { instance, address });
@@ -128,8 +128,8 @@ export class Tunnels {
     return socket;
   }
 
-  /** Ends the connections with a node that has gone silent, so that etcd makes new ones instead of waiting for TCP. */
-  cut(pin: string): void {
+  /** Closes the connections with a node that has gone silent, so that etcd opens new ones instead of waiting for TCP. */
+  disconnect(pin: string): void {
     // A copy would have to start again, so it has longer deadlines of its own.
     for (const [socket, other] of this.#open)
       if (other.pin === pin && other.channel !== 'copy') socket.destroy();
@@ -144,33 +144,33 @@ export class Tunnels {
         ),
       ),
     );
-    for (const [name, server] of this.#entrances) {
+    for (const [name, server] of this.#listeners) {
       if (wanted.has(name)) continue;
       server.close();
-      this.#entrances.delete(name);
+      this.#listeners.delete(name);
     }
     for (const [name, pin] of wanted) {
-      if (this.#entrances.has(name)) continue;
+      if (this.#listeners.has(name)) continue;
       const probes = new Probes(this.#parts.clock);
-      const accept = (socket: Socket) => this.#enter(socket, pin, probes);
-      this.#entrances.set(name, await listenAt(join(this.#parts.sockets, name), accept));
+      const accept = (socket: Socket) => this.#tunnelTo(socket, pin, probes);
+      this.#listeners.set(name, await listenAt(join(this.#parts.sockets, name), accept));
     }
   }
 
   close(): void {
-    for (const server of this.#entrances.values()) server.close();
+    for (const server of this.#listeners.values()) server.close();
     for (const socket of this.#open.keys()) socket.destroy();
   }
 
-  /** Takes a connection of the local etcd to the node `pin`. */
-  #enter(socket: Socket, pin: string, probes: Probes): void {
+  /** Tunnels a connection from the local etcd to the node `pin`. */
+  #tunnelTo(socket: Socket, pin: string, probes: Probes): void {
     socket.on('error', () => socket.destroy());
     socket.once('data', (request: Buffer) => {
-      const answer = isProbe(request) ? probes.answer() : undefined;
+      const answer = isProbe(request) ? probes.localResponse() : undefined;
       if (answer !== undefined) return void socket.end(answer);
       socket.pause().unshift(request);
       const opening = this.open(pin, 'peer');
-      const noting = (far: Socket) => far.once('data', (response: Buffer) => probes.note(response));
+      const noting = (far: Socket) => far.once('data', (response: Buffer) => probes.recordResponse(response));
       splice(socket, isProbe(request) ? opening.then(noting) : opening);
     });
   }

@@ -14,7 +14,7 @@ const OLDEST_SAFE_PATCHES: Readonly<Record<number, number>> = { 4: 22, 5: 6 };
 
 type NodeVersion = { readonly id: string; readonly etcdVersion: string };
 
-/** 6 for 3.6.18. */
+/** The minor version: 6 for 3.6.18. */
 export function minorOf(version: string): number {
   return Number(version.split('.')[1]);
 }
@@ -23,7 +23,10 @@ export function isSupported(version: string): boolean {
   return version.startsWith('3.') && minorOf(version) >= minorOf(OLDEST_ETCD);
 }
 
-/** Such a version is not refused, because an existing cluster has to start in order to be upgraded. */
+/**
+ * A warning for a patch version with known bugs. It is not refused, because an existing cluster has to start in order to be
+ * upgraded.
+ */
 export function unsafePatchWarning(version: string): string | undefined {
   const minor = minorOf(version);
   const oldest = OLDEST_SAFE_PATCHES[minor] ?? 0;

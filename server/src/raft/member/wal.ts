@@ -44,7 +44,7 @@ type Tail = {
   offset: number;
 };
 
-/** Zero without a log. Rejects with Fault if it is damaged. */
+/** The last entry of the log in `data`, or zeros without a log. Rejects with Fault if it is damaged. */
 export async function logEnd(data: string): Promise<LogEnd> {
   return (await readTail(await walFiles(data))).end;
 }
@@ -85,7 +85,7 @@ async function readTail(files: readonly string[]): Promise<Tail> {
       const length = file.readUIntLE(tail.offset, 6);
       if (length === 0) break;
       const start = tail.offset + LENGTH_BYTES;
-      if (!take(tail, file.subarray(start, start + length))) {
+      if (!applyRecord(tail, file.subarray(start, start + length))) {
         if (path === files.at(-1) && isTorn(file, start, length)) break;
         throw new Fault(`the Raft log ${path} is damaged at byte ${tail.offset}`);
       }
@@ -95,8 +95,8 @@ async function readTail(files: readonly string[]): Promise<Tail> {
   return tail;
 }
 
-/** False if the record is malformed, or has the wrong checksum. */
-function take(tail: Tail, bytes: Buffer): boolean {
+/** Applies one record to `tail`. Returns false if it is malformed, or has the wrong checksum. */
+function applyRecord(tail: Tail, bytes: Buffer): boolean {
   try {
     const record = decode(RECORD, bytes);
     const data = Buffer.from(record.data.buffer, record.data.byteOffset, record.data.length);

@@ -6,7 +6,7 @@ import type { EtcdEngine } from '../../storage/etcd/engine.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
 import { OUTAGE_WAIT_MS_MAX } from '../../storage/remote-engine.ts';
-import { raiseToLog } from '../log/format.ts';
+import { upgradeToLog } from '../log/format.ts';
 
 export type EtcdRows = OldRows & { readonly engine: EtcdEngine };
 
@@ -16,10 +16,10 @@ export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type
   const largeValues = [layout.large, withPrefix(`${RAFT_PREFIX}part/`)];
   return {
     engine,
-    raise: () => raiseToLog(client),
+    raise: () => upgradeToLog(client),
     async compact() {
       const revision = revisionOf(await client.range({ key: layout.writer }));
-      // Little is in use now, so each takes a moment. The maintenance sees to a member that does not answer.
+      // Little is in use now, so each takes a moment. The maintenance job handles a member that does not respond.
       for (const { name } of client.endpoints) {
         await client
           .status(name)

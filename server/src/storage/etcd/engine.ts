@@ -41,7 +41,7 @@ export type EngineOptions = {
   readonly timeoutMs?: number;
   readonly log?: Log;
   /** Returns the reason if the members' disks have no space for a commit. */
-  readonly noRoom?: (need: SpacePriority) => string | undefined;
+  readonly whyDiskFull?: (need: SpacePriority) => string | undefined;
   /** Called when etcd has lost a revision that this engine has seen. Commits are refused until the next `acquire`. */
   readonly lost?: (reason: string) => void;
   /** Implements `StorageEngine.compact`. Absent for an externally managed cluster. */
@@ -149,7 +149,7 @@ export class EtcdEngine extends RemoteEngine {
     const needsSpace = need === 'ordinary' && added > 0;
     if (needsSpace && added > this.#allowance.bytes)
       throw this.#stop.refuse(this.#allowance.why, 'space is freed');
-    const diskFull = added > 0 ? this.#options.noRoom?.(need) : undefined;
+    const diskFull = added > 0 ? this.#options.whyDiskFull?.(need) : undefined;
     if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
     this.#allowance.bytes -= added;
     this.#added += added;

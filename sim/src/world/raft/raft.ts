@@ -15,7 +15,7 @@ import type { VolumeDisk } from '@holdfast/core/storage/engine/testing/memory-vo
 import type { MemberStore } from '@holdfast/core/storage/ledger/member/store';
 import { leaseRecord } from '@holdfast/server/raft/lease/record';
 import { etcdCommitLog } from '@holdfast/server/raft/log/commit-log';
-import { boundsIn, foundLog } from '@holdfast/server/raft/log/format';
+import { boundsIn, createLog } from '@holdfast/server/raft/log/format';
 import { commitKey, decodeStored, partKey, WRITER_KEY } from '@holdfast/server/raft/log/keys';
 import { EtcdClient } from '@holdfast/server/storage/etcd/client';
 import { endpointTo } from '@holdfast/server/storage/etcd/testing/model';
@@ -94,7 +94,7 @@ export class SimRaft extends EtcdMembers {
     assert(data !== undefined, 'a cluster begins with data');
     log.found(data);
     const endpoint = endpointTo('founder', async (method, request) => model.answer(method, request));
-    await foundLog(new EtcdClient([endpoint], { time: { now: () => 0, after: () => () => undefined } }));
+    await createLog(new EtcdClient([endpoint], { time: { now: () => 0, after: () => () => undefined } }));
     model.applied = () => this.#mirror();
   }
 

@@ -9,7 +9,7 @@ import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-sta
 import { until } from '../../../../../tools/cluster/node.ts';
 import { needBundledEtcd, needEtcd } from '../../../../../tools/need.ts';
 import { etcdCommitLog } from '../../log/commit-log.ts';
-import { foundLog } from '../../log/format.ts';
+import { createLog } from '../../log/format.ts';
 import { MemoryCopy, readFiles } from '../../log/testing/copies.ts';
 import { findEtcd } from '../find-etcd.ts';
 import { openStoppedMember } from '../offline.ts';
@@ -43,7 +43,7 @@ describe('Raft members', { concurrency: 2 }, () => {
 
       await t.test('a large commit reaches the others, and its entries are padded', async () => {
         const commit = randomBytes(1000 * ENTRY_BYTES);
-        await foundLog(b.member.client);
+        await createLog(b.member.client);
         const log = etcdCommitLog(b.member.client);
         await log.append(1, commit, await log.takeOver(), 'ordinary');
         await until(

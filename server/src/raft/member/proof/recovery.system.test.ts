@@ -11,7 +11,7 @@ import { until } from '../../../../../tools/cluster/node.ts';
 import { needBundledEtcd } from '../../../../../tools/need.ts';
 import { openEmbeddedStore } from '../../../storage/embedded.ts';
 import { etcdCommitLog } from '../../log/commit-log.ts';
-import { cutLog, foundLog } from '../../log/format.ts';
+import { createLog, truncateLog } from '../../log/format.ts';
 import { dataFolder } from '../directory.ts';
 import { findEtcd } from '../find-etcd.ts';
 import { form, isRecovered, type TestNode, testNodes } from '../testing/nodes.ts';
@@ -23,9 +23,9 @@ const WAIT_MS_MAX = 60_000;
 /** Stops the cluster of `a`, whose store is behind. That of `b` has all four commits. */
 async function stopWithLog(a: TestNode, b: TestNode, log: { oldest: number; last: number }): Promise<void> {
   const { client } = a.member;
-  await foundLog(client);
+  await createLog(client);
   await writeStores(a.env, etcdCommitLog(client), { behind: dirname(a.folder), current: dirname(b.folder) });
-  await cutLog(client, log);
+  await truncateLog(client, log);
   await Promise.all([a.stop(), b.stop()]);
 }
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeCrypto } from '../../../crypto/node-crypto.ts';
-import { newAuthority, newCredentials, ownPin } from '../identity.ts';
+import { newCa, newCredentials, ownPin } from '../identity.ts';
 import { removalNotice, withNode } from '../registry.ts';
 import { Roster } from '../roster.ts';
 import { votersOf } from '../testing/registries.ts';
 
 const crypto = nodeCrypto();
-const credentials = await newCredentials(crypto, await newAuthority(crypto));
+const credentials = await newCredentials(crypto, await newCa(crypto));
 const pin = ownPin(crypto, credentials);
 const registry = withNode(votersOf('abc'), 'a', { pin });
 const next = { ...registry, version: registry.version + 1 };

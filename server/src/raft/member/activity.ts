@@ -1,4 +1,4 @@
-/** Tells when a cluster has nothing to settle, so that its nodes ask etcd and each other less often. */
+/** Detects when a cluster is stable, so that its nodes poll etcd and each other less often. */
 import type { Clock } from '@holdfast/core/base/env';
 import type { Report } from './status.ts';
 
@@ -8,7 +8,7 @@ export type Activity = 'changing' | 'writing' | 'idle';
 /** Longer than the wait before etcd's leadership follows the active node, ms. */
 const UNCHANGED_MS_MIN = 5000;
 
-export class Pace {
+export class ActivityTracker {
   readonly #clock: Clock;
   readonly #last = { states: { summary: '', since: 0 }, positions: { summary: '', since: 0 } };
 
@@ -16,7 +16,7 @@ export class Pace {
     this.#clock = clock;
   }
 
-  /** What has changed lately: in the reports of the nodes, this one first, or in `more`. */
+  /** Classifies the recent changes in the nodes' reports (this node's first) and in `more`. */
   activityOf(reports: readonly Report[], more: string): Activity {
     const isStable = this.#isUnchanged('states', reports.map(stateOf).join() + more);
     const isIdle = this.#isUnchanged('positions', reports.map(positionOf).join());

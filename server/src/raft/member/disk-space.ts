@@ -1,35 +1,39 @@
-/** etcd exits when its disk is full, so the cluster refuses writes while a quorum of its voters still has a reserve. */
+/**
+ * The free disk space of the members. etcd exits when its disk is full, so the cluster refuses writes while a quorum of its
+ * voters still has a reserve.
+ */
 import { statfs } from 'node:fs/promises';
 import type { SpacePriority } from '@holdfast/core/storage/engine/engine';
 import { sizesFor } from '../../storage/free-space.ts';
 import { quorumOf } from './registry.ts';
 
-/** etcd allocates its log in files of this size. Those of the bundled one are smaller. */
+/** etcd allocates its WAL in files of this size. Those of the bundled etcd are smaller. */
 const WAL_FILE_BYTES = 64_000_000;
 
-/** `reserve` is enough for urgent writes only. */
-export type Room = 'enough' | 'reserve' | 'none';
+/** How much free space a disk has. 'reserve' is enough only for urgent writes. */
+export type SpaceLevel = 'enough' | 'reserve' | 'none';
 
-/** What has to be free for ordinary writes. */
+/** The free space that ordinary writes require, bytes. */
 export function enoughBytes(diskBytes: number): number {
   return WAL_FILE_BYTES + sizesFor(diskBytes).reserve;
 }
 
-export function roomOf(freeBytes: number, diskBytes: number): Room {
+export function spaceLevelOf(freeBytes: number, diskBytes: number): SpaceLevel {
   if (freeBytes >= enoughBytes(diskBytes)) return 'enough';
   return freeBytes >= sizesFor(diskBytes).reserve / 4 ? 'reserve' : 'none';
 }
 
-export type Disk = { readonly room: Room; readonly freeBytes: number };
+/** A member's disk, as the status exchange reports it. */
+export type Disk = { readonly room: SpaceLevel; readonly freeBytes: number };
 
-/** A file system that tells nothing counts as having room. */
+/** A file system that reports no size counts as having enough space. */
 export const UNKNOWN_DISK: Disk = { room: 'enough', freeBytes: Number.MAX_SAFE_INTEGER };
 
 export async function diskOf(folder: string): Promise<Disk> {
-  const facts = await statfs(folder).catch(() => undefined);
-  if (facts === undefined || facts.blocks === 0) return UNKNOWN_DISK;
-  const freeBytes = facts.bavail * facts.bsize;
-  return { room: roomOf(freeBytes, facts.blocks * facts.bsize), freeBytes };
+  const stats = await statfs(folder).catch(() => undefined);
+  if (stats === undefined || stats.blocks === 0) return UNKNOWN_DISK;
+  const freeBytes = stats.bavail * stats.bsize;
+  return { room: spaceLevelOf(freeBytes, stats.blocks * stats.bsize), freeBytes };
 }
 
 /** Whether a file of `bytes` fits beside the next log file. */
@@ -37,7 +41,10 @@ export function fits(bytes: number, disk: Disk | undefined): boolean {
   return disk !== undefined && disk.freeBytes >= bytes + WAL_FILE_BYTES;
 }
 
-/** The IDs of the voters on which `bytes` more do not fit, if the others are no quorum. `disk` is undefined for one that does not answer. */
+/**
+ * The IDs of the voters on which `bytes` more do not fit, if the others are not a quorum. `disk` is undefined for a voter that
+ * does not respond.
+ */
 export function lackingSpace(
   voters: readonly { readonly id: string; readonly disk: Disk | undefined }[],
   bytes: number,
@@ -47,9 +54,9 @@ export function lackingSpace(
   return voters.filter((voter) => voter.disk !== undefined && !able.includes(voter)).map(({ id }) => id);
 }
 
-/** `room` is undefined for a voter that does not answer. */
-export function noRoomAmong(
-  voters: readonly { readonly id: string; readonly room: Room | undefined }[],
+/** Returns the reason if too few voters have disk space for a write. `room` is undefined for a voter that does not respond. */
+export function whyQuorumDiskFull(
+  voters: readonly { readonly id: string; readonly room: SpaceLevel | undefined }[],
   need: SpacePriority,
 ): string | undefined {
   const short = voters.filter(({ room }) => room === 'none' || (room === 'reserve' && need !== 'urgent'));

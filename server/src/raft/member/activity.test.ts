@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UNKNOWN_DISK } from './disk-room.ts';
-import { Pace } from './pace.ts';
+import { ActivityTracker } from './activity.ts';
+import { UNKNOWN_DISK } from './disk-space.ts';
 
 test('writes alone do not count as a change of the cluster, and an election does', () => {
   let ms = 0;
-  const pace = new Pace({ now: () => ms, monotonic: () => ms });
+  const pace = new ActivityTracker({ now: () => ms, monotonic: () => ms });
   const later = (term: number, appliedIndex: number, hasLeader = true) => {
     ms += 5000;
     return pace.activityOf(
