@@ -1,9 +1,9 @@
-/** Which release this is, as `version`, status answers and the banner say it. */
+/** Identifies this release, for `version`, status responses and the banner. */
 import { readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The version of Vault whose fields this release obeys or refuses. Terraform silently omits those of later versions. */
+/** The version of Vault whose fields this release honors or refuses. Terraform silently omits those of later versions. */
 export const VAULT_API_LEVEL = '2.0.1';
 
 export type Release = {
@@ -21,7 +21,7 @@ export type Release = {
 
 type Build = Omit<Release, 'apiLevel' | 'build'>;
 
-/** `npm run build` puts the facts in the place of this name; where the sources run, there is no such name. */
+/** `npm run build` replaces this name with the build's details. It is undefined when running from sources. */
 declare const HOLDFAST_BUILD: Build | undefined;
 
 /** `HOLDFAST_VAULT_API_LEVEL` and `HOLDFAST_BUILD_DATE` override what the build says. */
@@ -46,7 +46,7 @@ function sources(): Build {
   return {
     version: /"version":\s*"([^"]+)"/.exec(readFileSync(manifest, 'utf8'))?.[1] ?? '0.0.0',
     tagged: false,
-    commit: checkedOut(fileURLToPath(new URL('../../.git', import.meta.url))),
+    commit: checkedOutCommit(fileURLToPath(new URL('../../.git', import.meta.url))),
     buildDate: statSync(manifest)
       .mtime.toISOString()
       .replace(/\.\d+Z$/, 'Z'),
@@ -54,12 +54,12 @@ function sources(): Build {
 }
 
 /**
- * The commit of a clone, read from git's own files: git need not be installed. `place` is the folder `.git`, or the file
- * that stands for it in a further work tree. '' when there is none.
+ * The commit that a clone has checked out, read from git's own files, so git need not be installed. `gitPath` is the folder
+ * `.git`, or the file that points to it in a linked work tree. '' if there is none.
  */
-export function checkedOut(place: string): string {
-  const pointer = /^gitdir: (.+)$/m.exec(textOf(place))?.[1];
-  const folder = pointer === undefined ? place : resolve(place, '..', pointer);
+export function checkedOutCommit(gitPath: string): string {
+  const pointer = /^gitdir: (.+)$/m.exec(textOf(gitPath))?.[1];
+  const folder = pointer === undefined ? gitPath : resolve(gitPath, '..', pointer);
   const head = textOf(join(folder, 'HEAD')).trim();
   const branch = /^ref: (.+)$/.exec(head)?.[1];
   if (branch === undefined) return head;

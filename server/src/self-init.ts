@@ -21,8 +21,8 @@ const CALL_MS_MAX = 5000;
 const OTHER_NODE_MS_MAX = 60_000;
 
 /**
- * Throws where a node without data does not start. Gives the sources if it initializes itself at once. One with `retry_join`
- * may only join, and then needs none of them.
+ * Checks the configuration for a node without data, and throws if it cannot start. Returns the sources if the node initializes
+ * itself immediately. One with `retry_join` may only join, and then needs none of them.
  */
 export function checkNewNode(config: ServerConfig, env: Env, environment: Environment): Sources | undefined {
   if (config.unobeyed !== undefined)
@@ -59,7 +59,7 @@ export class SelfInit {
     this.shown = { id: uuid(env.entropy), ...(isCandidate && { sees: '' }) };
   }
 
-  /** Before the node serves clients. */
+  /** Runs before the node serves clients. */
   async atStart(vault: Vault): Promise<void> {
     const { clock, timers } = this.#env;
     const { storage, initialize } = this.#config;

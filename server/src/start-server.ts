@@ -1,4 +1,4 @@
-/** A running server: log, listeners, vault, and what signals ask of them. */
+/** Starts and controls a server: its log, listeners and core, and their reload and shutdown. */
 
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -66,20 +66,20 @@ export type RunningServer = {
   config(): ServerConfig;
   /** Lets log lines through, which are held back until then. */
   openLog(): void;
-  /** Takes what may change while running from the result of `read`, if any, and opens log and audit files anew. It logs each failure. */
+  /** Applies the reloadable settings from the result of `read`, if any, and reopens the log and audit files. It logs each failure. */
   reload(read: () => ServerConfig | undefined): Promise<void>;
   hasReloadFailed(): boolean;
   /** Stops accepting, lets requests finish, seals, closes the storage. */
   stop(): Promise<void>;
 };
 
-/** Throws Error with a sentence for the operator when a listener, the log or the storage cannot be opened. */
+/** Starts the server. Throws Error with a message for the operator if a listener, the log or the storage cannot be opened. */
 export async function startServer(options: {
   readonly config: ServerConfig;
   /** Absent without a configuration file. `read` reads the files again, as a start does. */
   readonly onDisk?: { readonly read: () => ServerConfig; readonly systemd: boolean } | undefined;
   readonly release: Release;
-  /** Makes the edges of the vault that need its world. */
+  /** Builds the adapters of core that need its `Env`. */
   readonly edges: (env: Env, config: ServerConfig, requests: Omit<Service, 'material'>) => Edges;
   readonly logSink: LogSink;
   readonly storageFailed: (reason: string) => void;
@@ -197,7 +197,7 @@ export async function startServer(options: {
         ...listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)),
         workers?.drain(SHUTDOWN_MS_MAX),
       ]);
-      // Without a quorum the requests in flight can only time out. Closing the vault answers them at once.
+      // Without a quorum the requests in flight can only time out. Closing core fails them immediately.
       await Promise.race([drained, open?.vault.quorumLost?.() ?? drained]);
     };
     await (open?.vault.core.drain(async () => open?.close(), { announce }) ?? announce());
@@ -206,7 +206,7 @@ export async function startServer(options: {
     await workers?.close();
     seals.close();
     witness?.close();
-    // Last: until another node is active, standbys are told that their requests did nothing here.
+    // Close this last: until another node is active, it tells standby nodes that their requests did not run here.
     await forwarded?.close();
     await deregistered;
     stopPushing?.();
@@ -402,7 +402,7 @@ function reloadListeners(listeners: readonly Listener[], next: ServerConfig, fai
     try {
       if (wanted !== undefined) listener.reload(wanted);
     } catch (error) {
-      // The old certificate goes on serving: a typo must not take the server off the network.
+      // The old certificate stays in use: a typo must not take the server off the network.
       failed('could not reload the listener; it keeps its certificate and settings', error, {
         listener: listener.config.address,
       });

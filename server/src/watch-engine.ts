@@ -1,8 +1,11 @@
-/** Notices when the disk fails: then the process must end, because only a new start knows what is on it. */
+/** Detects a disk failure. The process must then exit, because only a restart can establish what is on the disk. */
 import { Fault } from '@holdfast/core/base/refusal';
 import { DamagedData, type StorageEngine } from '@holdfast/core/storage/engine/engine';
 
-/** The same engine; the first commit or sync that failed for the disk (not for an old fence) is told to `failed`. */
+/**
+ * Wraps an engine, and calls `failed` for the first commit or sync that fails because of the disk (not because of a stale fencing
+ * token).
+ */
 export function watchEngine(engine: StorageEngine, failed: (reason: string) => void): StorageEngine {
   let told = false;
   const note = (error: unknown) => {
@@ -11,7 +14,7 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     failed(error.message);
   };
   const { folders } = engine;
-  /** A Raft member meets a failed disk here, and then never gets as far as a commit. It repairs damage without a restart. */
+  /** A Raft member hits a failed disk here, and then never gets as far as a commit. It repairs damage without a restart. */
   const watched = (generation: number, work: Promise<void>) =>
     work.catch((error: unknown) => {
       if (folders?.isOpen(generation) && !(error instanceof DamagedData)) note(error);

@@ -12,7 +12,7 @@ import type { Clock, Log, Metrics } from '@holdfast/core/base/env';
 import { HTTP_HEAD_BYTES_MAX, HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { ListenerConfig } from '../config/listener-stanza.ts';
-import { bringsSnapshot } from '../snapshot/upload.ts';
+import { hasSnapshotBody } from '../snapshot/upload.ts';
 import { bodyTooLarge } from './body.ts';
 import { type ChainCache, clientCertificates, RecentChains } from './client-certificates.ts';
 import type { ConnectionPool } from './connection-pool.ts';
@@ -206,7 +206,7 @@ function limitBody(
   late: () => void,
 ): void {
   const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
-  if (msMax === 0 || (length === undefined && coding === undefined) || bringsSnapshot(request)) return;
+  if (msMax === 0 || (length === undefined && coding === undefined) || hasSnapshotBody(request)) return;
   const timer = setTimeout(() => {
     if (!request.complete && !response.headersSent) late();
   }, msMax).unref();
@@ -214,7 +214,7 @@ function limitBody(
 }
 
 function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): boolean {
-  if (bringsSnapshot(request)) return false;
+  if (hasSnapshotBody(request)) return false;
   const declared = Number(request.headers['content-length'] ?? '0');
   return config.requestBytesMax > 0 && declared > config.requestBytesMax;
 }

@@ -1,5 +1,5 @@
 /**
- * Keeps a registry in step with the state of this node. One call is in flight at a time and carries the whole state as of
+ * Keeps a service registry in sync with the state of this node. One call is in flight at a time and carries the whole state as of
  * then, so a retry never publishes an old state. No request waits for it.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -16,10 +16,10 @@ const POLL_MS = 50;
 /** With jitter, at most a second. */
 const RETRY_MS = 660;
 const WITHDRAW_RETRIES_MAX = 2;
-/** Of the last calls. Vault's Helm chart leaves 5 s between SIGTERM and SIGKILL. */
+/** The deadline for the withdrawal. Vault's Helm chart leaves 5 s between SIGTERM and SIGKILL. */
 const WITHDRAW_MS_MAX = 2000;
 
-type World = Pick<Env, 'clock' | 'entropy' | 'timers' | 'log' | 'metrics' | 'jobs'>;
+type RegistrarEnv = Pick<Env, 'clock' | 'entropy' | 'timers' | 'log' | 'metrics' | 'jobs'>;
 
 type Outcome =
   | { readonly kind: 'none' }
@@ -27,7 +27,7 @@ type Outcome =
   | { readonly kind: 'failed'; readonly reason: string; readonly retryAt: number };
 
 export class Registrar {
-  readonly #world: World;
+  readonly #env: RegistrarEnv;
   readonly #state: () => ServiceState;
   readonly #loop = createScope();
   /** Outlasts the loop: a call that was cut off could still arrive after the withdrawal. */
@@ -37,19 +37,19 @@ export class Registrar {
   #last: Outcome = { kind: 'none' };
   #next: Registry | undefined;
 
-  constructor(world: World, registry: Registry, state: () => ServiceState) {
-    this.#world = world;
+  constructor(env: RegistrarEnv, registry: Registry, state: () => ServiceState) {
+    this.#env = env;
     this.#registry = registry;
     this.#state = state;
-    this.#track = trackerOf(world, 'service registration', this.#loop.signal);
+    this.#track = trackerOf(env, 'service registration', this.#loop.signal);
     this.#loop.run(
       async (signal) => {
         for (;;) {
           await this.#step();
-          await world.timers.sleep(POLL_MS, signal);
+          await env.timers.sleep(POLL_MS, signal);
         }
       },
-      (error) => world.log.write('error', 'service registration has stopped', { error: messageOf(error) }),
+      (error) => env.log.write('error', 'service registration has stopped', { error: messageOf(error) }),
     );
   }
 
@@ -62,7 +62,7 @@ export class Registrar {
   async stop(): Promise<void> {
     const calls = this.#calls;
     const end = () => calls.end();
-    void this.#world.timers.sleep(WITHDRAW_MS_MAX, calls.signal).then(end, end);
+    void this.#env.timers.sleep(WITHDRAW_MS_MAX, calls.signal).then(end, end);
     await this.#loop.end();
     await this.#withdraw(calls.signal);
     await end();
@@ -80,7 +80,7 @@ export class Registrar {
     const state = this.#state();
     const call = this.#dueCall(state);
     if (call === undefined) return;
-    const { clock } = this.#world;
+    const { clock } = this.#env;
     const at = clock.monotonic();
     try {
       await this.#track(() => this.#registry[call](state, signal));
@@ -89,7 +89,7 @@ export class Registrar {
       this.#record({
         kind: 'failed',
         reason: messageOf(error),
-        retryAt: at + retryDelayMs({ env: this.#world, signal }, 0, RETRY_MS),
+        retryAt: at + retryDelayMs({ env: this.#env, signal }, 0, RETRY_MS),
       });
     }
   }
@@ -97,7 +97,7 @@ export class Registrar {
   #dueCall(state: ServiceState): 'publish' | 'refresh' | undefined {
     const last = this.#last;
     if (last.kind === 'none') return 'publish';
-    const now = this.#world.clock.monotonic();
+    const now = this.#env.clock.monotonic();
     if (last.kind === 'failed') return now >= last.retryAt ? 'publish' : undefined;
     if (!isDeepStrictEqual(state, last.state)) return 'publish';
     return now - last.at >= this.#registry.refreshMs ? 'refresh' : undefined;
@@ -105,7 +105,7 @@ export class Registrar {
 
   /** Logs changes, not each retry. */
   #record(outcome: Outcome): void {
-    const { log, metrics } = this.#world;
+    const { log, metrics } = this.#env;
     const { entry } = this.#registry;
     const last = this.#last;
     this.#last = outcome;
@@ -124,9 +124,9 @@ export class Registrar {
     const registry = this.#registry;
     const mayPass = (error: unknown) => error instanceof Outage || isTransientNetworkError(error);
     const withdraw = () => registry.withdraw(signal);
-    await withRetries({ env: this.#world, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
+    await withRetries({ env: this.#env, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
       (error: unknown) => {
-        this.#world.log.write('warn', 'could not deregister', {
+        this.#env.log.write('warn', 'could not deregister', {
           entry: registry.entry,
           error: messageOf(error),
         });

@@ -14,8 +14,8 @@ export type Registration = {
 };
 
 /**
- * Start it before the storage is opened, when `core` still gives nothing: after a crash the registry may show this node
- * as active.
+ * Starts the registration. Call it before the storage is opened, while `core` still returns nothing: after a crash the registry
+ * may show this node as active.
  */
 export function startRegistration(
   config: RegistrationConfig,

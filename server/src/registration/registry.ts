@@ -1,4 +1,4 @@
-/** A directory of services that is told the state of this node: the labels of its pod, or Consul. */
+/** A service registry to which this node's state is published: the labels of its pod, or Consul. */
 import type { Signal } from '@holdfast/core/base/env';
 
 /** As in sys/health. The active node of a DR secondary is active, as in Vault: it leads its own cluster. */
@@ -17,7 +17,7 @@ export const NOT_SERVING: ServiceState = {
   performanceStandby: false,
 };
 
-/** Each call throws when the directory does not take it. */
+/** Each call throws if the registry does not accept it. */
 export interface Registry {
   /** Equal for two registries that write the same entry. */
   readonly entry: string;

@@ -13,17 +13,20 @@ export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {
 
 type Address = Omit<ConfiguredRequest, 'method' | 'body'>;
 
-/** Both throw SealError when there is no response. */
+/** This and `postJson` throw SealError when there is no response. */
 export function getJson(address: Address, signal: AbortSignal): Promise<JsonReply> {
-  return ask({ ...address, method: 'GET' }, signal);
+  return sendJson({ ...address, method: 'GET' }, signal);
 }
 
 export function postJson(address: Address, body: object, signal: AbortSignal): Promise<JsonReply> {
   const headers = { ...address.headers, 'content-type': 'application/json' };
-  return ask({ ...address, method: 'POST', headers, body: JSON.stringify(body) }, signal);
+  return sendJson({ ...address, method: 'POST', headers, body: JSON.stringify(body) }, signal);
 }
 
-/** Throws SealError when a successful response lacks the field: something else than the key service has answered. */
+/**
+ * Reads a string field. Throws SealError if a successful response lacks it, which means that something other than the key service
+ * has responded.
+ */
 export function requiredText(reply: JsonReply, ...path: readonly string[]): string {
   const value = fieldOf(reply.json, ...path);
   if (typeof value === 'string') return value;
@@ -33,7 +36,7 @@ export function requiredText(reply: JsonReply, ...path: readonly string[]): stri
   );
 }
 
-/** Takes both alphabets. The result has its own memory, so wiping it leaves no copy in Node's buffer pool. */
+/** Decodes base64 or base64url. The result has its own memory, so wiping it leaves no copy in Node's buffer pool. */
 export function fromBase64(text: string): Bytes {
   const bytes = Buffer.alloc(Buffer.byteLength(text, 'base64'));
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.write(text, 'base64'));
@@ -49,7 +52,7 @@ export function kindOfStatus(status: number): SealErrorKind {
   return status === 400 || status === 404 || status === 409 ? 'key-unusable' : 'unreachable';
 }
 
-async function ask(question: ConfiguredRequest, signal: AbortSignal): Promise<JsonReply> {
+async function sendJson(question: ConfiguredRequest, signal: AbortSignal): Promise<JsonReply> {
   try {
     const { status, headers, body } = await callConfigured(question, signal);
     return { status, headers, json: jsonObjectOf(body) };

@@ -10,7 +10,7 @@ import {
 /** A `read-only` client creates no key and renews no token. */
 export type Access = 'full' | 'read-only';
 
-/** From the `wrap` of a read-only client, where another client would create the key. */
+/** Thrown by the `wrap` of a read-only client, where another client would create the key. */
 export class KeyNotCreated extends SealError {
   constructor(problem: string) {
     super('key-unusable', `${problem}: the server would create this key`);
@@ -21,7 +21,7 @@ export interface KeyService {
   wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey>;
   unwrap(wrapped: WrappedKey, signal: AbortSignal, scope: KeyScope): Promise<Bytes>;
   unwrapForeign(foreign: ForeignCiphertext, signal: AbortSignal): Promise<Bytes>;
-  /** Ends its background work. Calls that are under way finish. */
+  /** Ends its background work. Calls that are in progress finish. */
   close?(): void;
 }
 

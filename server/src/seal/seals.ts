@@ -34,7 +34,7 @@ export class Seals {
     return this.#settings;
   }
 
-  /** A rewrap that is under way may still use an old seal, which then opens again until the next reload. */
+  /** Applies a new configuration. A rewrap in progress may still use an old seal, which is then reopened until the next reload. */
   reload(config: SealsConfig): void {
     this.close();
     this.#settings = this.#start(config);
@@ -52,7 +52,7 @@ export class Seals {
     this.#open.delete(seal);
   }
 
-  /** Opens each at once: a transit token needs renewing even while nobody uses the seal. */
+  /** Opens each seal immediately: a transit token needs renewing even while the seal is unused. */
   #start({ seals, ...switches }: SealsConfig): SealSettings {
     for (const seal of seals) void this.#serviceOf(seal);
     return { wrappers: seals.map((seal) => this.#wrapperOf(seal)), ...switches };

@@ -26,7 +26,7 @@ export async function writeWhole(
   bytes: number,
 ): Promise<number> {
   const { bytesWritten } = await file.writev(batch);
-  // A disk that fills up takes a part. The next write tells the reason.
+  // On a disk that fills up, the write is partial. The next write reports the reason.
   if (bytesWritten < bytes) await file.appendFile(Buffer.concat(batch).subarray(bytesWritten));
   return bytes;
 }

@@ -21,7 +21,7 @@ const PIECE_BYTES = 256 * 1024;
 /** A volume has it at its top, and only root may read it. */
 const LOST_AND_FOUND = 'lost+found/';
 
-/** Refusal with the cause for another directory, and for a file that is unreadable or damaged. */
+/** Packs the directory. Throws a Refusal with the cause for any other directory, and for a file that is unreadable or damaged. */
 export async function packFileStorage(directory: string): Promise<PackedFile> {
   await mustBeFileStorage(directory);
   const archive = {
@@ -35,7 +35,7 @@ export async function packFileStorage(directory: string): Promise<PackedFile> {
   });
 }
 
-/** Undefined for a file that is truncated or something else. */
+/** The ciphertext in an entry's file. Undefined if the file is truncated or is not an entry. */
 export function valueInFile(content: string): Bytes | undefined {
   try {
     const entry: unknown = JSON.parse(content);

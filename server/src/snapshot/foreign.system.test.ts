@@ -16,7 +16,7 @@ import { systemEnv } from '../testing/system-env.ts';
 import { packFileStorage } from './file-storage.ts';
 import { archiveFile } from './open.ts';
 import { scratchFile } from './scratch-file.ts';
-import { TAR_END, tarHead, tarPadding } from './tar.ts';
+import { TAR_END, tarHeader, tarPadding } from './tar.ts';
 
 const META = '{"ID":"bolt-snapshot","Index":9,"Term":3}';
 const sum = (content: string) => createHash('sha256').update(content).digest('hex');
@@ -24,7 +24,7 @@ const SUMS = member('SHA256SUMS', `${sum('state')}  state.bin\n${sum(META)}  met
 const SEALED = member('SHA256SUMS.sealed', 'sealed');
 
 function member(name: string, content: string, size = content.length): Buffer {
-  return Buffer.concat([tarHead(name, size, 60), Buffer.from(content), tarPadding(content.length)]);
+  return Buffer.concat([tarHeader(name, size, 60), Buffer.from(content), tarPadding(content.length)]);
 }
 
 function fileOf(...members: readonly Buffer[]) {

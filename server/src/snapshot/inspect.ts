@@ -1,12 +1,12 @@
-/** What the command line looks for in a snapshot file. */
+/** Inspects a snapshot file for the command line. */
 import { FOREIGN_MESSAGE_BYTES_MAX, messagesIn } from '@holdfast/core/storage/archive/message';
 import { openSnapshot, type SnapshotMeta } from './open.ts';
 
 export { readSnapshotMeta, type SnapshotMeta } from './open.ts';
 
 /**
- * Reads a snapshot to its end and checks it. `found` gets the name and size of all that is in it, when it is given; Vault's
- * own snapshots are read as well. Refusal with the cause for a file that is damaged, cut off or something else.
+ * Reads a snapshot to its end and verifies it. `found`, if given, gets the name and size of each entry. Vault's own snapshots are
+ * read as well. Throws a Refusal with the cause if the file is damaged, truncated or not a snapshot.
  */
 export async function inspectSnapshot(
   source: AsyncIterable<Uint8Array>,

@@ -1,12 +1,12 @@
-/** Opens a snapshot file that arrives piece by piece, and checks it to its end. */
+/** Opens a snapshot file that arrives as a stream, and verifies it to its end. */
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { badRequest, type Refusal } from '@holdfast/core/base/refusal';
 import type { ArchiveFile, ArchiveRead, ForeignArchive } from '@holdfast/core/storage/archive/archive';
-import { paxSize, readTarHead, TAR_BLOCK_BYTES, type TarMember, tarPadding } from './tar.ts';
+import { paxSize, readTarHeader, TAR_BLOCK_BYTES, type TarMember, tarPadding } from './tar.ts';
 
-/** Largest of the small members. */
+/** The size limit of the tar members other than the state. */
 const SMALL_BYTES_MAX = 64 * 1024;
 const SMALL_MEMBERS_MAX = 32;
 /**
@@ -33,14 +33,14 @@ export type SnapshotMeta = {
 
 export type OpenedSnapshot<T> = ArchiveRead<T> & { readonly meta: SnapshotMeta };
 
-/** As an upload. Errors of `source` itself pass through. */
+/** Wraps an uploaded snapshot. Errors of `source` itself pass through. */
 export function archiveFile(source: AsyncIterable<Uint8Array>): ArchiveFile {
   let opened: Members | undefined;
   const members = () => (opened ??= new Members(new Input(source)));
   return { foreign: () => members().foreign(), read: (take) => members().read(take) };
 }
 
-/** Refusal 400 with the cause when it is none, or no whole one. */
+/** Reads a snapshot, and passes its state to `take`. Throws Refusal 400 with the cause if it is not a snapshot, or is incomplete. */
 export function openSnapshot<T>(
   source: AsyncIterable<Uint8Array>,
   take: (state: AsyncIterable<Uint8Array>) => Promise<T>,
@@ -48,7 +48,7 @@ export function openSnapshot<T>(
   return new Members(new Input(source)).read(take);
 }
 
-/** What the begin of a snapshot says of it, unchecked; undefined when it says nothing. */
+/** Reads the metadata at the start of a snapshot, without verifying it. Undefined if there is none. */
 export async function readSnapshotMeta(source: AsyncIterable<Uint8Array>): Promise<SnapshotMeta | undefined> {
   const input = new Input(source);
   const members = new Members(input);
@@ -68,7 +68,7 @@ class Members {
 
   /** Reads the members before the state. */
   stateHead(): Promise<TarMember> {
-    this.#stateHead ??= this.#readSmall().then((head) => head ?? Promise.reject(notOne()));
+    this.#stateHead ??= this.#readSmall().then((head) => head ?? Promise.reject(notASnapshot()));
     return this.#stateHead;
   }
 
@@ -85,7 +85,7 @@ class Members {
       const { size, seconds } = await this.stateHead();
       const meta = this.meta();
       if (meta === undefined || meta.ID === SNAPSHOT_ID.own) return undefined;
-      if (!Number.isSafeInteger(meta.Index) || !Number.isSafeInteger(meta.Term)) throw notOne();
+      if (!Number.isSafeInteger(meta.Index) || !Number.isSafeInteger(meta.Term)) throw notASnapshot();
       const kind = meta.ID === SNAPSHOT_ID.files ? 'files' : 'raft';
       return {
         kind,
@@ -107,10 +107,10 @@ class Members {
       const { size } = await this.stateHead();
       const state = { left: size, hash: createHash('sha256') };
       const taken = await take(input.member(state));
-      // What `take` did not want is part of the file, too.
+      // Read what `take` has left, because the checksum covers it too.
       for await (const _ of input.member(state));
       await input.take(tarPadding(size).length);
-      if ((await this.#readSmall()) !== undefined) throw notOne();
+      if ((await this.#readSmall()) !== undefined) throw notASnapshot();
       await input.finish();
       return { taken, ...this.#checked(state.hash) };
     } catch (error) {
@@ -120,11 +120,11 @@ class Members {
     }
   }
 
-  /** Up to the head of a state, which it gives, or to the end of the archive. */
+  /** Reads small members up to the header of a state, which it returns, or to the end of the archive. */
   async #readSmall(): Promise<TarMember | undefined> {
     let givenSize: number | undefined;
     for (let count = 0; count < SMALL_MEMBERS_MAX; count++) {
-      const head = readTarHead(await this.#input.take(TAR_BLOCK_BYTES));
+      const head = readTarHeader(await this.#input.take(TAR_BLOCK_BYTES));
       if (head === 'end') return undefined;
       if (head === undefined) break;
       const size = givenSize ?? head.size;
@@ -136,13 +136,13 @@ class Members {
       givenSize = head.kind === 'pax' ? paxSize(content) : undefined;
       await this.#input.take(tarPadding(size).length);
     }
-    throw notOne();
+    throw notASnapshot();
   }
 
   #checked(stateHash: Hash): Omit<OpenedSnapshot<unknown>, 'taken'> {
     const metaFile = this.#small.get('meta.json');
     const sums = this.#small.get('SHA256SUMS');
-    if (metaFile === undefined || sums === undefined) throw notOne();
+    if (metaFile === undefined || sums === undefined) throw notASnapshot();
     const lines = sums.toString('utf8').split('\n');
     const listed = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
     const hashes = { 'meta.json': createHash('sha256').update(metaFile), 'state.bin': stateHash };
@@ -151,7 +151,7 @@ class Members {
         throw badRequest(`the snapshot was modified or is damaged: ${name} does not match its checksum`);
     }
     const meta = this.meta();
-    if (meta === undefined) throw notOne();
+    if (meta === undefined) throw notASnapshot();
     const sealedSums = this.#small.get('SHA256SUMS.sealed');
     if (sealedSums === undefined)
       throw badRequest(
@@ -161,11 +161,11 @@ class Members {
   }
 }
 
-function notOne(): Refusal {
+function notASnapshot(): Refusal {
   return badRequest('the file is not a snapshot');
 }
 
-/** The unpacked bytes, taken in the portions that are needed. */
+/** The decompressed bytes, read in the portions that are needed. */
 class Input {
   readonly #gunzip = createGunzip({ chunkSize: PIECE_BYTES });
   readonly #source: Readable;
@@ -212,7 +212,7 @@ class Input {
     }
   }
 
-  /** To the end of the file: the last checksum of gzip stands there. */
+  /** Reads to the end of the file, where gzip's last checksum is. */
   async finish(): Promise<void> {
     this.#rest = Buffer.alloc(0);
     while (!(await this.#chunks.next()).done);
@@ -223,17 +223,17 @@ class Input {
     this.#gunzip.destroy();
   }
 
-  /** An error of zlib in words that say what is the matter with the file. */
+  /** Converts a zlib error to a message that says what is wrong with the file. */
   causeOf(error: unknown): unknown {
     if (this.#sourceError !== undefined) return this.#sourceError;
     if (this.#received === 0) return badRequest('the snapshot is empty');
     const code = error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
-    if (error instanceof CutOff || code === 'Z_BUF_ERROR') {
+    if (error instanceof Truncated || code === 'Z_BUF_ERROR') {
       return badRequest('the snapshot is truncated: its end is missing');
     }
     if (code === 'Z_DATA_ERROR') {
       return error instanceof Error && error.message === 'incorrect header check'
-        ? notOne()
+        ? notASnapshot()
         : badRequest('the snapshot was modified or is damaged: it cannot be unpacked');
     }
     return error;
@@ -242,7 +242,7 @@ class Input {
   async #some(most: number): Promise<Buffer> {
     while (this.#rest.length === 0) {
       const next = await this.#chunks.next();
-      if (next.done) throw new CutOff('the file ends');
+      if (next.done) throw new Truncated('the file ends');
       this.#rest = next.value;
     }
     const part = this.#rest.subarray(0, most);
@@ -251,7 +251,7 @@ class Input {
   }
 }
 
-class CutOff extends Error {}
+class Truncated extends Error {}
 
 /** Another program wrote `meta`, so no field is certain. A voter has the suffrage 0. */
 function votersOf(meta: unknown): readonly string[] {

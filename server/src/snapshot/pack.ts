@@ -1,10 +1,10 @@
 /**
- * Packs a snapshot into a file as clients and tools know them: gzip over tar with `meta.json`, `state.bin`, `SHA256SUMS` and
+ * Packs a snapshot in the format that clients and tools know: gzip over tar with `meta.json`, `state.bin`, `SHA256SUMS` and
  * `SHA256SUMS.sealed`. docs/formats/snapshot.md shows one.
  *
- * A tar archive says the size of a member before it, and the size is known at the end. So the state goes to a file that
- * has no name any more, and from there to the client: a slow one holds nothing up, and a failure is an answer, not half
- * a file.
+ * A tar header gives a member's size before its content, and the size is known only at the end. So the state is written to an
+ * unlinked temporary file, and sent from there. A slow client then blocks nothing, and a failure is an error response rather than
+ * a partial file.
  */
 
 import { createHash, randomUUID } from 'node:crypto';
@@ -18,26 +18,26 @@ import { isOutOfSpace } from '../storage/free-space.ts';
 import { BATCH_BYTES, writeInBatches } from './batches.ts';
 import { SNAPSHOT_ID } from './open.ts';
 import { storedGzip } from './stored-gzip.ts';
-import { TAR_END, tarHead, tarPadding } from './tar.ts';
+import { TAR_END, tarHeader, tarPadding } from './tar.ts';
 
-/** Whoever gets the file encrypts or hashes so much in one step. */
+/** The reader of the file encrypts or hashes this much in one step. */
 const PIECE_BYTES = 256 * 1024;
 
 export type PackedFile = {
   readonly length: number;
-  /** To be read once; gives the room on the disk back when it ends. */
+  /** The content, which can be read once. The disk space is freed when it ends. */
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** For a file that nobody wants. */
+  /** Frees the file without reading it. */
   discard(): Promise<void>;
 };
 
-/** `folder` has room for the whole state; undefined takes that of the system for temporary files. */
+/** Packs an archive. `folder` must have space for the whole state. Undefined selects the system's temporary folder. */
 export async function packSnapshot(
   archive: Archive,
   folder: string | undefined,
   id: string = archive.isForeign ? SNAPSHOT_ID.raft : SNAPSHOT_ID.own,
 ): Promise<PackedFile> {
-  const file = await openNameless(folder ?? tmpdir()).catch(refuseWhenFull);
+  const file = await openUnlinked(folder ?? tmpdir()).catch(refuseWhenFull);
   try {
     const hash = createHash('sha256');
     let size = 0;
@@ -55,7 +55,7 @@ export async function packSnapshot(
     const meta = Buffer.from(`${JSON.stringify(metaOf(id, archive.summary(), size))}\n`);
     const sums = Buffer.from(`${sha256(meta)}  meta.json\n${hash.digest('hex')}  state.bin\n`);
     const head = gzipSync(
-      Buffer.concat([member('meta.json', meta, seconds), tarHead('state.bin', size, seconds)]),
+      Buffer.concat([member('meta.json', meta, seconds), tarHeader('state.bin', size, seconds)]),
     );
     const sealed = archive.seal(sums);
     const tail = gzipSync(
@@ -76,8 +76,8 @@ export async function packSnapshot(
   }
 }
 
-/** A file that is gone when it is closed, also after a crash. */
-export async function openNameless(folder: string): Promise<FileHandle> {
+/** Opens an unlinked file, which disappears when it is closed, even after a crash. */
+export async function openUnlinked(folder: string): Promise<FileHandle> {
   const path = join(folder, `.snapshot-${randomUUID()}`);
   const file = await open(path, 'wx+', 0o600);
   await unlink(path);
@@ -107,10 +107,10 @@ async function* joined(
 }
 
 function member(name: string, content: Uint8Array, seconds: number): Uint8Array {
-  return Buffer.concat([tarHead(name, content.length, seconds), content, tarPadding(content.length)]);
+  return Buffer.concat([tarHeader(name, content.length, seconds), content, tarPadding(content.length)]);
 }
 
-/** The members of Vault's file, by which tools describe a snapshot. */
+/** The fields of Vault's `meta.json`, by which tools describe a snapshot. */
 function metaOf(id: string, { index, term, nodeId, nodeAddress }: ArchiveSummary, size: number): object {
   const servers = [{ Suffrage: 0, ID: nodeId, Address: nodeAddress }];
   return {

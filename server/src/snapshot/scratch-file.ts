@@ -6,33 +6,33 @@ import type { ScratchFile } from '@holdfast/core/backup/deps';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { isOutOfSpace, sizesFor } from '../storage/free-space.ts';
 import { writeWhole } from './batches.ts';
-import { openNameless } from './pack.ts';
+import { openUnlinked } from './pack.ts';
 
-/** Without `given`, it is among the temporary files of the system. */
+/** Creates the file in the folder `given`, or else in the system's temporary folder. */
 export async function scratchFile(given: string | undefined, bytes: number): Promise<ScratchFile> {
   const folder = given ?? tmpdir();
   let [written, promised, reserve] = [0, 0, 0];
-  const noRoom = () =>
+  const noSpace = () =>
     new Refusal(
       507,
       `the snapshot needs ${Math.ceil((promised + reserve) / 1e6)} MB of free disk in ${folder}`,
     );
-  const mustHaveRoom = async (more: number) => {
+  const requireSpace = async (more: number) => {
     const { bavail, blocks, bsize } = await statfs(folder);
     promised = written + more;
     reserve = sizesFor(blocks * bsize).reserve;
-    if (blocks > 0 && bavail * bsize < more + reserve) throw noRoom();
+    if (blocks > 0 && bavail * bsize < more + reserve) throw noSpace();
   };
-  await mustHaveRoom(bytes);
-  const file = await openNameless(folder);
+  await requireSpace(bytes);
+  const file = await openUnlinked(folder);
   return {
     async append(parts) {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
-      // An upload need not tell its size, and must leave the live data its reserve too.
-      if (written + length > promised) await mustHaveRoom(length);
+      // An upload need not declare its size, and must also leave the reserve for the live data.
+      if (written + length > promised) await requireSpace(length);
       written += length;
       await writeWhole(file, parts, length).catch((error: unknown) => {
-        throw isOutOfSpace(error) ? noRoom() : error;
+        throw isOutOfSpace(error) ? noSpace() : error;
       });
     },
     read(offset, length) {

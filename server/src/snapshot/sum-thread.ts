@@ -5,10 +5,10 @@ import { Thread } from '../threads/thread.ts';
 
 export type SumOperations = { readonly sum: NonNullable<Env['sumOnThread']> };
 
-/** Each snapshot has a few calls under way, and rests for less than this idle time. */
+/** Each snapshot has a few calls in progress, and its throttling pauses are shorter than this idle time. */
 const LIMITS = { callsMax: 1024, idleMsMax: 5000 };
 
-/** Nothing on a single core: there a thread would take its time from the writers too, unseen by the throttle. */
+/** Provides the hashing thread, except on a single core. There it would also take time from the writers, unseen by the throttle. */
 export function sumThread(): Pick<Env, 'sumOnThread'> {
   if (availableParallelism() < 2) return {};
   const thread = new Thread<SumOperations>('sums', LIMITS);

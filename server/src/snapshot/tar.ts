@@ -1,11 +1,11 @@
 /**
- * The few members of a snapshot file as a tar archive (POSIX.1-1988, "ustar"). Ours are plain files with short names, so
- * two functions do what a library would; files that were packed anew by other programs are read, too.
+ * The few members of a snapshot file as a tar archive (POSIX.1-1988, "ustar"). Ours are plain files with short names, so two
+ * functions do what a library would; files that were repacked by other programs are read, too.
  */
 
 const BLOCK_BYTES = 512;
 const NAME_BYTES = 100;
-/** Where the fields of a head begin, and their lengths. */
+/** The offsets and lengths of a header's fields. */
 const SIZE_AT = 124;
 const SIZE_BYTES = 12;
 const TIME_AT = 136;
@@ -13,15 +13,15 @@ const TIME_BYTES = 12;
 const CHECKSUM_AT = 148;
 const CHECKSUM_BYTES = 8;
 const TYPE_AT = 156;
-/** A size of 8 GiB or more does not fit eleven octal digits: it stands in binary behind this bit (GNU tar). */
+/** A size of 8 GiB or more does not fit eleven octal digits: it is stored in binary, marked by this bit (GNU tar). */
 const BINARY = 0x80;
 const OCTAL_MAX = 0o77777777777;
 
 /** Two empty blocks. */
 export const TAR_END: Uint8Array = new Uint8Array(2 * BLOCK_BYTES);
 
-/** The head of a member with `size` bytes. `seconds`: since 1970. */
-export function tarHead(name: string, size: number, seconds: number): Uint8Array {
+/** The header of a member with `size` bytes. `seconds` is its time since 1970. */
+export function tarHeader(name: string, size: number, seconds: number): Uint8Array {
   const head = Buffer.alloc(BLOCK_BYTES);
   head.write(name, 0, NAME_BYTES, 'latin1');
   head.write('0000600\0', 100, 'latin1');
@@ -49,12 +49,12 @@ export type TarMember = {
   readonly size: number;
   /** `pax` holds attributes of the next member. */
   readonly kind: 'file' | 'pax' | 'other';
-  /** Of its last change, since 1970. */
+  /** Its modification time, in seconds since 1970. */
   readonly seconds: number;
 };
 
-/** The member that `head` begins; `end` behind the last one, undefined when it is no head. */
-export function readTarHead(head: Buffer): TarMember | 'end' | undefined {
+/** Parses a header. Returns 'end' after the last member, and undefined for an invalid header. */
+export function readTarHeader(head: Buffer): TarMember | 'end' | undefined {
   if (head.every((byte) => byte === 0)) return 'end';
   const claimed = Number.parseInt(textAt(head, CHECKSUM_AT, CHECKSUM_BYTES).trim(), 8);
   if (claimed !== checksum(head)) return undefined;
@@ -90,7 +90,7 @@ function octal(value: number, digits: number): string {
   return value.toString(8).padStart(digits, '0');
 }
 
-/** Sum of all bytes, those of the checksum itself taken for spaces. */
+/** The sum of all bytes, with those of the checksum field counted as spaces. */
 function checksum(head: Uint8Array): number {
   let sum = 0;
   for (let i = 0; i < BLOCK_BYTES; i++) {

@@ -1,4 +1,4 @@
-/** A file that a client sends: taken as fast as it is used, and never held as a whole. */
+/** A file that a client uploads. It is read only as fast as it is consumed, and never held in memory as a whole. */
 import { finished, PassThrough } from 'node:stream';
 import type { Endpoint } from '@holdfast/api';
 import { sysExportSnapshot } from '@holdfast/api/endpoints/sys-export';
@@ -13,10 +13,10 @@ import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpRequest } from '../http/messages.ts';
 import { readTarget } from '../http/path.ts';
 
-/** Longest pause of a client that sends or takes a file, ms. */
+/** The longest pause of a client that uploads or downloads a file, ms. */
 export const FILE_SILENCE_MS_MAX = 60_000;
 
-/** Canonical paths whose bodies and responses are files, and take as long as these are large. */
+/** Canonical paths whose bodies and responses are files, so that their duration grows with the size. */
 export const SNAPSHOT_PATHS: ReadonlySet<string> = new Set(
   [
     sysStorageRaftSnapshot,
@@ -28,8 +28,8 @@ export const SNAPSHOT_PATHS: ReadonlySet<string> = new Set(
   ].map(({ path }: Endpoint) => `/v1/sys/${path}`),
 );
 
-/** Whether the body of `request` is a file, for which other limits hold. */
-export function bringsSnapshot({ url = '' }: HttpRequest): boolean {
+/** Whether the body of `request` is a file, for which other limits apply. */
+export function hasSnapshotBody({ url = '' }: HttpRequest): boolean {
   try {
     return url.includes('snapshot') && SNAPSHOT_PATHS.has(readTarget(url).path);
   } catch {
@@ -39,8 +39,8 @@ export function bringsSnapshot({ url = '' }: HttpRequest): boolean {
 }
 
 /**
- * Reading throws Refusal when the client goes away or falls silent. A reader that stops early destroys its stream, so it gets one
- * of its own: the request must stay intact for the response.
+ * Reading throws Refusal when the client disconnects or stalls. A reader that stops early destroys its stream, so it gets one of
+ * its own: the request must stay intact for the response.
  */
 export class Upload implements AsyncIterable<Uint8Array>, Disposable {
   readonly #request: HttpRequest;
@@ -65,7 +65,7 @@ export class Upload implements AsyncIterable<Uint8Array>, Disposable {
     let silence = awaitClient();
     try {
       for await (const chunk of body) {
-        // The time that the server takes for a piece is not the client's.
+        // The time that the server spends on a piece does not count against the client.
         clearTimeout(silence);
         yield chunk;
         silence = awaitClient();

@@ -38,12 +38,12 @@ type ProgramFile = {
 
 const files = new Map<ThreadName, ProgramFile>();
 
-/** Compiled code is good for one release of Node.js on one kind of machine. */
+/** The file with a program's compiled code, which is valid for one Node.js release on one kind of machine. */
 export function compiledFile(programFile: string): string {
   return `${programFile}.${process.version}-${process.platform}-${process.arch}.code`;
 }
 
-/** An upgrade replaces the files below a running server, so the server opens them at its start. */
+/** Opens the program files at startup, because an upgrade may replace them while the server runs. */
 export function openThreadPrograms(): void {
   if (typeof HOLDFAST_BUILD === 'undefined') return;
   for (const name of THREAD_NAMES) {
@@ -54,7 +54,7 @@ export function openThreadPrograms(): void {
   }
 }
 
-/** The thread finds `start` in its `workerData`. It has the V8 flags and the heap limit of the main thread. */
+/** Starts a worker thread, which finds `start` in its `workerData`. It has the V8 flags and the heap limit of the main thread. */
 export function startWorker(name: ThreadName, start?: unknown, transferList: Transferable[] = []): Worker {
   openThreadPrograms();
   const file = files.get(name);
@@ -66,7 +66,10 @@ export function startWorker(name: ThreadName, start?: unknown, transferList: Tra
     : new Worker(LOADER, { ...options, eval: true });
 }
 
-/** For code that may crash or hang. It talks over the IPC channel, and what it prints goes to the server's standard error. */
+/**
+ * Starts a child process, for code that may crash or hang. It communicates over the IPC channel, and its output goes to the
+ * server's standard error.
+ */
 export function startProcess(name: ThreadName): ChildProcess {
   openThreadPrograms();
   const file = files.get(name);

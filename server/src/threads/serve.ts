@@ -1,4 +1,4 @@
-/** The inner side of a `Thread`. Calls run side by side. */
+/** The worker's side of a `Thread`. Calls run concurrently. */
 import { parentPort } from 'node:worker_threads';
 import { messageOf } from '@holdfast/api/values';
 import { DatabaseFailure, type FailureKind } from '@holdfast/core/base/databases';

@@ -1,6 +1,6 @@
 /**
- * Functions that run on another thread. The thread starts with the first call, and again after it has ended. It keeps the
- * process alive only while a call is under way.
+ * Functions that run on another thread. The thread starts with the first call, and again after it has ended. It keeps the process
+ * alive only while a call is in progress.
  */
 import type { Worker } from 'node:worker_threads';
 import { messageOf } from '@holdfast/api/values';
@@ -24,7 +24,7 @@ export class Thread<Served extends Operations> {
     this.#limits = limits;
   }
 
-  /** Refusal 503 when too many calls are under way, Fault when the thread broke. */
+  /** Calls a function on the thread. Throws Refusal 503 if too many calls are in progress, and Fault if the thread failed. */
   async call<Name extends keyof Served & string>(
     name: Name,
     ...input: Parameters<Served[Name]>

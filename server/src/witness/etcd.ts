@@ -12,7 +12,7 @@ import { addressesOf, endpointOf, loadTls, withAdvertised } from '../storage/etc
 import type { Endpoint } from '../storage/etcd/link.ts';
 import type { Session } from './witness.ts';
 
-/** Rejects with Fault if a TLS file cannot be used. */
+/** Returns the function that creates sessions. Rejects with Fault if a TLS file cannot be used. */
 export async function etcdSessions(access: EtcdAccess): Promise<() => Session> {
   await loadTls(access.tls);
   const prefix = `${access.path}holdfast-witness/`;

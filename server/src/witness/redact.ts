@@ -1,4 +1,4 @@
-/** The errors of a witness appear in the DR status, which needs no token. They must not tell whose credentials it uses. */
+/** The errors of a witness appear in the DR status, which needs no token. They must not reveal whose credentials it uses. */
 import type { WitnessConfig } from '../config/witness-stanza.ts';
 
 /** What the configuration does not name: ARNs, AWS key IDs, service accounts, and the role behind a pooler. */

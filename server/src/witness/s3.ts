@@ -15,10 +15,16 @@ import type { Session } from './witness.ts';
 
 type EtagForm = 'as-returned' | 'bare';
 
-/** For all requests of the test of a form. It outlasts the call that began it, so that a slow link costs only that call. */
+/**
+ * The deadline for all requests that test an ETag form. It outlasts the call that began it, so that a slow link costs only that
+ * call.
+ */
 const FORM_TEST_MS_MAX = 10_000;
 
-/** Throws Fault when the server's own credentials would cross the network in the clear. */
+/**
+ * Returns the function that creates sessions. Throws Fault when the server's own credentials would cross the network in the
+ * clear.
+ */
 export function s3Sessions(settings: Settings): () => Session {
   const hasKeys = settings.aws_access_key_id !== '';
   if (!hasKeys && isInTheClear(endpointOf(settings))) {
@@ -60,7 +66,7 @@ export function s3Sessions(settings: Settings): () => Session {
         ContentMD5: hash('md5', value, 'base64'),
         CacheControl: 'no-store',
       });
-      // A 409 is no certain conflict: the concurrent request that it reports may fail as well.
+      // A 409 is not a certain conflict: the concurrent request that it reports may fail as well.
       return client
         .send(command, { abortSignal })
         .then(versionOf, (error: unknown) =>
@@ -85,7 +91,7 @@ export function s3Sessions(settings: Settings): () => Session {
       if (first && (await write(first)) && !(await write(first))) form = other;
     } finally {
       testing = undefined;
-      // The right to delete is optional.
+      // The permission to delete is optional.
       void remove(name).catch(() => undefined);
     }
   };

@@ -1,8 +1,8 @@
 /**
- * What all types of witness share: a deadline for each call, and the care of connections.
+ * What all types of witness share: a deadline for each call, and connection management.
  *
- * A call has a session to itself, and only a session that has just answered is used again. So no call waits behind another
- * one, and a connection that has gone silent costs one call. Nothing is retried: a swap that has landed would conflict with itself.
+ * A call has a session to itself, and only a session that has just responded is used again. So no call waits behind another one,
+ * and a connection that has gone silent costs one call. Nothing is retried: a swap that was applied would conflict with itself.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
@@ -12,7 +12,7 @@ import type { Versioned, WitnessStore } from '@holdfast/core/replication/dr/witn
 import type { WitnessConfig } from '../config/witness-stanza.ts';
 import { withoutIdentities } from './redact.ts';
 
-/** Calls under way, including those that their callers have abandoned. */
+/** The most calls in progress, including those that their callers have abandoned. */
 const CALLS_MAX = 16;
 /** Added to the deadline, ms: a client's own timeout has the better explanation. */
 const GRACE_MS = 100;
@@ -23,7 +23,7 @@ export interface Session {
   /** Sends no write once `signal` is aborted. */
   swap: WitnessStore['swap'];
   remove(name: string): Promise<void>;
-  /** A call under way fails. */
+  /** Closes the connection. A call in progress fails. */
   close(): void;
 }
 
@@ -84,7 +84,7 @@ export class Witness implements WitnessStore {
     try {
       return await orAborted(work(session), deadline);
     } catch (error) {
-      // A swap that was withheld has left its connection in good order.
+      // A swap that was never sent has left its connection usable.
       hasAnswered = signal.aborted && error === signal.reason;
       if (deadline.aborted) throw new Fault(`no response within ${requestTimeoutMs / 1000} s`);
       throw new Fault(withoutIdentities(messageOf(error), this.#config));

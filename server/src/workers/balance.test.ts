@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { movesOf, placeOf, workersFor } from './balance.ts';
+import { chooseWorker, movesOf, workersFor } from './balance.ts';
 import { planWorkers } from './plan.ts';
 
 const MIB = 1024 * 1024;
@@ -35,15 +35,15 @@ test('no more threads serve than cores are free, and writes need three', () => {
 });
 
 test('a new connection goes to the thread with the least load', () => {
-  assert.equal(placeOf(SET_TO_TWO, { main: 0, workers: [1, 0] }), 1);
-  assert.equal(placeOf(FOUR_CORES, { main: 0, workers: [9, 8, 7, 8] }), 2);
-  assert.equal(placeOf(TWO_CORES, { main: 5, workers: [4] }), 0);
-  assert.equal(placeOf(TWO_CORES, { main: 4, workers: [5] }), undefined);
-  assert.equal(placeOf(SET_TO_TWO, { main: 0, workers: [] }), undefined);
+  assert.equal(chooseWorker(SET_TO_TWO, { main: 0, workers: [1, 0] }), 1);
+  assert.equal(chooseWorker(FOUR_CORES, { main: 0, workers: [9, 8, 7, 8] }), 2);
+  assert.equal(chooseWorker(TWO_CORES, { main: 5, workers: [4] }), 0);
+  assert.equal(chooseWorker(TWO_CORES, { main: 4, workers: [5] }), undefined);
+  assert.equal(chooseWorker(SET_TO_TWO, { main: 0, workers: [] }), undefined);
 });
 
 test('by default a few connections stay on the main thread, and start no worker', () => {
-  assert.equal(placeOf(FOUR_CORES, { main: 3, workers: [0, 0] }), undefined);
+  assert.equal(chooseWorker(FOUR_CORES, { main: 3, workers: [0, 0] }), undefined);
   assert.deepEqual(movesOf(FOUR_CORES, { main: 7, workers: [0, 0] }), { main: 0, workers: [0, 0] });
   assert.deepEqual(
     [7, 8, 12, 99].map((main) => workersFor(FOUR_CORES, { main, workers: [] })),
@@ -65,13 +65,13 @@ test('on two cores the worker gives its connections up as the share of writes gr
   const moved = (writeShare: number) =>
     movesOf(TWO_CORES, { main: 16, workers: [16], writeShare }).workers[0];
   assert.deepEqual([0, 0.1, 0.5, 0.97, 1].map(moved), [0, 0, 9, 16, 16]);
-  assert.equal(placeOf(TWO_CORES, { main: 30, workers: [0], writeShare: 1 }), undefined);
+  assert.equal(chooseWorker(TWO_CORES, { main: 30, workers: [0], writeShare: 1 }), undefined);
   assert.equal(workersFor(TWO_CORES, { main: 32, workers: [], writeShare: 1 }), 0);
   assert.equal(workersFor(TWO_CORES, { main: 32, workers: [], writeShare: 0.2 }), 1);
 });
 
 test('with more cores the workers also serve the writes', () => {
-  assert.equal(placeOf(FOUR_CORES, { main: 0, workers: [9, 8], writeShare: 1 }), 1);
+  assert.equal(chooseWorker(FOUR_CORES, { main: 0, workers: [9, 8], writeShare: 1 }), 1);
   assert.equal(workersFor(FOUR_CORES, { main: 32, workers: [], writeShare: 1 }), 4);
 });
 

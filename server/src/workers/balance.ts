@@ -4,7 +4,7 @@ import type { Plan } from './plan.ts';
 export type PerThread = { readonly main: number; readonly workers: readonly number[] };
 
 export type Loads = PerThread & {
-  /** The part of the recent requests that committed something, from 0 to 1. */
+  /** The fraction of the recent requests that committed something, from 0 to 1. */
   readonly writeShare?: number;
   /** Rows that the main thread has read for each recent request of a worker. */
   readonly fetches?: number;
@@ -19,8 +19,8 @@ const FETCH_WEIGHT = 6;
 /** The gain ends at this share of writes. */
 const FETCH_WRITE_SHARE_MAX = 0.1;
 
-/** The index of the worker for a new connection; undefined keeps it on the main thread. */
-export function placeOf(plan: Plan, loads: Loads): number | undefined {
+/** Chooses the worker for a new connection, by index. Undefined keeps it on the main thread. */
+export function chooseWorker(plan: Plan, loads: Loads): number | undefined {
   const { main, workers } = loads;
   if (workers.length === 0) return undefined;
   if (plan.onDemand && main + sum(workers) < CONNECTIONS_PER_THREAD_MIN) return undefined;
@@ -29,7 +29,7 @@ export function placeOf(plan: Plan, loads: Loads): number | undefined {
   return (main + 1) * weights.worker <= (least + 1) * weights.main ? undefined : workers.indexOf(least);
 }
 
-/** How many connections each thread should close, so that their clients connect again and `placeOf` evens the load. */
+/** How many connections each thread should close, so that their clients reconnect and `chooseWorker` evens out the load. */
 export function movesOf(plan: Plan, loads: Loads): PerThread {
   const { main, workers } = loads;
   const total = main + sum(workers);
@@ -50,15 +50,15 @@ export function movesOf(plan: Plan, loads: Loads): PerThread {
 export function workersFor(plan: Plan, loads: Loads, freeCores: number = Number.POSITIVE_INFINITY): number {
   const connections = (loads.main + sum(loads.workers)) * Math.min(1, weightsOf(plan, loads).worker);
   const threads = Math.min(freeCores, Math.floor(connections / CONNECTIONS_PER_THREAD_MIN));
-  // By way of a worker, a write costs more than a second core gains.
+  // Through a worker, a write costs more than a second core gains.
   const threadsMin = (loads.writeShare ?? 0) >= WRITE_SHARE_MAX ? 3 : 2;
   return threads < threadsMin ? 0 : Math.min(plan.workersMax, plan.mainServes ? threads - 1 : threads);
 }
 
 /**
- * The proportion of the main thread's connections to those of one worker. A write costs a third more CPU by way of a worker. On two
- * cores that is more than the worker gains, so it gives its connections up as the share of writes grows. A read that misses
- * the worker's cache is work for the main thread too, and waits behind its requests, so the worker then takes most connections.
+ * The proportion of the main thread's connections to those of one worker. A write costs a third more CPU through a worker. On two
+ * cores that is more than the worker gains, so it gives its connections up as the share of writes grows. A read that misses the
+ * worker's cache is work for the main thread too, and waits behind its requests, so the worker then takes most connections.
  */
 function weightsOf(
   { mainServes }: Plan,

@@ -13,8 +13,8 @@ export type CpuTimes = {
 /** The ticks of one measurement. They double while the demand lasts, so that a short lull starts no worker. */
 const TICKS_MIN = 4;
 const TICKS_MAX = 64;
-/** A core counts as free when other processes take less than this part of it. */
-const TAKEN_PART_MAX = 0.1;
+/** A core counts as free when other processes take less than this fraction of it. */
+const TAKEN_FRACTION_MAX = 0.1;
 
 export class FreeCores {
   readonly #read: () => CpuTimes;
@@ -34,7 +34,7 @@ export class FreeCores {
     if (before === undefined) return undefined;
     const { since } = before;
     const ofOthers = now.ofCores - since.ofCores - (now.ofProcess - since.ofProcess);
-    return Math.floor(now.cores - Math.max(0, ofOthers) / (now.now - since.now) + TAKEN_PART_MAX);
+    return Math.floor(now.cores - Math.max(0, ofOthers) / (now.now - since.now) + TAKEN_FRACTION_MAX);
   }
 
   /** The demand has ended. */

@@ -1,25 +1,25 @@
 /**
  * The worker's side of a request that runs on the main thread. The worker keeps the connection, and passes bytes in both
- * directions only as fast as they are taken.
+ * directions only as fast as they are consumed.
  */
 import { STATUS_CODES } from 'node:http';
 import { HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import type { Ingress } from '../http/forward-protocol.ts';
 import type { HttpRequest, HttpResponse } from '../http/messages.ts';
-import type { BodyPart, OfRequest, OfResponse, Outbox } from './protocol.ts';
+import type { BodyPart, Outbox, RequestMessage, ResponseMessage } from './protocol.ts';
 
 type Exchange = { readonly request: HttpRequest; readonly response: HttpResponse };
 
 export class HandOver {
-  readonly #outbox: Pick<Outbox<OfRequest>, 'add'>;
+  readonly #outbox: Pick<Outbox<RequestMessage>, 'add'>;
   readonly #open = new Map<number, Exchange>();
   #lastId = 0;
 
-  constructor(outbox: Pick<Outbox<OfRequest>, 'add'>) {
+  constructor(outbox: Pick<Outbox<RequestMessage>, 'add'>) {
     this.#outbox = outbox;
   }
 
-  /** `body` is undefined while it has not been read. */
+  /** Hands a request to the main thread. `body` is undefined if it has not been read yet. */
   begin(listener: number, exchange: Exchange, ingress: Ingress, body: Uint8Array | undefined): void {
     if (body !== undefined) {
       this.#send(listener, exchange, ingress, { latin1: latin1Of(body), isLast: exchange.request.complete });
@@ -31,7 +31,7 @@ export class HandOver {
     });
   }
 
-  receive(message: OfResponse): void {
+  receive(message: ResponseMessage): void {
     const { id } = message;
     const exchange = this.#open.get(id);
     if (exchange === undefined) return;

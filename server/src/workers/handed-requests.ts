@@ -1,14 +1,17 @@
-/** The main thread's side of the requests that one worker hands over. They pass the front like those of its own connections. */
+/**
+ * The main thread's side of the requests that one worker hands over. They pass through the front end like those of its own
+ * connections.
+ */
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { Readable, Writable } from 'node:stream';
 import type { HttpRequest, HttpResponse } from '../http/messages.ts';
-import type { BodyPart, HandedHead, OfRequest, OfResponse, Outbox } from './protocol.ts';
+import type { BodyPart, HandedHead, Outbox, RequestMessage, ResponseMessage } from './protocol.ts';
 
-type Sender = Pick<Outbox<OfResponse>, 'add'>;
+type Sender = Pick<Outbox<ResponseMessage>, 'add'>;
 
 export type ServeHanded = (request: HttpRequest, response: HttpResponse, head: HandedHead) => void;
 
-/** Bytes of one response that may be on their way to a client that takes nothing. */
+/** The most bytes of one response that may be in flight to a client that does not read. */
 const UNDRAINED_BYTES_MAX: number = 256 * 1024;
 
 export class HandedRequests {
@@ -21,7 +24,7 @@ export class HandedRequests {
     this.#serve = serve;
   }
 
-  receive(message: OfRequest): void {
+  receive(message: RequestMessage): void {
     const { id } = message;
     if (message.kind === 'request') {
       const response = new HandedResponse(id, message, this.#outbox);

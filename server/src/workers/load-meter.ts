@@ -8,7 +8,7 @@ export type Load = {
   /** Connections that were in use. */
   readonly active: number;
   readonly answered: number;
-  /** The part of the time in which the thread was busy. */
+  /** The fraction of the time in which the thread was busy. */
   readonly utilization: number;
 };
 

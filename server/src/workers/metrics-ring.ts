@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    `drain` gives every measurement that was made before it, exactly once, also after the worker has died.
- *   -    A worker never waits: what the ring cannot take goes as a message.
+ *   -    A worker never waits: what does not fit into the ring is sent as a message.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { Labels, Metrics } from '@holdfast/core/base/env';
@@ -60,7 +60,7 @@ export class MetricsReader {
 
   drain(): void {
     const { ring, positions } = this.channel;
-    // Before the port: a series is announced there before its number stands in the ring.
+    // Read this before the port: a series is announced there before its number appears in the ring.
     const written = Atomics.load(positions, WRITTEN);
     for (const message of waitingMessages<Message>(this.#port)) this.#receive(message);
     for (let read = Atomics.load(positions, READ); read !== written; read = (read + 1) | 0) {
@@ -78,7 +78,7 @@ export class MetricsReader {
   }
 
   #receive(message: Message): void {
-    // Cloning has thawed the labels, and the registry finds frozen ones without reading them.
+    // Cloning has unfrozen the labels, and the registry finds frozen ones without reading them.
     if (message.isNew) this.#series.push({ ...message, labels: Object.freeze(message.labels) });
     this.#metrics[message.kind](message.name, message.value, message.labels, message.count);
   }

@@ -31,7 +31,7 @@ export type Outcome =
     }
   | { readonly kind: 'fault' | 'error'; readonly message: string };
 
-/** On the main thread. Never rejects. */
+/** Runs offloaded work on the main thread. Never rejects. */
 export async function runOffloaded(work: Offloaded): Promise<Outcome> {
   try {
     const running: Promise<unknown> =
@@ -47,7 +47,7 @@ export async function runOffloaded(work: Offloaded): Promise<Outcome> {
   }
 }
 
-/** On a worker. */
+/** The worker's side, which sends work to the main thread and awaits its outcome. */
 export class Offloader {
   readonly #send: (id: number, work: Offloaded) => void;
   readonly #waiting = new Map<number, (outcome: Outcome) => void>();

@@ -15,7 +15,7 @@ export type Plan = {
 
 export type Machine = { readonly cores: number; readonly memoryBytes: number; readonly descriptors: number };
 
-/** Beyond this the one writer limits the gain. */
+/** The default limit of threads. Beyond it, the single writer limits the gain. */
 const DEFAULT_MAX = 8;
 /** Allowed for each worker, and once for the main thread. A busy worker uses about half of it. */
 const THREAD_BYTES: number = 256 * 1024 * 1024;
@@ -35,7 +35,7 @@ function defaultThreads({ cores, memoryBytes, descriptors }: Machine): number {
   return Math.max(1, Math.min(DEFAULT_MAX, cores, Math.floor(memoryBytes / THREAD_BYTES) - 1));
 }
 
-/** The figures follow the CPU affinity, and the quota and memory limit of the cgroup. */
+/** Describes this machine. The figures follow the CPU affinity, and the quota and memory limit of the cgroup. */
 export function thisMachine(): Machine {
   return {
     cores: availableParallelism(),

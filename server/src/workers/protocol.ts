@@ -1,4 +1,4 @@
-/** What the edges of the main thread and a request worker tell each other. Core has a port of its own. */
+/** The messages between the HTTP layers of the main thread and a request worker. Core has a port of its own. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { MessagePort } from 'node:worker_threads';
 import type { LogLevel } from '@holdfast/core/base/env';
@@ -12,7 +12,7 @@ import type { MetricsChannel } from './metrics-ring.ts';
 import type { Offloaded, Outcome } from './offload.ts';
 
 export type WorkerStart = {
-  /** Its place in the budgets, from 1. */
+  /** Its index in the shared budgets, from 1. */
   readonly thread: number;
   readonly listeners: readonly HttpSettings[];
   readonly requestMsMax: number;
@@ -48,16 +48,17 @@ export type BodyPart = {
   readonly isLast: boolean;
 };
 
-/** About one request that a worker has handed over. */
-export type OfRequest = { readonly id: number } & (
+/** A worker's messages about one request that it has handed over. */
+export type RequestMessage = { readonly id: number } & (
   | ({ readonly kind: 'request' } & HandedHead)
   | ({ readonly kind: 'body' } & BodyPart)
-  /** The client has taken the response so far. */
+  /** The client has read the response so far. */
   | { readonly kind: 'drained' }
   | { readonly kind: 'client-gone' }
 );
 
-export type OfResponse = { readonly id: number } & (
+/** The main thread's messages about the response to such a request. */
+export type ResponseMessage = { readonly id: number } & (
   | { readonly kind: 'read-body' }
   | { readonly kind: 'head'; readonly status: number; readonly headers: string[] }
   | { readonly kind: 'flush' }
@@ -83,7 +84,7 @@ export type Report = Load & {
 };
 
 export type ToWorker =
-  | OfResponse
+  | ResponseMessage
   | { readonly kind: 'connection'; readonly listener: number; readonly descriptor: number }
   | { readonly kind: 'chains'; readonly listener: number; readonly chains: readonly PresentedChain[] }
   | { readonly kind: 'reload'; readonly listeners: readonly HttpSettings[] }
@@ -92,7 +93,7 @@ export type ToWorker =
   | { readonly kind: 'drain'; readonly graceMs: number };
 
 export type ToMain =
-  | OfRequest
+  | RequestMessage
   | { readonly kind: 'ready' }
   | ({ readonly kind: 'report' } & Report)
   | { readonly kind: 'offload'; readonly id: number; readonly work: Offloaded }
@@ -119,7 +120,7 @@ export class Outbox<Message> {
     if (this.#waiting.push(message) === 1) setImmediate(() => this.flush());
   }
 
-  /** Sends `message` at once, behind those that wait. */
+  /** Sends `message` immediately, after those that are queued. */
   send(message: Message): void {
     this.#waiting.push(message);
     this.flush();

@@ -16,7 +16,7 @@ import type { Listener } from '../http/listener.ts';
 import type { Duplicate } from '../process/duplicate.ts';
 import type { MetricsRegistry } from '../process/metrics.ts';
 import { transientDiskProblem } from '../storage/free-space.ts';
-import { CONNECTIONS_PER_THREAD_MIN, type Loads, movesOf, placeOf, workersFor } from './balance.ts';
+import { CONNECTIONS_PER_THREAD_MIN, chooseWorker, type Loads, movesOf, workersFor } from './balance.ts';
 import { FreeCores } from './free-cores.ts';
 import { LoadMeter, TICK_MS } from './load-meter.ts';
 import type { Plan } from './plan.ts';
@@ -44,11 +44,11 @@ type State =
   | { readonly kind: 'loading' }
   | { readonly kind: 'running'; readonly duplicate: Duplicate };
 
-/** Workers are added when a thread is busy for this part of its time, in each tick of a measurement of the free cores. */
+/** Workers are added when a thread is busy for this fraction of its time, in each tick of a measurement of the free cores. */
 const SATURATED = 0.7;
 /** Fewer requests in a tick say nothing about the load. */
 const ANSWERED_MIN = 32;
-/** A worker that has not answered this many ticks gets no connections; after that many it is replaced. */
+/** A worker that has not responded for LATE_TICKS gets no connections, and after HUNG_TICKS it is replaced. */
 const LATE_TICKS = 4;
 const HUNG_TICKS = 30;
 const START_TICKS_MAX = 240;
@@ -56,11 +56,14 @@ const START_TICKS_MAX = 240;
 const RESTART_MS_MAX = 30_000;
 /** Less than a request waits for a server that starts. */
 const START_WAIT_MS_MAX = 1000;
-/** Workers hold at most this part of the connection limit. With the rest the main thread makes room for new clients. */
-const WORKERS_PART = 3 / 4;
+/**
+ * Workers hold at most this fraction of the connection limit. With the rest, the main thread can evict connections for new
+ * clients.
+ */
+const WORKERS_FRACTION = 3 / 4;
 
 export class RequestWorkers {
-  /** Core's side of them, for the vault. */
+  /** Core's interface to the workers. */
   readonly writer: WorkerPool;
   readonly #plan: Plan;
   readonly #deps: RequestWorkersDeps;
@@ -114,7 +117,7 @@ export class RequestWorkers {
     return count;
   }
 
-  /** After the listeners have reloaded. Later connections meet the new settings on every thread. */
+  /** Call it after the listeners have reloaded. Later connections get the new settings on every thread. */
   reload(): void {
     const listeners = this.#deps.listeners.map((listener) => listener.settings());
     for (const worker of this.#workers) worker.send({ kind: 'reload', listeners });
@@ -124,13 +127,13 @@ export class RequestWorkers {
   async drain(graceMs: number): Promise<void> {
     this.#state = { kind: 'off' };
     clearInterval(this.#timer);
-    // A worker that hangs cannot cut its connections.
+    // A worker that hangs cannot close its connections.
     const late = setTimeout(() => void this.#terminateAll(), graceMs + TICK_MS);
     await Promise.all([...this.#workers].map((worker) => worker.isRunning() && worker.drain(graceMs)));
     clearTimeout(late);
   }
 
-  /** After `drain`, and after the vault has sealed. */
+  /** Terminates the workers. Call it after `drain`, and after core has sealed. */
   async close(): Promise<void> {
     await this.#terminateAll();
     for (const chains of this.#chains) chains.close();
@@ -152,21 +155,21 @@ export class RequestWorkers {
       return false;
     }
     socket.destroy();
-    worker.give(listener, descriptor);
+    worker.assign(listener, descriptor);
     return true;
   }
 
   #choose(): WorkerThread | undefined {
     const { pool, connectionsMax } = this.#deps;
-    if (!this.#areUseful() || pool.isFull() || this.connections() >= WORKERS_PART * connectionsMax)
+    if (!this.#areUseful() || pool.isFull() || this.connections() >= WORKERS_FRACTION * connectionsMax)
       return undefined;
-    const available = this.#available().filter((worker) => worker.hasRoom());
+    const available = this.#available().filter((worker) => worker.hasCapacity());
     // Of two with the same load the first is chosen, and idle connections may come back into use.
     available.sort((a, b) => a.connections() - b.connections());
-    return available[placeOf(this.#plan, this.#loadsOf(available)) ?? -1];
+    return available[chooseWorker(this.#plan, this.#loadsOf(available)) ?? -1];
   }
 
-  /** On a node that does not serve, they would only hand every request over. */
+  /** Whether workers help. On a node that does not serve, they would only hand every request over. */
   #areUseful(): boolean {
     return !this.#plan.onDemand || this.writer.isServing();
   }
@@ -208,8 +211,8 @@ export class RequestWorkers {
     env.budget.noteRequests(env.clock.monotonic(), answered);
     const loads = this.#loadsOf(available);
     const moves = this.#areUseful() ? movesOf(this.#plan, loads) : { main: 0, workers: loads.workers };
-    const hasRoom = this.connections() < WORKERS_PART * this.#deps.connectionsMax;
-    pool.move(hasRoom ? moves.main : 0);
+    const hasCapacity = this.connections() < WORKERS_FRACTION * this.#deps.connectionsMax;
+    pool.move(hasCapacity ? moves.main : 0);
     for (const worker of this.#workers) {
       worker.drainMetrics();
       if (worker.silentTicks() >= (worker.isRunning() ? HUNG_TICKS : START_TICKS_MAX)) {

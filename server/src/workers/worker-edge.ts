@@ -1,4 +1,7 @@
-/** The edge of a request worker: it adopts connections, serves what core's worker may, and hands the rest over. */
+/**
+ * The HTTP layer of a request worker: it adopts connections, serves the requests that core allows on a worker, and hands the rest
+ * to the main thread.
+ */
 
 import { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';

@@ -58,7 +58,7 @@ export class WorkerThread {
   readonly #idle = Promise.withResolvers<void>();
   #state: State = { kind: 'starting' };
   #cause: string | undefined;
-  /** The descriptors that were sent last, and the number of all. */
+  /** The descriptors that were sent last, and the total number sent. */
   readonly #recent: number[] = [];
   #sent = 0;
   #report: Report = { active: 0, answered: 0, adopted: 0, utilization: 0, heapBytes: 0 };
@@ -124,12 +124,12 @@ export class WorkerThread {
     return Math.min(this.connections(), this.#report.active + ((this.#sent - this.#report.adopted) | 0));
   }
 
-  hasRoom(): boolean {
+  hasCapacity(): boolean {
     return this.#unadopted() < UNADOPTED_MAX;
   }
 
-  /** Only while `hasRoom`. */
-  give(listener: number, descriptor: number): void {
+  /** Passes a connection to the worker. Call it only while `hasCapacity` is true. */
+  assign(listener: number, descriptor: number): void {
     this.#sent = (this.#sent + 1) | 0;
     if (this.#recent.push(descriptor) > UNADOPTED_MAX) this.#recent.shift();
     this.#outbox.send({ kind: 'connection', listener, descriptor });

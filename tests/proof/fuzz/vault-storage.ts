@@ -18,7 +18,7 @@ import { TestKeyService } from '../../../core/src/storage/seal/testing/key-servi
 import { encode } from '../../../server/src/libraries/protobuf.ts';
 import { valueInFile } from '../../../server/src/snapshot/file-storage.ts';
 import { archiveFile } from '../../../server/src/snapshot/open.ts';
-import { TAR_END, tarHead, tarPadding } from '../../../server/src/snapshot/tar.ts';
+import { TAR_END, tarHeader, tarPadding } from '../../../server/src/snapshot/tar.ts';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { latin1, repeated, seed, type Target } from './target.ts';
 
@@ -51,7 +51,7 @@ export const VAULT_TARGETS: readonly Target[] = [
       const file = archiveFile(halves(gzipSync(input, { level: 0 })));
       return [await file.foreign?.(), await file.read((state) => Array.fromAsync(state))];
     },
-    large: [tarOf(new Uint8Array(LARGE_BYTES)), concat(...Array(128).fill(tarHead('a', 0, 0)))],
+    large: [tarOf(new Uint8Array(LARGE_BYTES)), concat(...Array(128).fill(tarHeader('a', 0, 0)))],
     cost: 10,
   }),
   target({
@@ -168,7 +168,11 @@ function tarOf(state: Bytes): Bytes {
   );
   const members = Object.entries({ ...summed, SHA256SUMS: seed(sums.join('')), 'SHA256SUMS.sealed': EMPTY });
   return concat(
-    ...members.flatMap(([name, bytes]) => [tarHead(name, bytes.length, 0), bytes, tarPadding(bytes.length)]),
+    ...members.flatMap(([name, bytes]) => [
+      tarHeader(name, bytes.length, 0),
+      bytes,
+      tarPadding(bytes.length),
+    ]),
     TAR_END,
   );
 }

@@ -43,7 +43,7 @@ export class AwsKmsClient implements KeyService {
   async wrap(Plaintext: Bytes, abortSignal: AbortSignal): Promise<WrappedKey> {
     const { key: KeyId, region } = this.#config;
     const key = { id: KeyId, region };
-    // Encrypt does not tell which key material it used. This permission is optional, since KMS keeps rotated material.
+    // Encrypt does not report which key material it used. This permission is optional, since KMS keeps rotated material.
     const metadata = await this.#call('DescribeKey', key, (client) =>
       client.send(new DescribeKeyCommand({ KeyId }), { abortSignal }).then(
         ({ KeyMetadata }) => KeyMetadata,

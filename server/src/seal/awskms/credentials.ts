@@ -23,7 +23,7 @@ export function awsCredentials(
     ...(sharedFile !== undefined && { filepath: sharedFile }),
     ...(profile !== undefined && { profile }),
   });
-  // The chain gets no argument, or it would take the endpoint of KMS for that of STS. The SDK writes into the keys.
+  // The chain gets no argument, or it would use the endpoint of KMS for STS. The SDK writes into the keys.
   const source = async () => (keys === undefined ? chain() : { ...keys });
   if (role === undefined) return source;
   return async () =>

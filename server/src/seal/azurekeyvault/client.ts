@@ -50,7 +50,7 @@ export class KeyVaultClient implements KeyService {
     const [, host = '', name, version] = KEY_URL.exec(keyId) ?? [];
     if (version === undefined)
       throw new SealError('wrong-key', 'the value was not wrapped by Azure Key Vault');
-    // A stored value must not lead the access token out of this cloud.
+    // A stored value must not send the access token outside this cloud.
     const isVault = suffix !== undefined && host.replace(/^[\w-]+\./, '') === suffix;
     const configured = `${vaultUrl}/keys/${keyName}`;
     const named = `${isVault ? `https://${host}` : vaultUrl}/keys/${name}`;

@@ -45,7 +45,7 @@ const httpClient: HttpClient = {
   },
 };
 
-/** The function caches its token until shortly before that expires, and throws SealError. */
+/** Returns a function that gets an access token. It caches the token until shortly before it expires, and throws SealError. */
 export function azureTokens(config: Access): (signal: AbortSignal) => Promise<string> {
   let credential: TokenCredential | undefined;
   return async (abortSignal) => {
@@ -116,7 +116,7 @@ function credentialOf({ identity, authorityHost }: Access): TokenCredential {
   }
 }
 
-/** A renewed certificate takes effect without a restart. */
+/** A credential that is recreated when its file changes, so that a renewed certificate takes effect without a restart. */
 function followingFile(path: string, create: (file: Buffer) => Promise<TokenCredential>): TokenCredential {
   let last: { readonly file: Buffer; readonly credential: TokenCredential } | undefined;
   return {

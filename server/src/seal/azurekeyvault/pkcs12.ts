@@ -34,7 +34,7 @@ const { pbkdf2 } = forge.pkcs5;
 forge.pkcs5.pbkdf2 = (password, salt, iterations, bytes, digest) =>
   pbkdf2(password, salt, iterations, bytes, typeof digest === 'string' ? digest : digest.algorithm);
 
-/** Secret: the unencrypted key, then its certificate. */
+/** Converts a PKCS#12 file to PEM: the unencrypted key, then its certificate. The result is secret. */
 export function pemOfPkcs12(file: Bytes, text: string): string {
   let cause: unknown;
   for (const password of text === '' ? [text, null] : [text]) {

@@ -63,7 +63,7 @@ export function decrypt(session: Session, config: Pkcs11Config, envelope: Envelo
     const permitted = names.filter((name) => scope === 'any-key' || (configured && covers(configured, name)));
     return permitted.flatMap((name) => session.find(kind, name))[0] ?? missing(kind, stored ?? config.key);
   };
-  // CBC is checked before it is decrypted, so a changed value learns nothing from a padding error.
+  // CBC is authenticated before it is decrypted, so that a modified value cannot use a padding error as an oracle.
   if (isCbc(mechanism)) {
     const expected = macOf(session, keyOf('hmac', envelope.hmacKey, config.hmacKey), mechanism, iv, data);
     const mac = Buffer.from(envelope.mac, 'base64');

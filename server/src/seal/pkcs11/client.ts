@@ -23,10 +23,10 @@ import type { Pkcs11Config } from './settings.ts';
 const EXIT_MS_MAX = 2000;
 
 export class Pkcs11Client implements KeyService {
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #config: Pkcs11Config;
   readonly #access: Access;
-  /** Until the configured key is known to have existed. Its loss is a failure to report, and no reason for a new key. */
+  /** True until the configured key is known to have existed. Its loss is a failure to report, not a reason to generate a new key. */
   #mayGenerate: boolean;
   #process: ChildProcess | undefined;
   /** An HSM locks its user after a few wrong PINs, so a rejected one is not tried again. */
@@ -68,15 +68,15 @@ export class Pkcs11Client implements KeyService {
   }
 
   close(): void {
-    void this.#turn.run(async () => this.#endProcess());
+    void this.#mutex.run(async () => this.#endProcess());
   }
 
   #call(request: Request, signal: AbortSignal): Promise<Reply> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       if (this.#rejectedPin !== undefined) throw this.#rejectedPin;
       const hadSession = this.#process !== undefined;
       let reply = await this.#ask(request, signal);
-      // The session may be from before the token was away.
+      // The session may predate an outage of the token.
       if (reply.kind === 'failed' && hadSession) reply = await this.#ask(request, signal);
       if (reply.kind !== 'failed') return reply;
       if (reply.error !== 'denied') throw new SealError(reply.error, reply.message);
@@ -112,7 +112,7 @@ export class Pkcs11Client implements KeyService {
 
   #start(): ChildProcess {
     const child = startProcess('hsm');
-    // A call that is under way hears the error too.
+    // A call in progress gets the error too.
     child.on('error', () => undefined);
     child.unref();
     child.channel?.unref();

@@ -7,12 +7,12 @@ import { messageOf } from '@holdfast/api/values';
 import { SealError, type SealErrorKind } from '@holdfast/core/storage/seal/key-wrapper';
 import koffi from 'koffi';
 
-/** A Buffer stands for its address. */
+/** A Buffer is passed as its address. */
 export type Word = number | bigint | Buffer;
 
 export const WORD_BYTES = 8;
 
-/** Positions in CK_FUNCTION_LIST, behind its version. Some libraries export no other symbol than the one that gives it. */
+/** Positions in CK_FUNCTION_LIST, after its version. Some libraries export no other symbol than the one that gives it. */
 const FUNCTIONS = {
   C_Initialize: 0,
   C_Finalize: 1,

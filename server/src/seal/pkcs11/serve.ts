@@ -1,4 +1,4 @@
-/** The inner side of the HSM process: one session, and one request at a time. */
+/** The main loop of the HSM process: one session, and one request at a time. */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import {

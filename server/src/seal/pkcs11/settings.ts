@@ -122,7 +122,7 @@ function readKeyName(values: SealValues<Name>, prefix: 'key' | 'hmac_key'): KeyN
   return label === '' && id === '' ? undefined : { label, id };
 }
 
-/** By number, as in Vault, or by name, as in OpenBao. */
+/** Reads a mechanism by number, as in Vault, or by name, as in OpenBao. */
 function readMechanism<Table extends Readonly<Record<string, number>>>(
   values: SealValues<Name>,
   setting: Name,

@@ -40,7 +40,7 @@ function readKey(values: SealValues<Name>, name: 'current_key' | 'previous_key')
   return { id: values.required(`${name}_id`), key: key ?? Buffer.alloc(0) };
 }
 
-/** A raw key may begin or end with the bytes of white space, so it is never trimmed: only a line end behind it is dropped. */
+/** A raw key may begin or end with the bytes of white space, so it is never trimmed: only a line end after it is dropped. */
 function decodeKey(written: Buffer): Buffer | undefined {
   if (/^(?:\r?\n)?$/.test(written.toString('latin1', KEY_BYTES)))
     return written.length < KEY_BYTES ? undefined : written.subarray(0, KEY_BYTES);

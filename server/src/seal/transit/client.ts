@@ -132,7 +132,7 @@ function kindOf({ status, json }: JsonReply, reason: string): SealErrorKind {
   return kindOfStatus(status);
 }
 
-/** A stored value must not lead the token to another API path. */
+/** A stored value must not send the token to another API path. */
 function isPath(value: unknown): value is string {
   return typeof value === 'string' && value.split('/').every((part) => !/^\.{0,2}$/.test(part));
 }

@@ -10,7 +10,10 @@ import { reasonOf, type TransitConnection } from './connection.ts';
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 3_600_000;
 const RETRY_MS_MAX = 20_000;
-/** Of a root token, a batch token, or one with renewable=false. A DR secondary or a proxy answers 400 too, with other words. */
+/**
+ * The errors for a root token, a batch token, or one with renewable=false. A DR secondary or a proxy returns 400 too, with other
+ * messages.
+ */
 const NEVER_RENEWABLE = /not renewable|cannot be renewed|invalid lease ID/;
 
 type Outcome =

@@ -83,7 +83,7 @@ function headerValue(values: SealValues<Name>, name: Name): string | undefined {
 
 function readTls(values: SealValues<Name>): Trust {
   return {
-    ca: readAuthorities(values),
+    ca: readCas(values),
     ...readClientCertificate(values),
     serverName: values.text('tls_server_name'),
     skipVerify: values.bool('tls_skip_verify'),
@@ -98,7 +98,7 @@ function readPem(values: SealValues<Name>, name: Name): string | undefined {
   return file && pemText(file);
 }
 
-function readAuthorities(values: SealValues<Name>): string | undefined {
+function readCas(values: SealValues<Name>): string | undefined {
   const text = readPem(values, 'tls_ca_cert');
   if (text !== undefined)
     return certificatesPem(text) || values.problem('tls_ca_cert', 'has no PEM certificate');
