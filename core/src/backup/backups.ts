@@ -190,12 +190,12 @@ export class Backups {
         if (before === undefined) tx.delete(WINDOWS_PREFIX + name);
         return lastRestoreTime(tx);
       });
-      const isFullOrdered = before?.isFullRequested === true;
+      const isFullRequested = before?.isFullRequested === true;
       this.#begin({
         name,
         settings,
         restoreTests,
-        isFullRequested: isFullOrdered,
+        isFullRequested,
         window: before?.window,
         restoredAt,
       });

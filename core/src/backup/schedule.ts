@@ -99,15 +99,15 @@ export class Schedule {
   #secondaries: readonly string[] = [];
 
   constructor(deps: BackupDeps, backup: StoredBackup) {
-    const { name, settings, restoreTests: proofs, isFullRequested: isFullOrdered } = backup;
+    const { name, settings, restoreTests, isFullRequested } = backup;
     this.settings = settings;
     this.archiver = new Archiver(deps, settings, this.#scope.signal, (time) => this.#isLost(time));
     this.window = new WindowMonitor(deps, backup, this.archiver, this.#scope.signal);
     this.#deps = deps;
     this.#name = name;
     this.#begun = deps.env.clock.now();
-    this.#restoreTests = proofs;
-    this.#requested.full = Number(isFullOrdered);
+    this.#restoreTests = restoreTests;
+    this.#requested.full = Number(isFullRequested);
     this.#nextRefresh = { from: this.#begun, pauseMs: this.#refreshEveryMs() };
     this.#log = deps.env.log.named('backup');
     this.#jobs = new Jobs(deps.env, 'backup', this.#scope);
@@ -201,7 +201,7 @@ export class Schedule {
   }
 
   row(): BackupRow {
-    const { refreshedAt: looked, retentionWarning } = this.archiver;
+    const { refreshedAt, retentionWarning } = this.archiver;
     const state = this.#destinationState();
     const { catalog, lastFull } = state === 'unknown' ? NOTHING_KNOWN : this.archiver;
     const [first] = this.#running;
@@ -209,10 +209,11 @@ export class Schedule {
       name: this.#name,
       url: urlOf(this.settings),
       destination_state: state,
-      destination_checked: formatMoment(looked),
+      destination_checked: formatMoment(refreshedAt),
       last_full: formatMoment(lastFull?.time),
       last_backup: formatMoment(this.#lastBackup()),
-      next_full: looked === undefined ? '' : rfc3339(Math.max(this.#nextFull(), this.#deps.env.clock.now())),
+      next_full:
+        refreshedAt === undefined ? '' : rfc3339(Math.max(this.#nextFull(), this.#deps.env.clock.now())),
       last_error: this.#error(),
       files: catalog.files.length,
       bytes: catalog.bytes,
@@ -561,13 +562,13 @@ export class Schedule {
   }
 
   #destinationError(): string {
-    const { refreshError: unreadable, shortfall } = this.archiver;
-    return unreadable === '' ? shortfall : `cannot read the destination: ${unreadable}`;
+    const { refreshError, shortfall } = this.archiver;
+    return refreshError === '' ? shortfall : `cannot read the destination: ${refreshError}`;
   }
 
   #destinationState(): DestinationState {
-    const { refreshedAt: looked, refreshError: unreadable, shortfall, lastFull } = this.archiver;
-    if (looked === undefined || unreadable !== '') return 'unknown';
+    const { refreshedAt, refreshError, shortfall, lastFull } = this.archiver;
+    if (refreshedAt === undefined || refreshError !== '') return 'unknown';
     if (shortfall !== '') return 'incomplete';
     return lastFull === undefined ? 'empty' : 'ok';
   }

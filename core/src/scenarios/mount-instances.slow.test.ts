@@ -262,9 +262,9 @@ test('a step that hangs for one mount runs once, and the job goes on for the nex
 
 test('tasks that hang use up the share of their mount only', async () => {
   const rooms: number[] = [];
-  const { vault, env } = await counterVault(async ({ mount, spawn, spawnCapacity: spawnRoom }) => {
-    rooms.push(spawnRoom());
-    while (mount.path === 'a/' && spawnRoom() > 0) spawn(({ signal }) => forever(signal));
+  const { vault, env } = await counterVault(async ({ mount, spawn, spawnCapacity }) => {
+    rooms.push(spawnCapacity());
+    while (mount.path === 'a/' && spawnCapacity() > 0) spawn(({ signal }) => forever(signal));
   });
   await env.clock.advance(3 * INTERVAL_MS);
   assert.deepEqual(rooms.slice(0, 4), [512, 256, 0, 256]);

@@ -60,7 +60,7 @@ const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
 
 function json(name: string, limits: JsonLimits): Target {
-  const { containerFieldsMax: membersOfOneMax } = limits;
+  const { containerFieldsMax } = limits;
   return {
     name,
     seeds: [
@@ -75,10 +75,10 @@ function json(name: string, limits: JsonLimits): Target {
     large: [
       seed(
         JSON.stringify(
-          Object.fromEntries(Array.from({ length: membersOfOneMax }, (_, i) => [`key-${i}`, i])),
+          Object.fromEntries(Array.from({ length: containerFieldsMax }, (_, i) => [`key-${i}`, i])),
         ),
       ),
-      repeated(',1', 2 * membersOfOneMax, '[1', ']'),
+      repeated(',1', 2 * containerFieldsMax, '[1', ']'),
       repeated(',1', MEBIBYTE, '[1', ']'),
       repeated('\\n', MEBIBYTE, '["', '"]'),
       repeated(' ', MEBIBYTE, '[', ']'),

@@ -62,15 +62,15 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
     name: `${upkeep.engine} maintenance`,
     intervalMs: IDLE_INTERVAL_MS,
     runs: 'everywhere',
-    async step({ instance, runExternal: reach, spawn, spawnCapacity: spawnRoom, isWritable }) {
+    async step({ instance, runExternal, spawn, spawnCapacity, isWritable }) {
       const running = instance.memory(RUNNING);
-      const due = await reach(async (external) => {
+      const due = await runExternal(async (external) => {
         await upkeep.before?.(external);
         return claimDue(
           upkeep,
           external,
           isWritable,
-          Math.min(RUNNING_OF_MOUNT_MAX - running.size, spawnRoom()),
+          Math.min(RUNNING_OF_MOUNT_MAX - running.size, spawnCapacity()),
         );
       });
       for (const run of due) {
@@ -164,15 +164,15 @@ async function planEverything(
 
 async function runTask(
   { engine, duties }: Upkeep,
-  { runExternal: reach, mount, isWritable }: JobContext,
+  { runExternal, mount, isWritable }: JobContext,
   run: Run,
 ): Promise<void> {
   const { task } = run;
   const [kind = ''] = task.split('/');
-  const outcome = await reach(async (external) =>
+  const outcome = await runExternal(async (external) =>
     duties[kind]?.run(external, task.slice(kind.length + 1), mount),
   ).catch(reasonOf);
-  await reach(async (external) => {
+  await runExternal(async (external) => {
     if (external.signal.aborted || (isWritable && !(await writesMount(external)))) return;
     const next = typeof outcome === 'number' ? { time: outcome } : undefined;
     const plan =

@@ -19,6 +19,7 @@ export type StatusQuery = {
   readonly serial: bigint;
 };
 
+/** An OCSP request. `questions` has the certificates whose status is requested. */
 export type StatusRequest = {
   readonly questions: readonly StatusQuery[];
   readonly nonce: Extension | undefined;

@@ -35,12 +35,12 @@ import { type CredentialFields, REPLACEMENTS_UNKNOWN, withReplacements } from '.
 export type LaterWrite = { readonly index: number; readonly value: Bytes | undefined };
 
 /** The writes to a mount since the snapshot, oldest first, without the purge that follows a disable. */
-export type Later = {
+export type WritesSinceSnapshot = {
   /** False when a part of the WAL is gone. `writes` is empty then, and rules must assume the worst. */
   readonly isKnown: boolean;
   readonly writes: ReadonlyMap<string, readonly LaterWrite[]>;
   /** The writes to the mount's copies in other namespaces, and stranded writes. A rule takes only revocations from them. */
-  readonly elsewhere: Later['writes'];
+  readonly elsewhere: WritesSinceSnapshot['writes'];
   /** Notes for the operator about `elsewhere`. */
   readonly notes: readonly string[];
 };
@@ -52,7 +52,7 @@ export type RecoveryContext = Pick<
 > & {
   /** The mount in the snapshot, with a read-only view. */
   readonly past: Pick<Context, 'view' | 'mount'> & { readonly time: number };
-  readonly later: Later;
+  readonly later: WritesSinceSnapshot;
   /** As in `Context`, for the recovery of the whole mount, or of the item at this path below it. */
   readonly isGrantedByRoot: (path?: string) => Promise<boolean>;
   /** Reports to the operator what is not recovered. */
@@ -141,7 +141,11 @@ export type Recovery = {
 };
 
 /** The last value of `key`, even if it was deleted afterwards. */
-export function lastStored({ writes }: Later, key: string, value: Bytes | undefined): Bytes | undefined {
+export function lastStored(
+  { writes }: WritesSinceSnapshot,
+  key: string,
+  value: Bytes | undefined,
+): Bytes | undefined {
   return writes.get(key)?.findLast((write) => write.value !== undefined)?.value ?? value;
 }
 
@@ -171,7 +175,7 @@ export function ifKnown(rule: RecoverKey): RecoverKey {
 }
 
 /** Whether `writes` has every write to these keys, in any namespace. */
-export function hasAllWrites({ isKnown, elsewhere }: Later, keys: RegExp): boolean {
+export function hasAllWrites({ isKnown, elsewhere }: WritesSinceSnapshot, keys: RegExp): boolean {
   return isKnown && ![...elsewhere.keys()].some((key) => keys.test(key));
 }
 

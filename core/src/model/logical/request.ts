@@ -69,8 +69,8 @@ export type Request = {
    */
   readonly clientCertificates?: readonly Bytes[] | undefined;
   /**
-   * The positions in `clientCertificates` that follow a comma in a proxy's header. If the proxy appends to the header, the
-   * client has the key of one of these instead: see `strangerAmong`.
+   * The positions in `clientCertificates` that follow a comma in a proxy's header. If the proxy appends to the header, the client
+   * has the key of one of these instead: see `findUnrelatedCertificate`.
    */
   readonly appendedCertificates?: readonly number[] | undefined;
   /** Headers in lower case, for audited headers and CORS. Without the token. */

@@ -19,13 +19,13 @@ export const crlRefreshJob: BackendJob = {
   name: 'CRL refresh',
   // As in Vault.
   intervalMs: 60_000,
-  async step({ instance, env, spawn, spawnCapacity: spawnRoom }) {
+  async step({ instance, env, spawn, spawnCapacity }) {
     const outdated = await instance.store.read(async (tx) =>
       outdatedLists(await instance.view(tx), env.clock.now()),
     );
     for (const list of outdated) {
       const fetching = instance.memory(FETCHING);
-      if (fetching.has(list.name) || spawnRoom() === 0) continue;
+      if (fetching.has(list.name) || spawnCapacity() === 0) continue;
       fetching.add(list.name);
       spawn((job) => fetchNewer(job, list).finally(() => fetching.delete(list.name)));
     }

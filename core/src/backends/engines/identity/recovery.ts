@@ -4,10 +4,15 @@ import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import type { Entity } from '../../../model/identity/entity.ts';
 import { entityKey, mergedKey } from '../../../model/identity/keys.ts';
 import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
-import { asInSnapshot, type Later, lastStored, type RecoverKey } from '../../../model/logical/recovery.ts';
+import {
+  asInSnapshot,
+  lastStored,
+  type RecoverKey,
+  type WritesSinceSnapshot,
+} from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 
-export function wasDisabledLater(later: Later, id: string): boolean {
+export function wasDisabledLater(later: WritesSinceSnapshot, id: string): boolean {
   const last = lastStored(later, entityKey(id), undefined);
   return last !== undefined && parseJsonEntry<Entity>(last).disabled;
 }
@@ -19,7 +24,11 @@ export const recoverEntity: RecoverKey = (at, key, value) => {
 };
 
 /** Returns the entity's last MFA secret. Deleting an entity deletes its secrets, which does not count as revoking them. */
-export function lastMfaSecret(later: Later, key: string, value: Bytes | undefined): Bytes | undefined {
+export function lastMfaSecret(
+  later: WritesSinceSnapshot,
+  key: string,
+  value: Bytes | undefined,
+): Bytes | undefined {
   const ofEntity = later.writes.get(entityKey(ownerOf(key))) ?? [];
   const deletions = new Set(ofEntity.flatMap((write) => (write.value ? [] : write.index)));
   const last = later.writes.get(key)?.findLast((write) => write.value || !deletions.has(write.index));

@@ -11,7 +11,6 @@ import {
   asLastWritten,
   ifKnown,
   keptRemarks,
-  type Later,
   lastStored,
   mustBeInPlace,
   putBackContextFor,
@@ -20,6 +19,7 @@ import {
   type Recovery,
   type RecoveryContext,
   recoverableDocuments,
+  type WritesSinceSnapshot,
 } from '../../../model/logical/recovery.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -204,7 +204,7 @@ async function withNewer({ past, later }: RecoveryContext): Promise<Catalog> {
   };
 }
 
-function lastWithDefault({ writes }: Later): Catalog | undefined {
+function lastWithDefault({ writes }: WritesSinceSnapshot): Catalog | undefined {
   const stored = writes
     .get(CATALOG)
     ?.findLast(({ value }) => value && parseJsonEntry<Catalog>(value).defaultIssuer !== '')?.value;
@@ -225,7 +225,7 @@ function mayLackRevocations({ later, view }: RecoveryContext): boolean {
 }
 
 /** `issuer` with its own later revocation, and without the usages that are not safe. */
-function guarded(later: Later, issuer: Issuer, lacksRevocations: boolean): Issuer {
+function guarded(later: WritesSinceSnapshot, issuer: Issuer, lacksRevocations: boolean): Issuer {
   const revocationTime = [
     issuer,
     ...[later.writes, later.elsewhere]

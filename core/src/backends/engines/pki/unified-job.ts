@@ -124,7 +124,7 @@ async function compare({ instance, read, write, env: { clock } }: ExternalContex
 }
 
 /** Sends one message. True when more reports may be left for the next. */
-async function sendOutbox({ instance, sendToWriter: tellWriter, clusterId }: JobContext): Promise<boolean> {
+async function sendOutbox({ instance, sendToWriter, clusterId }: JobContext): Promise<boolean> {
   const { store } = instance;
   const reports = await store.read(async (tx) => {
     const view = await instance.view(tx);
@@ -133,7 +133,7 @@ async function sendOutbox({ instance, sendToWriter: tellWriter, clusterId }: Job
       (item) => item !== undefined,
     );
   });
-  if (reports.length === 0 || !(await tellWriter({ cluster: clusterId, reports }))) return false;
+  if (reports.length === 0 || !(await sendToWriter({ cluster: clusterId, reports }))) return false;
   await store.transact(async (tx) => {
     const view = await instance.view(tx);
     for (const item of reports) view.delete(outboxKey(item));

@@ -7,12 +7,12 @@ import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type {
-  Later,
   Recoverable,
   RecoverKey,
   Recovery,
   RecoveryContext,
   RecoveryPlan,
+  WritesSinceSnapshot,
 } from '../../../model/logical/recovery.ts';
 import { keptRemarks } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -118,7 +118,12 @@ async function statesOf(at: RecoveryContext, name: string, live: State | undefin
   };
 }
 
-function versionsBefore({ writes }: Later, key: Key, end: number, first: State | undefined): Versions {
+function versionsBefore(
+  { writes }: WritesSinceSnapshot,
+  key: Key,
+  end: number,
+  first: State | undefined,
+): Versions {
   const versions = new Map<number, KeyVersion>();
   for (let number = Math.max(1, key.minAvailableVersion); number <= key.latestVersion; number++) {
     const stored = writes.get(`version/${key.name}/${number}`)?.findLast(({ index }) => index < end)?.value;

@@ -8,7 +8,7 @@ import type { BuiltinType } from '../../../base/namespace.ts';
 import { BUILTIN_TYPES, namespacePath } from '../../../base/namespace.ts';
 import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
 import { familyToRecover } from '../../../model/logical/key-table.ts';
-import type { Later, MountRecoveryContext, Remark } from '../../../model/logical/recovery.ts';
+import type { MountRecoveryContext, Remark, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { NamespaceEntry } from '../../../model/namespaces/registry.ts';
@@ -31,7 +31,11 @@ export type BuiltinData = {
   readonly copy: (write: StagedWrite | undefined) => Promise<void>;
 };
 
-type Source = { readonly type: BuiltinType; readonly mounts: Pair<MountEntry>; readonly later: Later };
+type Source = {
+  readonly type: BuiltinType;
+  readonly mounts: Pair<MountEntry>;
+  readonly later: WritesSinceSnapshot;
+};
 
 const PASSCODES_UNKNOWN =
   'It is unknown which MFA passcodes were used last, so those that are valid now are refused.';

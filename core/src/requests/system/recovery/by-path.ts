@@ -6,7 +6,7 @@ import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
-import type { Later } from '../../../model/logical/recovery.ts';
+import type { WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { snapshotUseOf } from '../../../model/logical/snapshot-use.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
@@ -38,7 +38,7 @@ import { admitLaterWrites } from './provenance.ts';
 import { checkedPath, inSameMount } from './selection.ts';
 import { settingAt } from './settings.ts';
 
-type Found = { readonly id: string; readonly order: ItemRecovery; readonly later: Later };
+type Found = { readonly id: string; readonly order: ItemRecovery; readonly later: WritesSinceSnapshot };
 
 async function prepare(call: SystemContext) {
   const { core, request, tx } = call;

@@ -3,12 +3,12 @@
 import { toBase64 } from '../../../base/bytes.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type {
-  Later,
   Recoverable,
   Recovery,
   RecoveryContext,
   RecoveryPlan,
   Remark,
+  WritesSinceSnapshot,
 } from '../../../model/logical/recovery.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
@@ -103,7 +103,7 @@ export async function recoveringOf(
   }: Comparison & Pick<RecoveryRun, 'note' | 'caller'> & Partial<Pick<RecoveryRun, 'planned'>>,
   tx: Tx,
   mounts: Pair<MountEntry>,
-  later: Later,
+  later: WritesSinceSnapshot,
   isLocal = false,
 ): Promise<RecoveryContext> {
   const mount = mounts.now;

@@ -20,7 +20,7 @@ import {
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { ENTITIES } from '../../../model/identity/keys.ts';
 import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
-import type { Later, LaterWrite } from '../../../model/logical/recovery.ts';
+import type { LaterWrite, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
 import { LocationHistory, type MountLocation, sameLocation } from '../../../model/mounts/location.ts';
@@ -99,7 +99,12 @@ const STRANDED = 'Revocations that a failover or a restore has stranded count to
 const STRANDED_UNKNOWN =
   'A failover or a restore may have stranded revocations that are unknown here. Once the former primary has rejoined, run "holdfast operator dr revived -revoke".';
 
-const nothing = (): Later => ({ isKnown: true, writes: new Map(), elsewhere: new Map(), notes: [] });
+const nothing = (): WritesSinceSnapshot => ({
+  isKnown: true,
+  writes: new Map(),
+  elsewhere: new Map(),
+  notes: [],
+});
 
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
 /** Memory limit of one recovery, and the overhead that is counted for each write. */
@@ -177,7 +182,7 @@ export class LaterWrites {
    * Returns the writes to `mount` from the snapshot to the present. Throws Refusal 400 if they are another tenant's, 413 for too
    * many, or 503 while a backup or a stranded set cannot be read.
    */
-  async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
+  async of(mount: MountEntry | undefined, target: MountEntry): Promise<WritesSinceSnapshot> {
     if (mount === undefined) return nothing();
     const followed = this.#followed.get(followedAs(mount));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
@@ -216,7 +221,7 @@ export class LaterWrites {
   }
 
   /** The keys and credentials among `later`, which `of` has returned for `mount`. */
-  *copiedWrites(mount: MountEntry, later: Later): Generator<CopiedWrite> {
+  *copiedWrites(mount: MountEntry, later: WritesSinceSnapshot): Generator<CopiedWrite> {
     const followed = this.#followed.get(followedAs(mount));
     for (const key of later.writes.keys()) {
       const family = familyOf(followed?.keys, key);
@@ -447,7 +452,7 @@ function writesFor(
   { writes, writers, homes }: TrackedMount,
   source: MountEntry,
   target: MountEntry,
-): Pick<Later, 'writes' | 'elsewhere'> {
+): Pick<WritesSinceSnapshot, 'writes' | 'elsewhere'> {
   const isOwn = (uuid: string) =>
     homes.has(uuid) &&
     (namespacePath(homes.get(uuid)) === namespacePath(source.namespace) ||

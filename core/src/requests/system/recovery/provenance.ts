@@ -4,7 +4,7 @@ import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { familyOf } from '../../../model/logical/key-table.ts';
-import type { Later, RecoveryPlan } from '../../../model/logical/recovery.ts';
+import type { RecoveryPlan, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
 import { sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { descend, namespaceById } from '../../../model/namespaces/registry.ts';
@@ -83,7 +83,7 @@ async function recoveredEarlier(
 export async function admitLaterWrites(
   run: HistoryContext,
   mounts: Pair<MountEntry>,
-  later: Later,
+  later: WritesSinceSnapshot,
   item?: Item,
 ): Promise<void> {
   const below = item?.below;
@@ -99,7 +99,7 @@ export async function admitLaterWrites(
 async function admitLaterLocations(
   run: HistoryContext,
   { past, now }: Pair<MountEntry>,
-  later: Later,
+  later: WritesSinceSnapshot,
 ): Promise<void> {
   if (!run.history.hasMoved(past)) return;
   const admitted = new Set<string>();
@@ -125,7 +125,7 @@ async function admitLaterLocations(
 async function admitLaterHolders(
   run: CallerContext,
   { past, now }: Pair<MountEntry>,
-  later: Later,
+  later: WritesSinceSnapshot,
   below?: string,
 ): Promise<void> {
   if (past.table !== 'auth') return;
@@ -214,7 +214,7 @@ function hasMorePolicies(document: Bytes | undefined, than: Bytes): boolean {
 export async function admitLaterKeys(
   run: HistoryContext,
   { past, now }: Pair<MountEntry>,
-  later: Later,
+  later: WritesSinceSnapshot,
 ): Promise<void> {
   let newest = 0;
   for (const { index, isKeyMaterial } of run.history.copiedWrites(past, later))

@@ -20,7 +20,12 @@ import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/e
 import { needsStorage } from '../../../model/leases/owned.ts';
 import { familyToRecover } from '../../../model/logical/key-table.ts';
 import { admitPlugins, pluginsOfMount } from '../../../model/logical/plugin-admission.ts';
-import type { Later, Recovery, RecoveryContext, Remark } from '../../../model/logical/recovery.ts';
+import type {
+  Recovery,
+  RecoveryContext,
+  Remark,
+  WritesSinceSnapshot,
+} from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
@@ -302,7 +307,7 @@ async function recordReturn(
   run: RecoveryRun,
   tx: Tx,
   { past, now }: Pair<MountEntry>,
-  later: Later,
+  later: WritesSinceSnapshot,
 ): Promise<void> {
   const { core, history } = run;
   const last = later.isKnown
@@ -315,7 +320,7 @@ async function recordReturn(
 async function recoverMount(
   run: RecoveryRun,
   prepared: Prepared,
-  later: Later,
+  later: WritesSinceSnapshot,
   permits: Task['permits'],
 ): Promise<readonly Required<Remark>[]> {
   const { mounts, original, recovery } = prepared;

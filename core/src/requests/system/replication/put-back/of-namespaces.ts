@@ -44,7 +44,7 @@ export function pathOfNamespace(namespace: Namespace): string {
   return `${namespace.path.slice(0, -name.length - 1)}sys/namespaces/${name}`;
 }
 
-async function entriesOf({ tx, firstVersions: firsts }: PutBackContext, rows: LostRows) {
+async function entriesOf({ tx, firstVersions }: PutBackContext, rows: LostRows) {
   const [key, stored] = onlyRow(rows);
   const [lost, here] = [
     stored && parseJsonEntry<NamespaceEntry>(stored),
@@ -52,7 +52,7 @@ async function entriesOf({ tx, firstVersions: firsts }: PutBackContext, rows: Lo
   ];
   if (lost !== undefined && !lost.isDeleting) return { lost, here, named: lost };
   // A deletion begins with a write of the entry. It does not concern a later namespace of that name.
-  const first = firsts.get(key);
+  const first = firstVersions.get(key);
   const deleted = first ? parseJsonEntry<NamespaceEntry>(first) : lost;
   const isOther = deleted !== undefined && deleted.id !== here?.id && lost?.id !== here?.id;
   return { lost: undefined, here: isOther ? undefined : here, named: lost ?? here };

@@ -138,7 +138,7 @@ export async function putBackContextOf(
   const touched = new Set<string>();
   for (const { key, was } of changes)
     if (was !== (await storedHash(core, tx, keyOfOwner(owner, key)))) touched.add(key);
-  const firsts = new Map(changes.map(({ key, first }) => [key, first]));
+  const firstVersions = new Map(changes.map(({ key, first }) => [key, first]));
   const view = await viewOfOwner(tx, owner);
   return {
     env: core.env,
@@ -149,7 +149,7 @@ export async function putBackContextOf(
     touched,
     isNew: changes.every(({ was }) => was === ''),
     wasPutBack,
-    firstVersions: firsts,
+    firstVersions,
     related,
     fork,
   };
