@@ -1,4 +1,7 @@
-/** Gates on what the product does for a request or a sync. They count, so they give the same on every machine. */
+/**
+ * Limits on the work that the product does for a request or a sync. They count operations, so the results are the same on every
+ * machine.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
@@ -16,7 +19,7 @@ const SECRET = { data: { value: VALUE } };
 const times = <T>(count: number, work: (n: number) => Promise<T>): Promise<T[]> =>
   Promise.all(Array.from({ length: count }, (_, n) => work(n)));
 
-/** A vault whose engine counts. A commit of an engine is one sync of the disk. */
+/** A server whose storage engine counts its calls. One engine commit is one disk sync. */
 async function countingVault(disk = new MemoryDisk(), staged: Staged = {}) {
   const inner = memoryEngine('inmem', disk);
   const engine = memoryEngine('inmem', disk);
@@ -59,7 +62,7 @@ async function countingVault(disk = new MemoryDisk(), staged: Staged = {}) {
   return { ask, costOf, known, [Symbol.asyncDispose]: () => vault.close() };
 }
 
-test('a request that writes costs one record and one sync, and a request that reads costs neither', async () => {
+test('a write request costs one WAL entry and one sync, and a read request costs neither', async () => {
   await using vault = await countingVault();
   for (const [expected, operation, path, body] of [
     [1, 'update', secretPath(0), SECRET],
@@ -122,8 +125,8 @@ test('a request reads a few rows however much is stored, and a repeated read non
   }
 });
 
-/** Counts the questions of secondaries. Each is at most one round trip: some are under way together. */
-function countQuestions({ network }: World): () => number {
+/** Counts the requests of secondaries. Each is at most one round trip, because some overlap. */
+function countRequests({ network }: World): () => number {
   let questions = 0;
   const at = network.at.bind(network);
   network.at = (address) => ({
@@ -147,11 +150,11 @@ function writeEntries({ barrier }: Cluster, count: number): Promise<void> {
   });
 }
 
-test('a first copy sends the data once, and a sync only what differs, each in few round trips', async (t) => {
+test('an initial sync sends the data once, and a Merkle sync only what differs, each in few round trips', async (t) => {
   const entries = 4000;
   const world = new World();
   t.after(() => world.close());
-  const questions = countQuestions(world);
+  const questions = countRequests(world);
   const [a, b] = [await world.cluster('a'), await world.cluster('b')];
   const costOf = async (work: () => Promise<void>) => {
     const bytes = () => world.network.bytesBetween(a.address, b.address);

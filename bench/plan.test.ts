@@ -19,7 +19,7 @@ test('the group "manual" has sizes of its own, which a flag overrides', () => {
   assert.equal(sizesOf('manual --secrets 5k')?.secrets, 5000);
 });
 
-test('without a name the targets are measured, and paths count from the caller', () => {
+test('without a name the targets are measured, and paths are relative to the caller', () => {
   const { steps, json } = planned('--data sets');
   assert.deepEqual(
     steps.map(({ name }) => name),
@@ -28,7 +28,7 @@ test('without a name the targets are measured, and paths count from the caller',
   assert.equal(json, '/here/sets/results.json');
 });
 
-test('a mistake in the arguments is told before anything runs', () => {
+test('a mistake in the arguments is reported before anything runs', () => {
   for (const [line, told] of [
     ['strat', /strat is no measurement.*start/],
     ['start --secrets 0', /--secrets takes a count/],

@@ -16,7 +16,7 @@ const WORKS = [
   `typeof require("@node-rs/bcrypt-${PLATFORM}-gnu").hash === "function"`,
 ];
 
-test('each package of others loads from the files that a release takes along', async () => {
+test('each third-party package loads from the files that a release ships', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-taken-'));
   copyUnbundled(join(folder.path, 'node_modules'));
   const node = join(folder.path, 'node_modules', `node-${PLATFORM}`, 'bin', 'node');

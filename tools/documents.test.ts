@@ -7,7 +7,7 @@ import { ROOT } from './layers.ts';
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
-test('links of documents lead somewhere', () => {
+test('every link in the documents has a target', () => {
   const of = (text: string) => brokenLinks([{ path: 'docs/x.md', text }]).length;
   assert.equal(of('[a](../README.md)'), 0);
   assert.equal(of('[a](../README.md#try-it)'), 0);
@@ -18,7 +18,7 @@ test('links of documents lead somewhere', () => {
   assert.deepEqual(brokenLinks(allPages()), []);
 });
 
-test('no text is explained that no source has', () => {
+test('the manual quotes no text that the sources lack', () => {
   assert.deepEqual(staleTexts('- `this was removed long ago` (503): Wait.', ''), [
     'this was removed long ago',
   ]);

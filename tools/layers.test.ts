@@ -74,7 +74,7 @@ test('ARCHITECTURE.md links the design page of every group', () => {
   );
 });
 
-test('the picture replaces the one that stands in the page, and nothing else', () => {
+test('the picture replaces the one in the page, and nothing else', () => {
   const page = '# A\n\n## The picture\n\n```\nold\n```\n\nprose\n\n```\nother\n```\n';
   assert.equal(withPicture(page), page.replace('old', picture('plain')));
   assert.equal(withPicture('# A page without\n'), '# A page without\n');

@@ -19,7 +19,7 @@ import {
 const code = allCode();
 const bad = (path: string, text: string): readonly File[] => [{ path, text }];
 
-test('core takes time, randomness, timers and the world as arguments', () => {
+test('core takes time, randomness, timers and external services as arguments', () => {
   assert.equal(coreBans(bad('core/src/x.ts', 'const t = Date.now();')).length, 1);
   assert.equal(coreBans(bad('core/src/x.ts', "import 'x';\nimport { a } from 'node:fs';")).length, 1);
   assert.equal(coreBans(bad('core/src/x.ts', 'await fetch(url);')).length, 1);

@@ -78,7 +78,7 @@ test('a run replaces only the figures that it measured again, and a failure lose
   ]);
 });
 
-test('a file of something else is left alone', () => {
+test('a file in another format is left alone', () => {
   const file = join(folder, 'other.json');
   writeFileSync(file, '{"name":"mine"}');
   assert.throws(() => addResult(file, result(1)), /is no file of results/);

@@ -8,27 +8,27 @@ import { ROOT } from '../../tools/layers.ts';
 import { AS_IN_REPOSITORY } from '../manual.ts';
 import { failOver } from '../testing/failover.ts';
 import { checkManual } from '../testing/installed-manual.ts';
-import { NOBODY, npm, say } from '../testing/programs.ts';
+import { NOBODY, npm, runProgram } from '../testing/programs.ts';
 
 test('npm installs from a git repository', async (t) => {
   const home = mkdtempSync(join(tmpdir(), 'holdfast-from-git-'));
   t.after(() => rmSync(home, { recursive: true, force: true }));
   chmodSync(home, 0o755);
-  say('git', ['clone', '--quiet', '--bare', ROOT, `${home}/holdfast.git`]);
-  const head = say('git', ['rev-parse', 'HEAD'], { cwd: ROOT }).trim();
-  say('git', ['update-ref', 'refs/heads/tested', head], { cwd: `${home}/holdfast.git` });
+  runProgram('git', ['clone', '--quiet', '--bare', ROOT, `${home}/holdfast.git`]);
+  const head = runProgram('git', ['rev-parse', 'HEAD'], { cwd: ROOT }).trim();
+  runProgram('git', ['update-ref', 'refs/heads/tested', head], { cwd: `${home}/holdfast.git` });
   const address = `git+file://${home}/holdfast.git#tested`;
   const project = `${home}/project`;
   mkdirSync(project);
   writeFileSync(`${project}/package.json`, '{"private":true}');
-  say('chown', ['-R', `${NOBODY.uid}:${NOBODY.gid}`, home]);
+  runProgram('chown', ['-R', `${NOBODY.uid}:${NOBODY.gid}`, home]);
   npm(home, ['install', `--prefix=${project}`, address]);
   checkManual(`${project}/node_modules/holdfast`, AS_IN_REPOSITORY);
   mkdirSync(`${home}/data`);
   const program = `${project}/node_modules/.bin/holdfast`;
   await failOver({ command: [program], root: '', folder: `${home}/data`, user: NOBODY, as: NOBODY });
   const isOfHead = (shown: string): boolean => shown.includes(head) && !shown.includes(`${head}-changed`);
-  const installed = say(program, ['version'], { ...NOBODY, cwd: '/' });
+  const installed = runProgram(program, ['version'], { ...NOBODY, cwd: '/' });
   assert.ok(isOfHead(installed), installed);
 
   // It clones, installs and builds all over again.

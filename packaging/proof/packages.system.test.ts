@@ -1,7 +1,6 @@
 /**
- * Makes a release and installs each of its forms as a user would, outside of this repository: from npm, below
- * /opt, with dpkg, and as a container image. Runs as root on Debian or Ubuntu, because it makes systems of its own to
- * install in.
+ * Builds a release and installs each of its forms as a user would, outside of this repository: from npm, below /opt, with dpkg,
+ * and as a container image. Runs as root on Debian or Ubuntu, because it creates separate systems to install in.
  */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
@@ -35,12 +34,12 @@ import { helmStage, runDev, runRaft, runStandalone } from '../testing/helm.ts';
 import { describedChart } from '../testing/helm-chart.ts';
 import { buildImage, type Image } from '../testing/image.ts';
 import { checkManual } from '../testing/installed-manual.ts';
-import { NOBODY, npm, say } from '../testing/programs.ts';
+import { NOBODY, npm, runProgram } from '../testing/programs.ts';
 
 const RELEASE = join(ROOT, 'release');
 const { version, commit } = origin();
 
-/** All that the tests write: below it a folder for each, and a bare Debian. */
+/** The folder for everything that the tests write: a subfolder for each test, and a minimal Debian. */
 const WORK = mkdtempSync(join(tmpdir(), 'holdfast-packages-'));
 const BARE = join(WORK, 'debian.tar');
 
@@ -50,7 +49,7 @@ let linted: Promise<number | null>;
 before(() => {
   chmodSync(WORK, 0o755);
   needPrograms('mmdebstrap', 'lintian');
-  say(process.execPath, [join(ROOT, 'packaging', 'release-main.ts')]);
+  runProgram(process.execPath, [join(ROOT, 'packaging', 'release-main.ts')]);
   const lintian = ['lintian', '--allow-root', '--fail-on=error,warning', ...globSync(`${RELEASE}/*.deb`)];
   const linter = spawn('nice', ['-n', '19', ...lintian], { stdio: ['ignore', 2, 2] });
   linted = new Promise((resolve) => linter.once('exit', resolve));
@@ -61,7 +60,7 @@ before(() => {
       value,
     ]),
   );
-  say('mmdebstrap', ['--quiet', '--variant=minbase', name, BARE, ...sources]);
+  runProgram('mmdebstrap', ['--quiet', '--variant=minbase', name, BARE, ...sources]);
 });
 
 after(() => rmSync(WORK, { recursive: true, force: true }));
@@ -97,12 +96,12 @@ test('SHA256SUMS lists every file of the release', () => {
 test('npm installs the package for a user, and it runs where nothing can be written', async () => {
   const home = folderOf('npm');
   npm(home, ['install', '--global', `--prefix=${home}/prefix`, join(RELEASE, `holdfast-${version}.tgz`)]);
-  say('chmod', ['-R', 'a-w', `${home}/prefix`]);
-  say('chown', ['-R', 'root:root', `${home}/prefix`]);
+  runProgram('chmod', ['-R', 'a-w', `${home}/prefix`]);
+  runProgram('chown', ['-R', 'root:root', `${home}/prefix`]);
   const program = `${home}/prefix/bin/holdfast`;
   checkManual(`${home}/prefix/lib/node_modules/holdfast`, AS_IN_REPOSITORY);
   assert.match(
-    say(program, ['version'], { ...NOBODY, cwd: '/' }),
+    runProgram(program, ['version'], { ...NOBODY, cwd: '/' }),
     new RegExp(`^Holdfast v${version} .* from ${commit}`),
   );
   mkdirSync(`${home}/data`);
@@ -111,7 +110,7 @@ test('npm installs the package for a user, and it runs where nothing can be writ
 
 test('the archive runs where it is unpacked, without anything else', async () => {
   const home = folderOf('archive');
-  say('tar', ['--extract', `--file=${archive()}`, `--directory=${home}`]);
+  runProgram('tar', ['--extract', `--file=${archive()}`, `--directory=${home}`]);
   checkManual(`${home}/holdfast-${version}`, AS_IN_REPOSITORY);
   const program = `${home}/holdfast-${version}/bin/holdfast`;
   mkdirSync(`${home}/data`);
@@ -124,22 +123,22 @@ function archive(): string {
   return join(RELEASE, `holdfast-${version}-linux-${process.arch}.tar.gz`);
 }
 
-/** A Debian with the least that it can have, below `WORK`; `inside` runs a program in it. */
+/** Creates a minimal Debian below `WORK`. `inside` runs a program in it. */
 function bareSystem(name: string): {
   readonly root: string;
   readonly inside: (...words: string[]) => string;
 } {
   const root = join(WORK, name);
   mkdirSync(root);
-  say('tar', ['--extract', `--file=${BARE}`, `--directory=${root}`]);
+  runProgram('tar', ['--extract', `--file=${BARE}`, `--directory=${root}`]);
   const env = { ...bareEnvironment('/root'), DEBIAN_FRONTEND: 'noninteractive' };
-  return { root, inside: (...words) => say('chroot', [root, ...words], { env }) };
+  return { root, inside: (...words) => runProgram('chroot', [root, ...words], { env }) };
 }
 
 test('dpkg installs, upgrades, removes and purges the package, and the data stays', async () => {
   const { root, inside } = bareSystem('dpkg');
   const file = basename(globSync(`${RELEASE}/holdfast_*.deb`)[0] ?? '');
-  say('cp', [join(RELEASE, file), `${root}/tmp/`]);
+  runProgram('cp', [join(RELEASE, file), `${root}/tmp/`]);
   inside('dpkg', '--install', `/tmp/${file}`);
   const unit = readFileSync(`${root}/lib/systemd/system/holdfast.service`, 'utf8');
   for (const [, program = ''] of unit.matchAll(/^Exec\w+=(\S+)/gm)) inside('test', '-x', program);
@@ -156,7 +155,7 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
   await failOver({ command, root, folder: '/srv/data', user });
   await formCluster({ command, root, folder: '/srv/data', user });
 
-  // The settings start as they come; only the port is another, which the machine may use.
+  // The default settings are used, except for the port, which may be taken on this machine.
   const port = await freePort();
   const settings = `${root}/etc/holdfast/holdfast.hcl`;
   const own = readFileSync(settings, 'utf8')
@@ -220,7 +219,7 @@ test('the container image is built from its recipe and used like that of Vault',
     storage: { inmem: {} },
   };
   for (const { args, variables, answersAt } of [
-    // What `docker run` does without words, and what compose files and Helm values say.
+    // What `docker run` does without arguments, and what compose files and Helm values say.
     {
       args: image.defaultArguments,
       variables: { VAULT_DEV_LISTEN_ADDRESS: `127.0.0.1:${port}`, VAULT_DEV_ROOT_TOKEN_ID: 'root' },

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { ROOT } from '../../tools/layers.ts';
 import { needCycloneDx, needPrograms } from '../../tools/need.ts';
 import { origin } from '../origin.ts';
-import { say } from '../testing/programs.ts';
+import { runProgram } from '../testing/programs.ts';
 
 const WORK = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
 const FIRST = join(WORK, 'a');
@@ -34,17 +34,17 @@ function release(clone: string, umask: string, variables: object, ...args: reado
     cd "$2"
     shift 2
     "$0" packaging/release-main.ts "$@"`;
-  say('sh', ['-ec', script, process.execPath, ROOT, clone, ...args], {
+  runProgram('sh', ['-ec', script, process.execPath, ROOT, clone, ...args], {
     env: { ...process.env, ...variables },
   });
   mkdirSync(join(clone, 'unpacked'));
-  say('tar', ['--extract', `--file=release/${STEM}.tar.gz`, '--directory=unpacked'], { cwd: clone });
+  runProgram('tar', ['--extract', `--file=release/${STEM}.tar.gz`, '--directory=unpacked'], { cwd: clone });
 }
 
 before(() => {
   needPrograms('ssh-keygen', 'jq');
   const key = join(WORK, 'key');
-  say('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
+  runProgram('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
   release(FIRST, '022', { TZ: 'America/Los_Angeles', LC_ALL: 'C' }, `--sign-key=${key}`);
   release(SECOND, '077', { TZ: 'Pacific/Kiritimati', LC_ALL: 'C.UTF-8' });
 });
@@ -64,7 +64,7 @@ test('two builds of one commit are identical, whatever the path, umask, time zon
 
 test('the SBOM follows the strict schema of CycloneDX', () => {
   const env = { ...process.env, PYTHONPATH: needCycloneDx() };
-  const validate = (input: string) => say('python3', ['-c', VALIDATE], { env, input, stdio: 'pipe' });
+  const validate = (input: string) => runProgram('python3', ['-c', VALIDATE], { env, input, stdio: 'pipe' });
   const text = released(FIRST, `${STEM}.cdx.json`);
   assert.equal(validate(text), 'valid\n');
   assert.match(validate(text.replace('"library"', '"shelf"')), /'shelf' is not one of/);
@@ -75,8 +75,8 @@ test('the SBOM names what the archive contains, and no tool of the build', () =>
   const versionsOf = (name: string) =>
     components.filter((one) => one.name === name).map((one) => one.version);
   const node = unpacked(FIRST, `node_modules/node-linux-${process.arch}/bin/node`);
-  assert.deepEqual(versionsOf('node'), [say(node, ['--print', 'process.versions.node']).trim()]);
-  const etcd = say(unpacked(FIRST, 'libexec/etcd'), ['--version']);
+  assert.deepEqual(versionsOf('node'), [runProgram(node, ['--print', 'process.versions.node']).trim()]);
+  const etcd = runProgram(unpacked(FIRST, 'libexec/etcd'), ['--version']);
   assert.deepEqual(versionsOf('etcd'), [/^etcd Version: (.*)/.exec(etcd)?.[1]]);
   assert.deepEqual(versionsOf('stdlib'), [`v${/^Go Version: go(.*)/m.exec(etcd)?.[1]}`]);
 
@@ -102,5 +102,8 @@ test('the SBOM names what the archive contains, and no tool of the build', () =>
 
 test('the command of the manual lists the components', () => {
   const [command = 'false'] = /^jq .*/m.exec(readFileSync(join(ROOT, 'docs', 'install.md'), 'utf8')) ?? [];
-  assert.match(say('sh', ['-c', command], { cwd: join(FIRST, 'release') }), /^node \d\S+\netcd \d\S+\n/);
+  assert.match(
+    runProgram('sh', ['-c', command], { cwd: join(FIRST, 'release') }),
+    /^node \d\S+\netcd \d\S+\n/,
+  );
 });

@@ -15,9 +15,9 @@ import { voterCount } from '../../tools/cluster/raft.ts';
 export type User = { readonly uid: number; readonly gid: number };
 
 export type Installed = {
-  /** What starts the program: the words before its arguments. */
+  /** The command that starts the program, without its arguments. */
   readonly command: readonly string[];
-  /** The system that it is installed in: '' for this one, else a folder that the command makes its root. */
+  /** The system that it is installed in: '' for this one, or the folder that the command uses as its root. */
   readonly root: string;
   /** An empty folder for data, as the program sees it. */
   readonly folder: string;
@@ -57,7 +57,7 @@ export async function formCluster(installed: Installed): Promise<void> {
   }
 }
 
-/** Fails unless the data of a lost cluster is served by its standby. */
+/** Fails unless the data of a lost cluster is served by its DR secondary. */
 export async function failOver(installed: Installed): Promise<void> {
   const servers: ChildProcess[] = [];
   try {
@@ -145,7 +145,7 @@ async function drStatus({ address }: { readonly address: string }): Promise<AnyJ
   return ((await answer.json()) as AnyJson).data ?? {};
 }
 
-/** Runs a command of the program to its end; gives what it printed. */
+/** Runs a command of the program to completion, and returns its output. */
 async function run(
   installed: Installed,
   server: { readonly address: string; readonly token: string },

@@ -9,7 +9,7 @@ export type Container = {
   readonly variables: Readonly<Record<string, string>>;
   readonly readinessProbe: readonly string[];
   readonly preStop: readonly string[];
-  /** Of the pod that `helm test` runs. */
+  /** The command of the pod that `helm test` runs. */
   readonly test: readonly string[];
 };
 

@@ -107,7 +107,7 @@ export class Pod {
     );
   }
 
-  /** Of the container's process 1, as the machine sees it. */
+  /** Returns the host PID of the container's process 1. */
   #firstPid(): number {
     const { pid } = this.process;
     return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);

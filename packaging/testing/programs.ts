@@ -7,8 +7,8 @@ import type { User } from './failover.ts';
 /** `nobody`: has a name, and owns nothing. */
 export const NOBODY: User = { uid: 65_534, gid: 65_534 };
 
-/** Runs a program to its end and gives what it printed; throws with that when it fails. */
-export function say(file: string, args: readonly string[], options: ExecFileSyncOptions = {}): string {
+/** Runs a program to completion and returns its output. Throws with that output if it fails. */
+export function runProgram(file: string, args: readonly string[], options: ExecFileSyncOptions = {}): string {
   return execFileSync(file, args, {
     stdio: ['ignore', 'pipe', 'inherit'],
     maxBuffer: 1e8,
@@ -16,10 +16,10 @@ export function say(file: string, args: readonly string[], options: ExecFileSync
   }).toString();
 }
 
-/** npm as an ordinary user of this machine calls it, on the Node.js that the machine has. */
+/** Runs npm as an ordinary user of this machine would, on the machine's own Node.js. */
 export function npm(home: string, args: readonly string[]): string {
   const path = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.startsWith(ROOT));
-  const registry = say('npm', ['config', 'get', 'registry'], { cwd: '/' }).trim();
+  const registry = runProgram('npm', ['config', 'get', 'registry'], { cwd: '/' }).trim();
   // `npm run` hands its own settings on, the folder of root's cache among them.
   const own = Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith('npm_'));
   const env = {
@@ -28,5 +28,9 @@ export function npm(home: string, args: readonly string[]): string {
     HOME: home,
     npm_config_registry: registry,
   };
-  return say('npm', [...args, '--no-audit', '--no-fund', '--loglevel=error'], { ...NOBODY, cwd: home, env });
+  return runProgram('npm', [...args, '--no-audit', '--no-fund', '--loglevel=error'], {
+    ...NOBODY,
+    cwd: home,
+    env,
+  });
 }

@@ -12,7 +12,7 @@ import type { Scenario } from './world/scenario.ts';
 
 const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS, ...FAILOVER_INVARIANTS];
 
-/** The hash of its trace. */
+/** Runs a scenario, asserts that no invariant is violated, and returns the hash of its trace. */
 async function mustHold(scenario: Scenario): Promise<string> {
   const { violations, lastLines, hash } = await runScenario(scenario);
   const [first] = violations;
@@ -22,7 +22,7 @@ async function mustHold(scenario: Scenario): Promise<string> {
 }
 
 for (const { name, story, scenario } of keptSeeds()) {
-  test(`what once went wrong does not again, ${name}: ${story}`, async () => {
+  test(`a past failure does not recur, ${name}: ${story}`, async () => {
     await mustHold(scenario);
   });
 }
@@ -36,7 +36,7 @@ test('the same seed gives the same world, event by event', async () => {
   }
 });
 
-test('a world that somebody looks at shows the stacks of its errors, and has the same trace', async () => {
+test('a world whose trace is printed shows the stacks of its errors, and has the same trace', async () => {
   const scenario = scenarioOf(1, 'disk-full-during-promote', 'rows');
   const lines: string[] = [];
   const looked = await runScenario(scenario, (line) => lines.push(line));
@@ -52,7 +52,7 @@ test('the invariants hold with the real SHA-256 and AES-256-GCM too', async () =
   for (let seed = 1; seed <= 3; seed++) await mustHold({ ...scenarioOf(seed), realCrypto: true });
 });
 
-test('of the nodes that share a database one answers, whatever happens to them and to it', async () => {
+test('one of the nodes that share a database responds, whatever happens to them and to it', async () => {
   for (const profile of ['nodes', 'database-failover', 'etcd', 'nodes-dr']) {
     const scenario = scenarioOf(1, profile);
     const hash = await mustHold(scenario);
@@ -60,7 +60,7 @@ test('of the nodes that share a database one answers, whatever happens to them a
   }
 });
 
-test('each verb survives a crash, and a failover reports its exact loss', async () => {
+test('each DR operation survives a crash, and a failover reports its exact loss', async () => {
   for (const profile of ['switchover', 'failback', 'crash-failover']) await mustHold(scenarioOf(24, profile));
 });
 
@@ -96,7 +96,7 @@ test('every invariant from R1 to R59 is watched', () => {
   assert.deepEqual(watched.sort(), expected.sort());
 });
 
-test('arguments that are not understood end with status 2, and run nothing that looks well', () => {
+test('unknown arguments exit with status 2, and run nothing', () => {
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const mistakes = [
     ['--mutants', 'no-such-mutant'],

@@ -8,7 +8,7 @@ import type { Result } from './run.ts';
 import { runMany } from './workers.ts';
 import type { Scenario } from './world/scenario.ts';
 
-/** Of each profile with a story of its own; all others are swarm worlds. */
+/** The number of worlds for each profile with its own story. All others are swarm worlds. */
 const WORLDS_PER_PROFILE = 12;
 
 function worldsOf(profile: string): number {

@@ -1,10 +1,10 @@
-/** Logins after a promotion: machines go on with their ids and tokens, and a user that was locked out stays out. */
+/** Logins after a promotion: machines keep their IDs and tokens, and a user that was locked out stays locked out. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { settled } from '../../tools/cluster/settled.ts';
 import { operationToken, promote, startPair } from './site.ts';
 
-test('roles, secret ids with the uses they have left, and tokens go on after a promotion', async (t) => {
+test('roles, secret ids with their remaining uses, and tokens survive a promotion', async (t) => {
   const { a, b } = await startPair(t);
   await a.must('POST', 'sys/auth/approle', { type: 'approle' });
   const machines: { role_id: string; secret_id: string }[] = [];
@@ -35,7 +35,7 @@ test('roles, secret ids with the uses they have left, and tokens go on after a p
   }
 });
 
-test('a user that was locked out stays out on the promoted cluster, until it is let in', async (t) => {
+test('a user that was locked out stays locked out on the promoted cluster, until it is unlocked', async (t) => {
   const { a, b } = await startPair(t);
   await a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
   await a.must('POST', 'auth/userpass/users/ann', { password: 'right' });

@@ -1,4 +1,4 @@
-/** Snapshots of running servers, and what a restored one does in a set that went on without it. */
+/** Snapshots of running servers, and how a restored server behaves in a replication set that continued without it. */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ async function restore(site: Site, file: string, ...flags: string[]): Promise<st
   return restored.stdout;
 }
 
-test('a snapshot under load holds every write before it, stops none, and brings a set back', async (t) => {
+test('a snapshot under load holds every earlier write, blocks none, and restores a replication set', async (t) => {
   const { a, b } = await startPair(t);
   for (let i = 0; i < 50; i++) await put(a, `before/${i}`, i);
   let written = 0;
@@ -77,7 +77,7 @@ test('a fresh server takes the snapshot of another with -force, and opens with i
   assert.equal(await get(a, 'x'), 'of a');
 });
 
-test('a file that is cut off changes nothing, and its name is in no half state', async (t) => {
+test('a truncated file changes nothing, and no partial file is left under its name', async (t) => {
   const a = await startSite(t, 'a');
   const file = await save(a);
   const bytes = readFileSync(file).length;
@@ -91,7 +91,7 @@ test('a file that is cut off changes nothing, and its name is in no half state',
   await a.must('GET', 'sys/mounts');
 });
 
-test('a primary that is built anew from a snapshot stops when its secondary was promoted', async (t) => {
+test('a primary that is rebuilt from a snapshot stops when its secondary was promoted', async (t) => {
   const { a, b } = await startPair(t);
   const file = await save(a);
   await a.node.stop('SIGKILL');

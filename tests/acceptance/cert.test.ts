@@ -7,7 +7,7 @@ import { certify, chainPem, revocationList } from '@holdfast/core/base/x509/test
 import { settled } from '../../tools/cluster/settled.ts';
 import { operationToken, promote, startPair } from './site.ts';
 
-test('a client logs in with its certificate, and its token, role and revocation go on after a promotion', async (t) => {
+test('a client logs in with its certificate, and its token, role and revocation survive a promotion', async (t) => {
   const root = await certify('CN=Root', { authority: {} });
   const middle = await certify('CN=Middle', { issuer: root, authority: {} });
   const web = await certify('CN=web', { issuer: middle });

@@ -186,7 +186,7 @@ test('a secondary that could not finish its enable keeps its own data and role',
   await b.must('POST', 'sys/mounts/kept', { type: 'kv' });
   await b.must('POST', 'kept/a', { value: 'b' });
   const token = await activationToken(a, 'one');
-  // The API answers, the cluster port does not: another address stands in the payload.
+  // The API responds, but the cluster port does not: the payload has another address.
   await a.must('POST', 'sys/replication/dr/primary/disable', {});
   await a.must('POST', ENABLE, { primary_cluster_addr: 'https://127.0.0.1:9' });
   const misled = (await a.must('POST', TOKEN, { id: 'two' })).wrap_info.token;

@@ -1,4 +1,4 @@
-/** A night and the morning after, by the commands of docs/failover.md. */
+/** A failover and the failback afterwards, by the commands of docs/failover.md. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCli } from '../../tools/cluster/cli.ts';
@@ -71,7 +71,7 @@ test('failover, follow and failback: one command each, and a report with the exa
   await settled(a, b);
 });
 
-test('a primary that has left the set and serves on stops a failover, also one with a prepared token', async (t) => {
+test('a primary that has left the set and keeps serving stops a failover, also one with a prepared token', async (t) => {
   const { a, b } = await startPair(t);
   const token = await operationToken(b);
   await a.must('POST', 'sys/replication/dr/primary/disable');

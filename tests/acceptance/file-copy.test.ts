@@ -26,7 +26,7 @@ function exportedFiles({ node }: Site): readonly string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }
 
-/** Enrols with `a` as a secondary does, and gives every byte that a file copy receives. */
+/** Enrols with `a` as a secondary does, and returns every byte that a file copy receives. */
 async function trafficOf(a: Site): Promise<Buffer> {
   const env = systemEnv('listener');
   const token = await activationToken(a, 'listener');

@@ -1,4 +1,4 @@
-/** Who people are, which groups they are in and what other services are told of them goes on on the promoted cluster. */
+/** Entities, group memberships and identity tokens survive a promotion. */
 import assert from 'node:assert/strict';
 import { createPublicKey, generateKeyPairSync, type JsonWebKey, sign, verify } from 'node:crypto';
 import { test } from 'node:test';
@@ -27,7 +27,7 @@ async function publishedKeys(site: Site): Promise<readonly Jwk[]> {
   return answer.json.keys;
 }
 
-test('entities, groups, their policies and the keys of identity tokens go on after a promotion', async (t) => {
+test('entities, groups, their policies and the keys of identity tokens survive a promotion', async (t) => {
   const { a, b } = await startPair(t);
   await a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
   await a.must('POST', 'auth/userpass/users/ann', { password: 'x' });
@@ -80,7 +80,7 @@ function issuer() {
   };
 }
 
-test('logins put people into external groups and renewals leave them there, before a promotion and after it', async (t) => {
+test('logins add users to external groups and renewals keep them there, before and after a promotion', async (t) => {
   const { a, b } = await startPair(t);
   const people = issuer();
   await a.must('POST', 'sys/auth/jwt', { type: 'jwt' });

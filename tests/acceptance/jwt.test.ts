@@ -62,7 +62,7 @@ async function setUp(t: Parameters<typeof serveOutside>[0], site: Site) {
   };
 }
 
-test('programs log in by token, people by browser and pods by Kubernetes, and a dead issuer holds up nobody', async (t) => {
+test('programs log in by token, users by browser and pods by Kubernetes, and a dead issuer blocks no other request', async (t) => {
   const site = await startSite(t, 'jwt');
   const { byToken, byPod, begin, end, issuer } = await setUp(t, site);
   for (const { status, text, json } of [
@@ -106,7 +106,7 @@ test('an issuer that takes calls and never answers holds up neither other logins
   assert.deepEqual([status, json.errors], [503, ['this node is changing its role; try again']]);
 });
 
-test('logins and their tokens go on after a promotion, and people who were at the issuer begin again', async (t) => {
+test('logins and their tokens survive a promotion, and browser logins in progress start again', async (t) => {
   const { a, b } = await startPair(t);
   const { byToken, byPod, begin, end } = await setUp(t, a);
   const { client_token: token } = (await byToken(a)).json.auth;

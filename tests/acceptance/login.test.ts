@@ -1,4 +1,4 @@
-/** The command line logs in by every method at a real server, and brings a key of its own into transit. */
+/** The command line logs in by every method at a real server, and imports a key into transit. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,7 @@ async function policies(site: Site, { stdout, stderr }: CliResult): Promise<read
   return data.policies;
 }
 
-test('people and machines log in by the command line', async (t) => {
+test('users and machines log in by the command line', async (t) => {
   const site = await startSite(t, 'login');
   const { server: issuer, caPem } = await serveOutside(t, (url) => testIssuer(nodeCrypto(), url, Date.now));
   const port = await freePort();
@@ -57,7 +57,7 @@ test('people and machines log in by the command line', async (t) => {
     assert.deepEqual(await policies(site, logged), ['app', 'default']);
   }
 
-  // A browser that writes down where it is sent; the test goes there in its place.
+  // A fake browser that records its URL. The test then visits that URL itself.
   const folder = folderOf(t);
   const visited = join(folder, 'visited');
   const browser = `#!/bin/sh\nprintf %s "$1" > ${visited}.new && mv ${visited}.new ${visited}\n`;

@@ -100,7 +100,7 @@ test('node-vault works with secrets, policies, tokens, users, leases and audit d
   assert.deepEqual((await root.policies()).policies, ['app', 'default', 'root']);
   assert.match((await root.getPolicy({ name: 'app' })).rules, /secret/);
 
-  // The library goes on with the token that it made.
+  // The library switches to the token that it created.
   const app = clientOf(node, root.token);
   await app.tokenCreate({ policies: ['app'], ttl: '1h', num_uses: 3 });
   assert.equal((await app.read('secret/data/x')).data.data.a, 1);
@@ -127,7 +127,7 @@ test('node-vault works with secrets, policies, tokens, users, leases and audit d
   await root.revoke({ lease_id: `auth/userpass/login/bob/${leases[0]}` });
   assert.deepEqual(await refusal(bob.tokenLookupSelf()), [403, INVALID_TOKEN]);
 
-  // A role that never was: its deletion must not disturb the listing.
+  // A role that never existed: its deletion must not disturb the listing.
   await root.removeTokenRole({ role_name: 'none' });
   assert.deepEqual(await refusal(root.tokenRoles()), [404, undefined]);
 

@@ -136,7 +136,7 @@ test('wrong shares never end the attempt of the others', async (t) => {
   assert.match(aborted.json.errors[0], /^root generation aborted: /);
   const after = await b.must('GET', ATTEMPT, undefined, open);
   assert.deepEqual([after.started, after.nonce], [true, attempt.nonce]);
-  // The good holders go on; whoever has given a share already may be told so.
+  // The honest key holders continue. One who has already submitted a share may be told so.
   let done = false;
   for (const key of b.keys) {
     const answer = await b.call('PUT', UPDATE, { key, nonce: attempt.nonce }, open);

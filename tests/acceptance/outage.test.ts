@@ -5,7 +5,7 @@ import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { follow, get, promote, put, startPair, startSite } from './site.ts';
 
-test('writes go on while the secondary is down, and it catches up without a wipe', async (t) => {
+test('writes continue while the secondary is down, and it catches up without a wipe', async (t) => {
   const { a, b } = await startPair(t);
   const started = (await b.drStatus()).cluster_id;
   await b.node.stop('SIGKILL');
@@ -45,7 +45,7 @@ test('a secondary finds its primary again after the primary restarted', async (t
   assert.ok(!Number.isNaN(Date.parse(rows[0].last_heartbeat)));
 });
 
-test('one primary serves two secondaries, and one that is down holds up nobody', async (t) => {
+test('one primary serves two secondaries, and one that is down blocks nothing', async (t) => {
   const { a, b } = await startPair(t);
   const c = await startSite(t, 'c');
   await follow(a, c, 'third');

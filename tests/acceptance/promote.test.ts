@@ -66,7 +66,7 @@ test('after the loss of the primary everything works on the promoted cluster', a
   assert.ok(leases.data.keys.length >= 1);
   assert.equal((await put(b, 'x', 'after')).status, 200);
 
-  // The operation token ended with the promotion: on a secondary again, it is nobody's.
+  // The operation token expired with the promotion, and is still invalid when the cluster is a secondary again.
   await b.must('POST', 'sys/replication/dr/primary/demote', {});
   const order = (dr_operation_token: string) =>
     b.call('POST', 'sys/replication/dr/secondary/promote', { dr_operation_token }, { token: '' });
@@ -75,8 +75,8 @@ test('after the loss of the primary everything works on the promoted cluster', a
   assert.equal((await order(await operationToken(b))).status, 200);
 });
 
-test('promotion is refused while the first sync has not finished', async (t) => {
-  // So slow that it goes on while it is looked at.
+test('promotion is refused while the initial sync has not finished', async (t) => {
+  // Slow enough that the sync is still running when it is checked.
   const extraConfig = 'replication { sync_bytes_per_second = "512KiB" }';
   const [a, b] = await Promise.all([startSite(t, 'a'), startSite(t, 'b', { extraConfig })]);
   await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
@@ -84,7 +84,7 @@ test('promotion is refused while the first sync has not finished', async (t) => 
   for (let i = 0; i < 20; i++) await put(a, `big/${i}`, value);
   const token = await activationToken(a, 'secondary');
   await activate(a, b, token);
-  // Until the data has come, the keys and tokens of its own still count.
+  // Until the data has arrived, its own keys and tokens are still valid.
   const good = await operationToken(b);
   const answer = await b.call(
     'POST',

@@ -79,7 +79,7 @@ test('a primary that comes back after a promotion is fenced on contact and keeps
   const { a, b } = await startPair(t);
   await put(a, 'both', 1);
   await settled(a, b);
-  // The old primary goes on alone: its standby is stopped, as if the sites could not see each other.
+  // The old primary continues alone: its DR secondary is stopped, as if the sites were partitioned.
   await b.node.stop('SIGKILL');
   for (let i = 0; i < 3; i++) assert.equal((await put(a, `only-a/${i}`, i)).status, 200);
   await a.node.stop('SIGKILL');
@@ -131,7 +131,7 @@ test('key holders bring a replaced primary back when no token is left that it kn
   const { a, b } = await startPair(t);
   await a.node.stop('SIGKILL');
   await promote(b);
-  // What only the new primary knows is no token on the old one.
+  // A token that only the new primary knows is invalid on the old one.
   const later = (await b.must('POST', 'auth/token/create', { policies: ['root'] })).auth.client_token;
   await a.node.start();
   await a.unseal();
@@ -139,7 +139,7 @@ test('key holders bring a replaced primary back when no token is left that it kn
   const demote = 'sys/replication/dr/primary/demote';
   assert.equal((await a.call('POST', demote, {}, { token: '' })).status, 400);
   assert.equal((await a.call('POST', demote, {}, { token: later })).status, 403);
-  // A root token cannot be stored there: that is said before a key is given, and the other ceremony stays free.
+  // A root token cannot be stored there. That is reported before a key is submitted, and the other ceremony stays available.
   const root = await a.cli(['operator', 'generate-root', '-init'], { token: '' });
   assert.equal(root.status, 2);
   assert.match(root.stderr, /generate-root -dr-token/);

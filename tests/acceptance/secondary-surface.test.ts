@@ -1,4 +1,4 @@
-/** What a DR secondary answers. */
+/** The requests that a DR secondary serves. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * What earlier releases stored opens, whole. Each `stored/format-N.tar.gz` has the folders of a primary and its DR secondary as
- * that release left them, with their keys and tokens; their cluster ports are part of the data. Format 4 is the pair of
- * format 3 after 0.3.0 has rotated its root key, set the group policy mode `any`, and deleted a mount.
+ * The data of earlier releases opens completely. Each `stored/format-N.tar.gz` has the folders of a primary and its DR secondary
+ * as that release left them, with their keys and tokens; their cluster ports are part of the data. Format 4 is the pair of format
+ * 3 after 0.3.0 has rotated its root key, set the group policy mode `any`, and deleted a mount.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Clients that stay with one cluster while the two change places, without a load balancer. */
+/** Clients that stay with one cluster while the two switch roles, without a load balancer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
@@ -30,7 +30,7 @@ test('no request fails or runs twice while switchover and failback follow each o
   t.diagnostic(await load.verify());
 });
 
-test('forwarding leaves out operators, and ends but for connections that were open', async (t) => {
+test('forwarding excludes operator requests, and ends except for connections that were open', async (t) => {
   const { a, b } = await startPair(t, { extraConfig: 'replication { switchover_forwarding = "3s" }' });
   const order = await operatorOf(a);
   await settled(a, b);

@@ -1,4 +1,4 @@
-/** Applications that encrypt and sign go on with the same keys on the promoted cluster. */
+/** Applications that encrypt and sign keep using the same keys on the promoted cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { settled } from '../../tools/cluster/settled.ts';

@@ -1,4 +1,4 @@
-/** The cluster port speaks only with clusters of the set. */
+/** The cluster port accepts only clusters of the replication set. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -115,7 +115,7 @@ test('public-key mode needs no call to the API of the primary', async (t) => {
   await b.must('POST', 'sys/replication/dr/secondary/enable', { token: answer.data.token });
   b.useKeysOf(a);
   await settled(a, b);
-  // Useless for somebody else.
+  // The token is useless to another cluster.
   const c = await startSite(t, 'c');
   await c.must('POST', 'sys/replication/dr/secondary/generate-public-key', {});
   assert.equal(

@@ -1,4 +1,4 @@
-/** Tokens and one-time passwords that Vault made, read by the real program. */
+/** Tokens and one-time passwords that Vault generated, read by the real program. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCli } from '../../tools/cluster/cli.ts';
@@ -36,7 +36,7 @@ test('the modern form decodes with the server that names the OTP length', async 
 
 test('a token of 2018 is read as far as it can be', async (t) => {
   const site = await startSite(t, 'a');
-  // Its address is http and far away; the answer must be about reaching it or about the address, never a crash.
+  // Its address is a remote http one. The response must be about reaching it or about the address, and never a crash.
   const answer = await site.call('POST', 'sys/replication/dr/secondary/enable', {
     token: SEED_JWT,
     primary_api_addr: 'https://127.0.0.1:9',

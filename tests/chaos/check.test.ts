@@ -1,4 +1,4 @@
-/** The checker itself: told a truth that differs from what clients were told, it complains. */
+/** Tests of the checker itself: it must complain when a cluster's data differs from the clients' history. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { type Event, History } from './history.ts';
 import { Tally } from './tally.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-check-'));
-/** What the cluster that is asked holds. */
+/** The data of the cluster that is read. */
 const values = new Map<string, string>();
 const tokens = new Set<string>();
 let tls: TlsFiles;
@@ -78,7 +78,7 @@ function holdUpTo(last: number): void {
 
 const checkAll = () => checkNothingLost({ tally: new Tally() }, site, told());
 
-test('a cluster that holds what clients were told is not complained about', async () => {
+test("a cluster whose data matches the clients' history passes", async () => {
   holdUpTo(17);
   assert.equal(await checkAll(), 7);
 });
@@ -123,13 +123,13 @@ async function loss(story: Failover, events: readonly Event[] = told().events): 
   return checkExactLoss({ tally: new Tally() }, site, history, 'run', story);
 }
 
-test('a loss list that is the truth holds', async () => {
+test('a correct loss list passes', async () => {
   holdUpTo(13);
   // Two puts; the token is gone either way, because it was revoked.
   assert.equal(await loss(failover()), 2);
 });
 
-test('a loss list that tells too little is noticed', async () => {
+test('a loss list that omits a write is noticed', async () => {
   holdUpTo(13);
   const { stranded } = failover();
   assert.ok(stranded);
@@ -144,7 +144,7 @@ test('a loss list that tells too little is noticed', async () => {
   await assert.rejects(loss({ ...failover(), stranded: undefined }), /without a stranded set/);
 });
 
-test('a loss list that tells too much is noticed', async () => {
+test('a loss list with an extra write is noticed', async () => {
   holdUpTo(13);
   values.set('run/14', 'v14');
   await assert.rejects(loss(failover()), /listed and not lost: run\/14/);
@@ -156,7 +156,7 @@ test('a loss list that tells too much is noticed', async () => {
   await assert.rejects(loss(failover({}, { known_lost_records: 5 })), /reported 5 lost, the truth is 4/);
 });
 
-test('a loss that is no suffix of the history is noticed', async () => {
+test('a loss that is not a suffix of the history is noticed', async () => {
   holdUpTo(13);
   values.delete('run/12');
   await assert.rejects(loss(failover()), /put at 12 is lost behind 13/);

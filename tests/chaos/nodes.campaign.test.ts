@@ -1,4 +1,4 @@
-/** What clients of several nodes were told while nodes and store failed, judged by a checker of others. */
+/** Checks with a third-party linearizability checker the responses that clients got while nodes and their store failed. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

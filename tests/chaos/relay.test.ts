@@ -112,7 +112,7 @@ test('a reset ends all connections, and a refusing relay takes no new one', asyn
   await closed(connect(Number(relay.address.split(':')[1]), '127.0.0.1').on('error', () => undefined));
 });
 
-test('a half-open connection stays open for those who made it', async (t) => {
+test('a half-open connection stays open for the client', async (t) => {
   const { relay, dial, texts } = await stand(t);
   const socket = await dial();
   socket.write('a');

@@ -44,7 +44,7 @@ describe('chaos with real processes', { concurrency: 2 }, () => {
   }
 });
 
-it('every fault of the table is made by a scenario, or named as absent with the reason', () => {
+it('every fault of the table is injected by a scenario, or named as absent with the reason', () => {
   const covered = new Set(SCENARIOS.flatMap(({ covers }) => covers.split(' ')));
   for (const { row, why } of ABSENT) {
     assert.ok(!covered.has(row), `${row} is covered`);

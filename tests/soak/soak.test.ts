@@ -66,7 +66,7 @@ test('a gate whose chunk was cut off has done nothing, and lets the others go fi
   assert.equal(nextGate(progress, gates)?.name, 'short');
 });
 
-test('a soak goes on where it was cut off', () => {
+test('a soak resumes where it was interrupted', () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-soak-'));
   try {
     assert.deepEqual(readProgress(folder), {});
@@ -80,7 +80,7 @@ test('a soak goes on where it was cut off', () => {
   }
 });
 
-test('the report says what failed and how to see it again', () => {
+test('the report says what failed and how to reproduce it', () => {
   const gates = [gate('one'), gate('two')];
   let progress = withChunk({}, gates[0] as Gate, held(5));
   progress = withChunk(progress, gates[0] as Gate, { held: false, seconds: 5, lastLine: 'lost one' });

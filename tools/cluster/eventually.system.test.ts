@@ -32,7 +32,7 @@ test('a refusal is final, and so is a mistake of the test', async () => {
   );
 });
 
-test('a server that is not available yet is asked again', async () => {
+test('a server that is not available yet is retried', async () => {
   assert.deepEqual(await eventually(answering(503, 307, 502)), { call: 4 });
   const port = await freePort();
   let attempts = 0;

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { freePort, HELD_AT } from './ports.ts';
 
-test('a port that was given is free for a server of its owner, and held so that nobody else is given it', async () => {
+test("an allocated port is free for its owner's server, and reserved against other processes", async () => {
   const port = await freePort();
   for (let starts = 0; starts < 2; starts++) {
     const server = createServer().listen(port, '127.0.0.1');

@@ -23,7 +23,7 @@ export type VolumeParts = {
   readonly failed?: () => void;
 };
 
-/** A record with its head row takes about 1 kB, and the Merkle index gets a checkpoint every four segments. */
+/** A WAL entry with its head row takes about 1 kB, and the Merkle index gets a checkpoint every four segments. */
 export const SEGMENT_BYTES = [2048, 4096, 8192, 32_768] as const;
 
 export function flipBitIn(content: VolumeDisk, path: string, random: Random): void {

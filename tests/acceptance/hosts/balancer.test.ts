@@ -50,7 +50,7 @@ ${names.join('\n')}
 
 type Balancer = {
   readonly address: string;
-  /** Waits until it gives connections to `site` alone. */
+  /** Waits until it sends connections only to `site`. */
   readonly leadsTo: (site: Site) => Promise<void>;
 };
 
@@ -78,7 +78,7 @@ async function startBalancer(t: Cleanup, port: number, sites: readonly Site[]): 
   };
 }
 
-/** Starts the old primary `site` again and writes to it all the while. Gives the statuses of the writes. */
+/** Restarts the old primary `site` while writing to it continuously. Returns the statuses of the writes. */
 async function returnUnderLoad(site: Site): Promise<ReadonlyMap<number, number>> {
   const statuses = new Map<number, number>();
   const write = async () => {
@@ -98,7 +98,7 @@ async function returnUnderLoad(site: Site): Promise<ReadonlyMap<number, number>>
   return statuses;
 }
 
-/** `clusterAddr` is what the sites say of themselves: their own address, or that of the balancer as well. */
+/** `clusterAddr` is what the sites advertise: their own address, or that of the balancer as well. */
 async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Promise<void> {
   const port = await freePort();
   const options = clusterAddr === 'balancer' ? { advertisedCluster: `127.0.0.1:${port}` } : {};
@@ -122,7 +122,7 @@ async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Pro
     await lost.node.stop('SIGKILL');
     await promote(successor, undefined, { primary_cluster_addr: address });
     assert.equal((await put(successor, `round/${round}`, 'v')).status, 200);
-    // Without addresses of their own, the two have no way to each other before the balancer's next check.
+    // Without addresses of their own, the two cannot reach each other before the balancer's next check.
     if (clusterAddr === 'balancer') await leadsTo(successor);
     const statuses = await returnUnderLoad(lost);
     assert.deepEqual([...statuses.keys()], [503], `${lost.node.name} acknowledges nothing`);

@@ -13,7 +13,7 @@ import { freePort } from '../../../tools/cluster/ports.ts';
 import { startBalancer } from '../../../tools/cluster/production/balancer.ts';
 import { type Cleanup, promote, type Site, startPair, startSite } from '../site.ts';
 
-/** Gives a function that names the cluster which a new connection reaches. */
+/** Returns a function that names the cluster which a new connection reaches. */
 async function balance(t: Cleanup, sites: readonly [Site, Site]): Promise<() => Promise<string | undefined>> {
   const write = (name: string, text: string) => {
     writeFileSync(join(sites[0].node.folder, name), text);

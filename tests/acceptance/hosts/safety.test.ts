@@ -35,7 +35,7 @@ test('the doctor names the wrong hop, and leaves the token good for the enable',
   assert.match((await b.cli(['operator', 'dr', 'put-back'])).stderr, /Run this on the primary/);
 });
 
-test('writes stop without the secondary; what a suspension lets through is mended after the failover', async (t) => {
+test('writes stop without the secondary; writes during a suspension are put back after the failover', async (t) => {
   const { a, b } = await startPair(t, {
     extraConfig: 'fence { ttl = "4s" }\nreplication { durability_timeout = "1m" }',
   });

@@ -30,7 +30,7 @@ const listenerConfig = `
 /** The overlap must outlast the balancer's slowest health check: an interval of 2 s and a timeout of 10 s. */
 const OVERLAP = 'replication { switchover_overlap = "13s" }';
 
-/** Runs a program with a configuration file until the test ends. Gives what it has printed. */
+/** Runs a program with a configuration file until the test ends. Returns its output. */
 function start(t: TestContext, file: string, text: string, [program = '', ...args]: readonly string[]) {
   writeFileSync(file, text);
   const env = { HOME: join(file, '..'), PATH: process.env['PATH'], VAULT_MAX_RETRIES: '0' };
@@ -119,7 +119,7 @@ path "database/creds/app" { capabilities = ["read"] }`;
   writeFileSync(join(folder, 'app'), 'app');
 }
 
-/** Gives the address of the proxy, once both have logged in. */
+/** Returns the address of the proxy, once both have logged in. */
 async function startAgentAndProxy(t: TestContext, folder: string, mode: string, address: string) {
   const common = `vault {
   address = "${address}"

@@ -66,7 +66,7 @@ test('each side follows the active node of the other, before and after a switcho
   await settled(disk, first);
 });
 
-test('three nodes follow three: standbys take every order, and open with the keys of the primary', async (t) => {
+test('three nodes follow three: standby nodes accept every command, and unseal with the keys of the primary', async (t) => {
   const [a, b] = await Promise.all([startNodes(t, 3), startNodes(t, 3)]);
   const standbysOf = async ({ sites, active }: Nodes): Promise<readonly [Site, Site]> => {
     const leader = await active();
@@ -79,7 +79,7 @@ test('three nodes follow three: standbys take every order, and open with the key
   const followers = await standbysOf(b);
   const [successor] = followers;
   const token = await activationToken(door, 'b');
-  // The token names the active node, and each node here has an authority of its own.
+  // The token names the active node, and each node here has its own CA.
   await activate(await a.active(), successor, token);
   for (const site of followers) await unsealWithKeysOf(door, site);
   await settled(a.sites, b.sites);

@@ -1,6 +1,6 @@
 /**
- * Raft clusters of earlier releases open, whole (`stored/raft-main.ts` writes the samples). The founding node of 0.2.0 stored no
- * rows of the Merkle index, so the row of the rotated keyring is stale.
+ * Raft clusters of earlier releases open with all their data (`stored/raft-main.ts` writes the samples). The founding node of
+ * 0.2.0 stored no rows of the Merkle index, so the row of the rotated keyring is stale.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

@@ -135,7 +135,7 @@ test('transit signs on one worker and verifies on all', async () => {
   }
 });
 
-test('each request has its two audit lines before its answer, and counts once in the metrics', async () => {
+test('each request has its two audit lines before its response, and counts once in the metrics', async () => {
   const before = await metricsOf(site);
   const answers: Answer[] = [];
   for (let turn = 0; turn < 10; turn++) {

@@ -1,6 +1,7 @@
 /**
- * Clients carry on after an export to a genuine Vault or OpenBao. The data of `areas/` begins on that product or on Holdfast, is restored
- * into Holdfast, and is exported to the first address. That of `export-areas/` needs Holdfast. `TARGETS`, `ORIGINS` and `AREAS` select by name.
+ * Clients keep working after an export to a genuine Vault or OpenBao. The data of `areas/` begins on that product or on Holdfast,
+ * is restored into Holdfast, and is exported to the first address. That of `export-areas/` needs Holdfast. `TARGETS`, `ORIGINS`
+ * and `AREAS` select by name.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

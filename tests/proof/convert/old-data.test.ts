@@ -85,7 +85,7 @@ function settingsOf(certificate: string): Readonly<Record<string, object>> {
   };
 }
 
-/** Gives what the clients hold. */
+/** Fills the server, and returns what the clients hold. */
 async function fill(vault: Site) {
   const post = (path: string, body: object = {}) => vault.must('POST', path, body);
   await post('sys/audit/file', { type: 'file', options: { file_path: 'discard' } });

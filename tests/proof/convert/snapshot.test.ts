@@ -1,4 +1,7 @@
-/** Clients of a genuine Vault or OpenBao carry on after Holdfast has restored its snapshot. `SOURCES` and `AREAS` select by name. */
+/**
+ * Clients of a genuine Vault or OpenBao keep working after Holdfast has restored its snapshot. `SOURCES` and `AREAS` select by
+ * name.
+ */
 import { test } from 'node:test';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { startSite } from '../../acceptance/site.ts';

@@ -61,7 +61,7 @@ async function submitKeys(standby: Site, source: Site): Promise<void> {
   for (const key of source.keys.slice(0, 2)) await standby.must('POST', `${DR}/source/key`, { key }, OPEN);
 }
 
-/** Waits until the active node has applied a snapshot with all writes so far, and gives that node. */
+/** Waits until the active node has applied a snapshot with all writes so far, and returns that node. */
 function pulled(sites: readonly Site[]): Promise<Site> {
   const since = Date.now();
   let summary = '';
@@ -151,7 +151,7 @@ async function mountDatabase(t: TestContext, source: Site) {
   return { database, ...relays };
 }
 
-test('Vault Agent carries on when its Vault is killed, and the standby is promoted behind the same address', async (t) => {
+test('Vault Agent keeps working when its Vault is killed, and the standby is promoted behind the same address', async (t) => {
   const source = await startSource(t, 'vault-2.0.1');
   const node = { extraConfig: `${staticSeal()}\nreplication { token_grace = true }` };
   const raft = await startRaftCluster(t, 'standby', 3, {

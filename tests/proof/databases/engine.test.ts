@@ -1,4 +1,4 @@
-/** The database engine at a real server, against real databases: every credential is proved by a login. */
+/** The database engine at a real server, against real databases: every credential is verified by a login. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -160,7 +160,7 @@ for (const [kind, start] of Object.entries(DATABASES)) {
 
     if (kind === 'redis') return;
 
-    test('a user that cannot be dropped is locked, and its lease says why until the role is mended', async () => {
+    test('a user that cannot be dropped is locked, and its lease says why until the role is fixed', async () => {
       const { name, issue } = await connect(database, {}, { revocation_statements: 'DROP NONSENSE' });
       const user = await issue();
       assert.equal((await revoke(user)).status, 400);

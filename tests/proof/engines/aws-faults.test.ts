@@ -18,7 +18,7 @@ const CASES: readonly (readonly [planned: readonly HttpFault[], status: number, 
   [[awsError(403, 'AccessDenied')], 400],
 ];
 
-test('a passing failure of IAM ends in one user with one key, and a lasting one in none', async (t) => {
+test('a transient failure of IAM ends in one user with one key, and a lasting one in none', async (t) => {
   const site = await startSite(t, 'iam');
   await Promise.all(
     CASES.map(async ([planned, status, max_retries], at) => {

@@ -52,7 +52,7 @@ async function relyingParty(serving: () => Site, clientId: string, auth: openid.
   const issuer = new URL(`${serving().node.address}/v1/${OIDC}/provider/default`);
   const options = { [openid.customFetch]: send, execute: [openid.enableNonRepudiationChecks] };
   const config = await openid.discovery(issuer, clientId, undefined, auth, options);
-  /** Gives the exchange of a new code. */
+  /** Returns the exchange of a new code. */
   const begin = async () => {
     const [verifier, state, nonce] = [openid.randomPKCECodeVerifier(), 'a b&c', openid.randomNonce()];
     const address = openid.buildAuthorizationUrl(config, {
@@ -116,7 +116,7 @@ test('openid-client and the oidc auth method log in on request workers, and no s
     assert.ok(hidden && !logged.includes(hidden));
 });
 
-test('an application goes on through a promotion, and no code from before it is accepted', async (t) => {
+test('an application keeps working through a promotion, and no code from before it is accepted', async (t) => {
   const { a, b } = await startPair(t);
   const { client_id: id, client_secret: secret } = await setUp(a);
   let serving = a;

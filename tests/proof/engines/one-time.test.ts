@@ -5,7 +5,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, rejoin, startPair } from '../../acceptance/site.ts';
 
-test('a promoted cluster signs with the same authority, and refuses the passwords and codes that were spent', async (t) => {
+test('a promoted cluster signs with the same CA, and refuses the passwords and codes that were spent', async (t) => {
   const { a, b } = await startPair(t);
   for (const type of ['ssh', 'totp']) await a.must('POST', `sys/mounts/${type}`, { type });
   const { public_key } = (await a.must('POST', 'ssh/config/ca', { key_type: 'ed25519' })).data;
@@ -46,7 +46,7 @@ test('a promoted cluster signs with the same authority, and refuses the password
   assert.match((await b.call('POST', 'totp/code/used', code)).text, /already used/);
   assert.deepEqual((await b.must('POST', 'totp/code/unused', code)).data, { valid: true });
 
-  // The failover lost one use, and the former primary tells of it.
+  // The failover lost one use, and the former primary reports it.
   await a.node.start();
   await a.unseal();
   await rejoin(a, b, 'back');

@@ -60,7 +60,7 @@ async function register(registry: Registry): Promise<void> {
   await registrar.stop();
 }
 
-test('outside services that misbehave', { concurrency: true }, async (t) => {
+test('external services that misbehave', { concurrency: true }, async (t) => {
   const folder = scratchFolder(t);
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text);

@@ -1,4 +1,4 @@
-/** A certificate authority goes on at the promoted cluster: with its key, its revocations, its leases and its tidy. */
+/** A CA keeps working on the promoted cluster, with its key, its revocations, its leases and its tidy. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

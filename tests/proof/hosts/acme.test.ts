@@ -93,7 +93,7 @@ test('lego binds an external account, passes all three challenges, and renews an
   assert.ok((await site.must('GET', `pki/cert/${second}`)).data.revocation_time > 0);
 });
 
-test('a look at a page follows redirects, and ends at a disallowed address, a loop, another port and a long page', async (t) => {
+test('fetching a challenge page follows redirects, and ends at a disallowed address, a loop, another port and a long page', async (t) => {
   const { address, resolver } = await zone(t);
   const moved: Record<string, string> = {
     '/moved': 'http://other.test/proof',

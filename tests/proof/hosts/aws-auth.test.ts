@@ -47,7 +47,7 @@ async function awsAccount(moto: Moto) {
     ann,
     instances,
     tag,
-    /** Gives the name of the mount's IAM user. */
+    /** Sets up the mount, and returns the name of its IAM user. */
     async setUp(server: Server): Promise<string> {
       const user = `server-${++users}`;
       const { accessKeyId: access_key, secretAccessKey: secret_key } = await moto.addUser(user);

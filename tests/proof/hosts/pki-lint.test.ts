@@ -1,4 +1,4 @@
-/** OpenSSL trusts the certificates, CRLs and OCSP answers of each type of key, and pkilint finds no error in them. */
+/** OpenSSL trusts the certificates, CRLs and OCSP responses of each type of key, and pkilint finds no error in them. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -22,8 +22,8 @@ const admin = await certify('CN=admin', { issuer: root });
 /** OpenSSL's `req -x509` makes such client certificates. */
 const signsToo = await certify('CN=signs too', { issuer: root, authority: { logsIn: true } });
 
-/** `write` puts a file into the test's folder, and gives its path. */
-type Place = {
+/** `write` puts a file into the test's folder, and returns its path. */
+type ProxySetup = {
   readonly port: number;
   readonly backend: string;
   readonly certFile: string;
@@ -39,8 +39,8 @@ type Caller = {
   readonly headers?: Record<string, string>;
 };
 
-/** Gives a function that logs in through the proxy, with the role's name or the refusal as its result. */
-async function behind(t: TestContext, header: string, command: (place: Place) => readonly string[]) {
+/** Returns a function that logs in through the proxy, with the role's name or the refusal as its result. */
+async function behind(t: TestContext, header: string, command: (place: ProxySetup) => readonly string[]) {
   const listenerConfig = `
     x_forwarded_for_authorized_addrs   = "127.0.0.1"
     x_forwarded_for_reject_not_present = false
@@ -87,7 +87,7 @@ async function behind(t: TestContext, header: string, command: (place: Place) =>
   };
 }
 
-/** The client is who the proxy has seen, and where, whatever it says of itself. */
+/** Checks that the client's identity and address are those that the proxy saw, whatever the client claims. */
 async function checkClients(login: Awaited<ReturnType<typeof behind>>, header: string): Promise<void> {
   const forged = { [header]: Buffer.from(admin.der).toString('base64') };
   assert.equal(await login({ shows: [shop] }), 'shop');
@@ -101,7 +101,7 @@ async function checkClients(login: Awaited<ReturnType<typeof behind>>, header: s
 }
 
 function nginx(variable: string) {
-  return ({ port, backend, certFile, keyFile, clientCaFile, write }: Place) => {
+  return ({ port, backend, certFile, keyFile, clientCaFile, write }: ProxySetup) => {
     const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
       (name) => `${name}_temp_path ${name};`,
     );
@@ -127,7 +127,7 @@ function nginx(variable: string) {
 }
 
 function haproxy(rule: string) {
-  return ({ port, backend, certFile, keyFile, caFile, clientCaFile, write }: Place) => {
+  return ({ port, backend, certFile, keyFile, caFile, clientCaFile, write }: ProxySetup) => {
     needPrograms('haproxy');
     const pair = write('pair.pem', [certFile, keyFile].map((file) => readFileSync(file, 'utf8')).join('\n'));
     const text = `listen secrets
@@ -151,7 +151,7 @@ function traefik({
   caFile,
   clientCaFile,
   write,
-}: Place): readonly string[] {
+}: ProxySetup): readonly string[] {
   const routes = {
     http: {
       routers: {

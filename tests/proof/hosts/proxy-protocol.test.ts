@@ -1,4 +1,4 @@
-/** HAProxy passes TLS on unopened and says by the PROXY protocol who the client is; the audit log has that address. */
+/** HAProxy passes TLS through, and names the client with the PROXY protocol. The audit log has that address. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { type Site, startSite } from '../../acceptance/site.ts';
 /** HAProxy itself connects from 127.0.0.1. */
 const CLIENT = '127.0.0.77';
 
-/** Reads `sys/mounts` from `localAddress` through `port`; gives the status, undefined when the connection was cut. */
+/** Reads `sys/mounts` from `localAddress` through `port`; returns the status, undefined when the connection was cut. */
 function ask(site: Site, port: number): Promise<number | undefined> {
   return new Promise((resolve) => {
     const asked = request({

@@ -1,4 +1,4 @@
-/** The programs of docs/sdks.md, as they stand there, with the published client libraries. */
+/** The programs of docs/sdks.md, verbatim, with the published client libraries. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';

@@ -53,7 +53,7 @@ const port = await startSshd(
 );
 const ALONE = ['-F', '/dev/null', '-o', 'IdentityAgent=none'];
 
-test('sshd takes issued keys of every type from authorities that ssh-keygen made', async () => {
+test('sshd accepts issued keys of every type from CAs that ssh-keygen generated', async () => {
   const cases = [
     ['-t rsa -b 2048', { key_type: 'ed25519' }, 'default'],
     ['-t rsa -b 2048 -m PEM', { key_type: 'ec' }, 'rsa-sha2-512'],

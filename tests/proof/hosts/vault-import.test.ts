@@ -1,4 +1,4 @@
-/** `operator import` from Vault's real server creates nothing that is weaker than its source. Each test goes on from the one before. */
+/** `operator import` from Vault's real server creates nothing that is weaker than its source. Each test builds on the one before. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

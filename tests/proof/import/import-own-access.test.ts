@@ -1,4 +1,4 @@
-/** `operator import` by an administrator who has no root token. A test without its own clusters goes on from the one before. */
+/** `operator import` by an administrator who has no root token. A test without its own clusters builds on the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { ADMIN_POLICY, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';

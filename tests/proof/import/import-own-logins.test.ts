@@ -29,7 +29,7 @@ async function pairWith(t: TestContext, type: string, writes: Writes, outside: P
   const { old, here, failedWith } = await importPair(t, 'self-initialized', sites);
   for (const site of [old, here])
     await writeAll(site, { ...POLICIES, [`sys/auth/${type}`]: { type }, ...writes });
-  /** Gives a function that changes the source, imports it, and asserts that the caller is still an administrator. */
+  /** Returns a function that changes the source, imports it, and asserts that the caller is still an administrator. */
   function importer(path: string, body: Json, clientCertificates?: readonly Uint8Array[]) {
     async function logIn(): Promise<string> {
       const answer = await here.site.vault.handle(

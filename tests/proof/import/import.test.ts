@@ -78,7 +78,7 @@ test('namespaces arrive with their secrets and their own quotas', async () => {
   assert.equal((await here.must('GET', 'team/sys/quotas/rate-limit/own')).data.rate, 500);
 });
 
-test('a wrong token, an unknown authority, -source-raw at a Holdfast and one cluster on both sides end the run before it begins', async () => {
+test('a wrong token, an unknown CA, -source-raw at a Holdfast and one cluster on both sides end the run before it begins', async () => {
   assert.match((await moveIn([], 'wrong')).stderr, /the source server returned 403/);
   assert.match((await moveIn(['-source-raw'])).stderr, /is Holdfast.*snapshot/);
   assert.match((await moveIn(['-source-ca-cert='])).stderr, /x509: .*-source-ca-cert/s);

@@ -165,7 +165,7 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
     assert.doesNotMatch(readFileSync(log, 'utf8'), new RegExp(`${PASSWORD}|${held.data.password}`));
   });
 
-  await t.test('a dead directory holds up only what needs it', async () => {
+  await t.test('a dead directory blocks only what needs it', async () => {
     await directory.stop();
     assert.match((await logIn(b)).text, /error connecting to host/);
     for (const path of ['ldap/static-cred/app', 'ldap/library/pool/status', 'auth/ldap/config'])
@@ -173,7 +173,7 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
   });
 });
 
-test('a performance secondary logs people in, creates its own users, and forwards rotations', async (t) => {
+test('a performance secondary logs users in, creates its own users, and forwards rotations', async (t) => {
   const [directory, primary, secondary] = await Promise.all([
     startOpenLdap(t),
     startSite(t, 'eu'),

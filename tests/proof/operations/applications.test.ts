@@ -80,7 +80,7 @@ test('every login of the page gives the application its secret', async (t) => {
       await run(script, site.rootToken);
       continue;
     }
-    // An application logs in once, and goes on with its token in the blocks behind.
+    // An application logs in once, and uses its token in the later blocks.
     const output = await run(`${known}\n${script}`, '');
     said.push(output.trim());
     const login = script.split('\n').find((line) => line.startsWith('export VAULT_TOKEN='));

@@ -20,7 +20,7 @@ async function expectLogged(site: Site, name: string, ...collectors: readonly Co
     );
 }
 
-test('both devices go on after a promotion, and readiness knows when their collector is down', async (t) => {
+test('both devices keep working after a promotion, and readiness knows when their collector is down', async (t) => {
   const { a, b } = await startPair(t);
   const [tcp, agent] = [await Collector.start(t), await Collector.start(t, join(a.node.folder, 'log'))];
   assert.equal((await a.cli(['audit', 'enable', 'socket', `address=${tcp.address}`])).status, 0);

@@ -126,7 +126,7 @@ const LARGE_SET_UPS = Object.entries(SET_UPS)
     },
   ]);
 
-test('diagnose fails where a start refuses, and passes where it goes on', async (t) => {
+test('diagnose fails where a start refuses, and passes where it succeeds', async (t) => {
   using home = serverHome();
   const [seal, port] = [staticSeal(), await freePort()];
   const flagFor = (folder: string, more = '') => {

@@ -1,4 +1,4 @@
-/** The command line with namespaces, against a real server. Each test goes on from the one before. */
+/** The command line with namespaces, against a real server. Each test builds on the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { run } from '../../../cli/src/run.ts';

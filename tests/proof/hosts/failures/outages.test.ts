@@ -1,4 +1,7 @@
-/** Every engine and login beside Vault and OpenBao, while its outside service is slow, down or silent, or has lost the item. */
+/**
+ * Compares every engine and login with Vault and OpenBao, while its external service is slow, down or unresponsive, or has lost
+ * the item.
+ */
 import { test } from 'node:test';
 import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer';
 import { ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
@@ -167,7 +170,7 @@ async function awsAccount(t: Cleanup) {
   const { accessKeyId: access_key, secretAccessKey: secret_key } = await moto.addUser('engine');
   const route = await routeTo(t, moto.endpoint);
   const endpoints = { iam_endpoint: route.address, sts_endpoint: route.address, sts_region: 'us-east-1' };
-  /** Gives the name of its user. */
+  /** Deletes a key, and returns the name of its user. */
   async function deleteKey(AccessKeyId: string): Promise<string> {
     const { UserName } = await moto.call('iam', 'GetAccessKeyLastUsed', { AccessKeyId });
     await moto.call('iam', 'DeleteAccessKey', { UserName, AccessKeyId });

@@ -1,4 +1,4 @@
-/** AppRole answers as OpenBao does, but for a list of differences, each with its reason. */
+/** AppRole responds as OpenBao does, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { BLAME, type Compared, compareResponses } from './beside.ts';
 

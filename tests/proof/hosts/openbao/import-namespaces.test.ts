@@ -1,4 +1,4 @@
-/** The namespaces of an OpenBao move in. Each test goes on from the one before. */
+/** Imports the namespaces of an OpenBao. Each test builds on the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { run } from '../../../../cli/src/run.ts';
@@ -63,7 +63,7 @@ async function assertBobReads(at: Site, namespace: string): Promise<void> {
   assert.deepEqual(data, { of: 'shop/pay/' });
 }
 
-test('a dry run tells what the run then creates in every namespace, and a second run changes nothing', async () => {
+test('a dry run reports what the run then creates in every namespace, and a second run changes nothing', async () => {
   const planned = await moveIn('-dry-run');
   assert.equal((await site.call('GET', 'sys/namespaces/shop')).status, 404);
   assert.deepEqual([planned.failed, planned.status], ['', 0]);

@@ -1,4 +1,4 @@
-/** A lived-in OpenBao moves in. Each test goes on from the one before. */
+/** Imports a long-used OpenBao. Each test builds on the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -39,10 +39,10 @@ async function moveIn(...flags: readonly string[]) {
   return { changes: lines(report.changes), left: lines(report.left_behind) };
 }
 
-/** What each server makes up for itself. */
+/** Fields that each server generates for itself. */
 const OWN = ['uuid', 'running_plugin_version', 'modify_index', 'modified', 'backup_info'];
 
-/** Times to the millisecond, lists in order, and one form for nothing. */
+/** Normalizes a value: times to the millisecond, sorted lists, and one form for empty values. */
 function plain(value: AnyJson): unknown {
   if (typeof value === 'string')
     return value.replace(/^\d{4}-\d\d-\d\dT.*Z$/, (time) => new Date(time).toISOString());
@@ -57,7 +57,7 @@ function plain(value: AnyJson): unknown {
       );
 }
 
-/** In every member that both products show. */
+/** Compares every field that both products show. */
 async function assertSame(...paths: readonly string[]): Promise<void> {
   const differing = [];
   for (const path of paths) {
@@ -100,7 +100,7 @@ const ALWAYS_LEFT = [
   'sys/policies/acl/own',
 ];
 
-test('a dry run writes nothing, and tells what the run then does and leaves behind', async () => {
+test('a dry run writes nothing, and reports what the run then does and leaves behind', async () => {
   const mounts = await here('GET', 'sys/mounts');
   const planned = await moveIn('-dry-run');
   assert.deepEqual(await here('GET', 'sys/mounts'), mounts);
@@ -180,7 +180,7 @@ test('both servers answer alike, with the same ids, accessors, version numbers a
   );
 });
 
-test('with -source-raw the clients go on with the passwords, secret ids and keys that they have', async () => {
+test('with -source-raw the clients keep using the passwords, secret ids and keys that they have', async () => {
   assert.deepEqual((await moveIn('-source-raw')).left, ALWAYS_LEFT);
   const ann = await here('POST', 'auth/userpass/login/ann', { password: 'of ann' });
   assert.equal(ann.entity_id, held.entityId);
@@ -253,7 +253,7 @@ test('a later run brings just what changed, and the one after it nothing', async
   assert.deepEqual((await moveIn('-source-raw')).changes, []);
 });
 
-test('a namespace moves in by itself, and takes away nothing that came from elsewhere', async () => {
+test('a namespace is imported by itself, and removes nothing that came from elsewhere', async () => {
   await old('POST', 'sys/namespaces/team', {});
   await old('POST', 'team/sys/mounts/theirs', { type: 'kv' });
   await old('POST', 'team/theirs/a', { b: 'c' });

@@ -1,4 +1,4 @@
-/** The engines for SSH and TOTP answer as OpenBao's do, save where OpenBao has parted from Vault. */
+/** The SSH and TOTP engines respond as OpenBao's do, except where OpenBao has diverged from Vault. */
 import { test } from 'node:test';
 import { BLAME, type Compared, compareResponses } from './beside.ts';
 

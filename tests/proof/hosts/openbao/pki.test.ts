@@ -2,7 +2,7 @@
 import { test } from 'node:test';
 import { BLAME, type Compared, compareResponses } from './beside.ts';
 
-/** Members of OpenBao alone or that it forgets on an update, then members of Vault that OpenBao lacks. */
+/** Fields that only OpenBao has or that it drops on an update, then fields of Vault that OpenBao lacks. */
 const OTHERS = [
   ...[
     'not_before',

@@ -264,7 +264,7 @@ async function must(server: Server, method: string, path: string, body?: object)
   return json.data;
 }
 
-test('a key that is restored on the other server opens and verifies what its own one made', async (t) => {
+test('a key that is restored on the other server decrypts and verifies what the original produced', async (t) => {
   const servers = await startBoth(t);
   for (const server of servers) {
     await server.ask({
@@ -322,7 +322,7 @@ function wrapped(wrappingKey: string, key: Uint8Array): string {
   return Buffer.concat([encrypted, cipher.update(key), cipher.final()]).toString('base64');
 }
 
-test('a derived key that both servers imported opens on each what the other made', async (t) => {
+test('a derived key that both servers imported decrypts on each what the other encrypted', async (t) => {
   const servers = await startBoth(t);
   const [one, other] = servers;
   const plaintext = Buffer.from('data').toString('base64');
