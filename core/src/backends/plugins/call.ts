@@ -1,4 +1,4 @@
-/** The calls that a client's request makes to a plugin. The request itself is sent once, whatever becomes of it. */
+/** The calls to a plugin that serve a client's request. The request itself is sent at most once, whatever the outcome. */
 import type { Signal } from '../../base/env.ts';
 import type { PluginBackend, PluginReply, PluginRequest } from '../../base/plugins.ts';
 import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
@@ -11,31 +11,31 @@ import { SharedWrite } from '../../storage/barrier/set-keys.ts';
 import { refusalIn } from './errors.ts';
 import { allowedHeaders } from './headers.ts';
 import { abandon } from './leases.ts';
-import type { Answered } from './response.ts';
+import type { PluginResult } from './response.ts';
 import { needsPrimary } from './secondary.ts';
 import { inSession, type Session } from './session.ts';
 import { accessAt, isAmong, type PluginAccess } from './special-paths.ts';
 
-/** `access` is what the kernel has enforced. */
-export type Question = {
+/** A request prepared for a plugin. `access` is what the kernel has enforced. */
+export type PreparedCall = {
   readonly mount: MountEntry;
   readonly access: PluginAccess;
   readonly request: PluginRequest;
 };
-export type Finding = Question &
-  Answered & { readonly instance: MountInstance; readonly mayHaveWritten: boolean };
+export type CallResult = PreparedCall &
+  PluginResult & { readonly instance: MountInstance; readonly mayHaveWritten: boolean };
 
-/** A canceled call could have created a secret that nobody learns of. So some calls of a mount go on after their deadline. */
+/** How long some calls may continue after their deadline. A canceled call could have created a secret that no one learns of. */
 const LATE_MS_MAX = 120_000;
 const LATE_CALLS_MAX = 256;
 
 export function probe(
   { instance, signal }: ExternalContext,
-  question: Question,
+  prepared: PreparedCall,
   wantsUser: boolean,
 ): Promise<Probe> {
   return inSession(instance, signal, async ({ backend }, mount) => {
-    const request = admitted(backend, mount, question);
+    const request = admitted(backend, mount, prepared);
     const { checkFound, exists, error } =
       request.operation === 'update' ? await backend.exists({ ...request, operation: 'create' }, signal) : {};
     if (needsPrimary(instance, { error })) throw new SharedWrite();
@@ -52,11 +52,11 @@ export function probe(
   });
 }
 
-export function call(question: Question, external: ExternalContext): Promise<Finding> {
+export function call(prepared: PreparedCall, external: ExternalContext): Promise<CallResult> {
   const { instance, signal } = external;
-  const { access } = question;
+  const { access } = prepared;
   return inSession(instance, signal, async (session, mount) => {
-    const request = admitted(session.backend, mount, question);
+    const request = admitted(session.backend, mount, prepared);
     const role = access === 'login' ? await resolveRole(session.backend, request, signal) : undefined;
     const writes = session.writes();
     const reply = await handle(session, request, external);
@@ -67,13 +67,13 @@ export function call(question: Question, external: ExternalContext): Promise<Fin
       : (session.unconfirmed() ??
         refusalIn(reply, { isFramed, headers: allowedHeaders(mount, response?.headers) }));
     if (failure === undefined)
-      return { ...question, instance, response, role, mayHaveWritten: session.writes() > writes };
+      return { ...prepared, instance, response, role, mayHaveWritten: session.writes() > writes };
     void abandon(instance, mount, request.path, response);
     throw !signal.aborted && needsPrimary(instance, reply) ? new SharedWrite() : failure;
   });
 }
 
-/** '' for a plugin without roles, and for a login that it will refuse. */
+/** Asks the plugin for a login's role. Returns '' for a plugin without roles, and for a login that it will refuse. */
 export async function resolveRole(
   backend: PluginBackend,
   request: PluginRequest,
@@ -84,11 +84,11 @@ export async function resolveRole(
   return typeof role === 'string' ? role : '';
 }
 
-/** Another version of the plugin may have started since the request was authorized, or the mount may have moved. */
+/** Checks that the request is still authorized: another version of the plugin may have started since, or the mount may have moved. */
 function admitted(
   { paths }: PluginBackend,
   now: MountEntry,
-  { mount, access, request }: Question,
+  { mount, access, request }: PreparedCall,
 ): PluginRequest {
   if (accessAt(paths, now, request.path) !== access || now.namespace?.id !== mount.namespace?.id)
     throw new Refusal(503, 'the mount or its plugin has just changed; try again');
@@ -97,7 +97,7 @@ function admitted(
   return isBinary ? { ...request, data: {} } : request;
 }
 
-/** Sends a request that may change an external system. It goes on after `signal` is aborted. */
+/** Sends a request that may change an external system. It continues after `signal` is aborted. */
 export async function handle(
   session: Session,
   request: PluginRequest,

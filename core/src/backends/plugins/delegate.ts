@@ -10,7 +10,7 @@ import { withExternalCall } from '../../model/logical/external-call.ts';
 import type { MountInstance } from '../../model/logical/instance.ts';
 import { EXTERNAL } from '../../model/mounts/external-plugins.ts';
 import { type MountEntry, publicType } from '../../model/mounts/mount.ts';
-import { call, type Finding, probe, type Question, resolveRole } from './call.ts';
+import { type CallResult, call, type PreparedCall, probe, resolveRole } from './call.ts';
 import { responseIn } from './errors.ts';
 import { abandon, abandonStored } from './leases.ts';
 import { describeClient, pluginRequest } from './request.ts';
@@ -18,9 +18,9 @@ import { responseOf } from './response.ts';
 import { hostingOf, inSession, mountFields, runningSession, type Session, send } from './session.ts';
 import { accessAt, type PluginAccess, pathBelow } from './special-paths.ts';
 
-/** For calls whose answer a request can do without. */
+/** The timeout for calls whose result a request can do without. */
 const BRIEF_MS_MAX = 2000;
-/** Roles are resolved before a request takes its share, so few may wait for one mount. */
+/** Roles are resolved before a request counts against its concurrency share, so only a few may wait for one mount. */
 const ROLE_CALLS_MAX = 64;
 
 const ROUTES: Readonly<Record<PluginAccess, Route>> = {
@@ -30,7 +30,7 @@ const ROUTES: Readonly<Record<PluginAccess, Route>> = {
   unauthenticated: served('unauthenticated'),
 };
 
-/** The kernel hands back the questions and findings of these routes, and of no others. */
+/** The kernel passes back only the prepared calls and results of these routes. */
 export const delegate: Delegate = {
   routeOf(instance, mount, request) {
     const session = runningSession(instance);
@@ -46,13 +46,13 @@ export const delegate: Delegate = {
       if (failure instanceof Refusal) return unavailable(mount, failure);
       throw failure;
     }),
-  probe: (external, question, wantsUser) => probe(external, question as Question, wantsUser),
+  probe: (external, question, wantsUser) => probe(external, question as PreparedCall, wantsUser),
   describeClient,
   send,
-  mayHaveWritten: (finding) => (finding as Finding).mayHaveWritten,
+  mayHaveWritten: (finding) => (finding as CallResult).mayHaveWritten,
   abandon(instance, finding) {
-    const { mount, request, response, instance: issuer } = finding as Finding;
-    // After the end of the role, the instance that issued the secret still reports it.
+    const { mount, request, response, instance: issuer } = finding as CallResult;
+    // After a role change, the instance that issued the secret still reports it.
     return abandon(instance.hosting ? instance : issuer, mount, request.path, response);
   },
   abandonIssued: (instance, mount, request, internal) =>
@@ -63,7 +63,7 @@ export const delegate: Delegate = {
     if (accessAt(session.backend.paths, mount, pathBelow(mount, request)) !== 'login') return '';
     const { env } = hostingOf(instance);
     session.roleCalls += 1;
-    // Nobody has looked yet whether a header holds a token.
+    // The headers have not yet been checked for tokens.
     const role = await briefly(instance, async ({ backend }, _mount, signal) => {
       const asked = await pluginRequest({ request, mount, caller: undefined, env }, 'login');
       return resolveRole(backend, { ...asked, headers: {} }, signal);
@@ -76,7 +76,7 @@ export const delegate: Delegate = {
       await send(instance, signal, { operation: 'help', path: pathBelow(mount, request) }),
     )?.data;
     if (page === undefined) throw notFound();
-    // Any token may ask, so a plugin that takes this for a read must not get its data out.
+    // Any token may request help, so a plugin that treats this as a read must not leak its data.
     return { help: page['help'], openapi: page['openapi'], see_also: page['see_also'] };
   },
   openApi: (instance) =>
@@ -94,7 +94,7 @@ export const delegate: Delegate = {
 };
 
 function served(access: PluginAccess): Route {
-  const handler = withExternalCall<Endpoint, Question, Finding>({
+  const handler = withExternalCall<Endpoint, PreparedCall, CallResult>({
     prepare: async (context) => ({
       mount: context.mount,
       access,
@@ -106,7 +106,10 @@ function served(access: PluginAccess): Route {
   return catchAll(access, handler);
 }
 
-/** A client that wants to log in learns of the outage. Only one with a token learns the reason. */
+/**
+ * Builds the route for a plugin that is unavailable. A client that wants to log in learns of the outage, but only one with a
+ * token learns the reason.
+ */
 function unavailable({ table }: MountEntry, refusal: Refusal): Route {
   return catchAll(table === 'auth' ? 'unauthenticated' : 'token', async ({ caller }) => {
     throw caller ? refusal : new Refusal(refusal.status, 'the plugin of this auth method is unavailable');
@@ -130,7 +133,7 @@ function catchAll(access: PluginAccess, handler: Handler<Endpoint>): Route {
   };
 }
 
-/** Undefined when the plugin fails or is slow. Its mount's own requests report that. */
+/** Runs `work` with a short timeout. Returns undefined if the plugin fails or is slow, which its mount's own requests report. */
 function briefly<T>(
   instance: MountInstance,
   work: (session: Session, mount: MountEntry, signal: Signal) => Promise<T>,

@@ -42,7 +42,10 @@ const STATUS_OF_TEXT: ReadonlyMap<string, number> = new Map([
   ['Vault is sealed', 503],
 ]);
 
-/** Undefined for a success. Vault frames an error as a list where the path needs a token. */
+/**
+ * Converts a reply's error to a Refusal, or returns undefined for a success. Vault frames an error as a list where the path needs
+ * a token.
+ */
 export function refusalIn(
   { response, error }: PluginReply,
   { isFramed = false, headers = {} }: { isFramed?: boolean; headers?: Record<string, string> } = {},
@@ -78,7 +81,7 @@ export function invalidResponse(mount: MountEntry, reason: string): Refusal {
   return new Refusal(500, `plugin "${publicType(mount)}" returned an invalid response: ${reason}`);
 }
 
-/** For a call that got no reply. */
+/** Explains the failure of a call that got no reply. */
 export function explained(mount: MountEntry, failure: unknown): unknown {
   if (!(failure instanceof PluginFailure)) return failure;
   const text = `plugin "${publicType(mount)}" failed: ${failure.message}`;

@@ -6,7 +6,7 @@ import type { MountEntry } from '../../model/mounts/mount.ts';
 const BEARER = /^bearer /i;
 const WITH_TOKEN = /^bearer \W*(?:hv)?[sbr]\./i;
 const NAME = /^[\w!#$%&'*+.^`|~-]+$/;
-/** They frame the response, or other nodes act on them. */
+/** Headers that frame the response, or that other nodes act on. */
 const RESERVED =
   /^(?:connection|content-length|keep-alive|te|trailer|transfer-encoding|upgrade|x-vault-index|x-holdfast-.*)$/;
 const VALUE_CHARACTERS_MAX = 16 * 1024;

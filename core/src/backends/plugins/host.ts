@@ -36,19 +36,19 @@ export type HostDeps = {
   readonly hosting: Hosting;
   readonly instance: MountInstance;
   readonly entries: PluginEntries;
-  /** The end of the session. */
+  /** Aborted when the session ends. */
   readonly until: Signal;
   readonly wrote: () => void;
   /** Whether a call is running, which was admitted before it began. */
   readonly isInCall: () => boolean;
-  /** A write is stored here, and the secondaries have not confirmed it. */
+  /** Called when a write is stored here, but the secondaries have not confirmed it. */
   readonly unconfirmed: (refusal: Refusal) => void;
 };
 
 type Found = { readonly mount: MountEntry; readonly isDisabled: boolean };
 
 const EVENT_CHARACTERS_MAX = 16 * 1024;
-/** The server sets them, and policies are checked against the paths. */
+/** Event metadata that only the server sets. Policies are checked against the paths. */
 const OWN_METADATA: ReadonlySet<string> = new Set(['path', 'data_path', 'modified', 'vault_index']);
 /** Plugins compare this text. */
 const NO_IDENTITY_TOKENS = 'plugin workload identity not supported in Vault community edition';
@@ -119,14 +119,14 @@ function storageOf(deps: HostDeps): PluginStorage {
   const { clock } = hosting.env;
   let confirmedAt = Number.NEGATIVE_INFINITY;
   const store = async (work: (tx: Tx) => Promise<void>) => {
-    // The first write on a plugin's own timer may be a write-ahead entry, whose refusal prevents the change outside.
+    // The first write on a plugin's own timer may be a write-ahead entry, whose refusal prevents the external change.
     const isAdmitted = deps.isInCall() || clock.monotonic() - confirmedAt < CALLS_DRAIN_MS_MAX;
     try {
       await write(deps, work, isAdmitted);
       if (!isAdmitted || deps.isInCall()) confirmedAt = clock.monotonic();
     } catch (failure) {
       if (failure instanceof SharedWrite) throw badRequest(READ_ONLY);
-      // After an error a plugin may undo its change outside, although the result is stored.
+      // After an error a plugin may undo its external change, although the result is stored.
       if (isAdmitted && failure instanceof Refusal && failure.status === 504)
         return deps.unconfirmed(failure);
       if (!(failure instanceof Refusal) || failure.status >= 500) hosting.interrupted(instance);
@@ -155,7 +155,7 @@ async function read<T>(deps: HostDeps, work: (tx: ReadTx) => Promise<T>): Promis
   return deps.instance.store.read(work).catch((failure: unknown) => concealed(deps, failure));
 }
 
-/** It reads the mount in its transaction, so nothing is stored behind the deletion of the mount's data. */
+/** Runs a write. It reads the mount in its transaction, so nothing is stored after the mount's data is deleted. */
 async function write<T>(deps: HostDeps, work: (tx: Tx) => Promise<T>, isAdmitted = false): Promise<T> {
   const { hosting, instance, wrote } = deps;
   mustBeOpen(deps);

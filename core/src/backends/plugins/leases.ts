@@ -1,4 +1,4 @@
-/** The leases of a plugin's secrets. What revokes a secret arrives only with it, so no lease can be stored ahead. */
+/** The leases of a plugin's secrets. The data that revokes a secret arrives only with it, so there can be no write-ahead lease. */
 import type { Signal } from '../../base/env.ts';
 import type { PluginLease, PluginResponse, PluginSecret } from '../../base/plugins.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -45,7 +45,7 @@ export const secrets: NonNullable<Backend['secrets']> = {
   },
 };
 
-/** A secret with nothing to revoke or renew only tells clients when to read again, as in KV version 1. */
+/** Whether a secret needs a lease. One with nothing to revoke or renew only tells clients when to read again, as in KV version 1. */
 export function needsLease(secret: PluginSecret | undefined): secret is PluginSecret {
   return secret !== undefined && (hasInternalData(secret) || secret.lease?.renewable === true);
 }

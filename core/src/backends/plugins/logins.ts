@@ -61,18 +61,19 @@ function timesOf({ lease, periodMs, explicitMaxTtlMs, groupAliases = [] }: Plugi
 }
 
 /**
- * A plugin does not say whether it has asked its provider. One that has not returns the groups that it was sent, or those that it
- * returned before. So it is sent the `present` ones, and an answer adds only groups that it newly names. Undefined changes nothing.
+ * Computes a token's groups after a renewal; undefined changes nothing. A plugin does not say whether it has queried its
+ * provider. One that has not returns the groups that it was sent, or those that it returned before. So it is sent the `present`
+ * ones, and its response adds only groups that it newly names.
  */
 function renewedGroups(
-  answered: readonly string[],
+  returned: readonly string[],
   present: readonly string[],
   before: readonly PluginAlias[],
 ): readonly string[] | undefined {
   const folded = (name = '') => name.toLowerCase();
   const held = new Set(present.map(folded));
   const earlier = new Set(before.map(({ name }) => folded(name)));
-  const names = answered.filter((name) => held.has(folded(name)) || !earlier.has(folded(name)));
+  const names = returned.filter((name) => held.has(folded(name)) || !earlier.has(folded(name)));
   const named = new Set(names.map(folded));
   return named.size === held.size && [...named].every((name) => held.has(name)) ? undefined : names;
 }
@@ -103,8 +104,8 @@ function renew(
     );
     const auth = responseIn(reply)?.auth;
     if (auth === undefined) throw badRequest(NOT_RENEWABLE);
-    const { groupAliases: answered, ...times } = timesOf(auth);
-    const groupAliases = renewedGroups(answered, present, [...stored.values()]);
+    const { groupAliases: returned, ...times } = timesOf(auth);
+    const groupAliases = renewedGroups(returned, present, [...stored.values()]);
     // No renewal lifts the explicit maximum of the login.
     const limits = [times.explicitMaxTtlMs, token.explicitMaxTtlMs].filter((ms) => ms > 0);
     const explicitMaxTtlMs = limits.length === 0 ? 0 : Math.min(...limits);

@@ -43,7 +43,7 @@ function visit(external: ExternalContext): Promise<void> {
     while (!signal.aborted && (await instance.store.transact(move))) await pace();
     const [due, now] = [instance.memory(DUE), env.clock.monotonic()];
     due.at ??= now + ROLLBACK_INTERVAL_MS;
-    // Its writes are never refused, so it waits for as long as a client's write would be.
+    // Its writes are never refused, so it is postponed for as long as a client's write would be refused.
     if (now < due.at || due.isRunning || !(await hostingOf(instance).admits(mount))) return;
     due.at = now + ROLLBACK_INTERVAL_MS;
     due.isRunning = true;

@@ -1,4 +1,4 @@
-/** A client's request as a plugin gets it. The policies were asked about all of its data. */
+/** Converts a client's request for a plugin. The policies have been checked against all of its data. */
 import { type Bytes, fromBase64, toBase64, toHex, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { PluginRequest } from '../../base/plugins.ts';
@@ -60,8 +60,8 @@ export async function connectionOf(env: Env, request: Request): Promise<PluginRe
 }
 
 /**
- * A plugin takes the first certificate for the client's, so it gets none when another could be. It verifies that first one, but
- * only it knows its CAs.
+ * Returns the client's certificates. A plugin treats the first as the client's, so it gets none if another one could be. It
+ * verifies that first one itself, since only it knows its CAs.
  */
 async function certificatesOf(
   env: Env,

@@ -13,10 +13,10 @@ import { grantOf } from './logins.ts';
 import type { PluginAccess } from './special-paths.ts';
 import { boundedMs } from './stored.ts';
 
-export type Answered = {
+export type PluginResult = {
   readonly access: PluginAccess;
   readonly response: PluginResponse | undefined;
-  /** Of a login. */
+  /** The role of a login. */
   readonly role: string | undefined;
 };
 
@@ -28,7 +28,7 @@ const RAW_HEADERS = {
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
-export function responseOf(context: Context, { access, response, role }: Answered): Response {
+export function responseOf(context: Context, { access, response, role }: PluginResult): Response {
   const { mount, request } = context;
   if (response === undefined) {
     if (isRead(request)) throw notFound();
@@ -62,7 +62,10 @@ function hasFields(document: object = {}): boolean {
   return Object.keys(document).length > 0;
 }
 
-/** Undefined for a response in the envelope. The kernel wraps only envelopes, so a raw response that is to be wrapped gets one. */
+/**
+ * Returns a raw response, or undefined for one in the envelope. The kernel wraps only envelopes, so a raw response that is to be
+ * wrapped gets one.
+ */
 function rawOf(
   mount: MountEntry,
   { redirect, data = {} }: PluginResponse,

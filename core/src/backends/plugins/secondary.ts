@@ -29,7 +29,10 @@ export function needsPrimary(instance: MountInstance, reply: PluginReply): boole
   return [refusal.message, reply.error?.message].some((text) => text?.includes(READ_ONLY));
 }
 
-/** A plugin that finds none of its data could report a secret as revoked. The lease waits instead. */
+/**
+ * Throws if the mount's data is missing here. A plugin that finds none of its data could report a secret as revoked, so the lease
+ * waits instead.
+ */
 export async function mustHaveData(hosting: Hosting, { store, local, uuid }: MountInstance): Promise<void> {
   if (local || hosting.performance.mode() === 'disabled') return;
   if (hosting.performance.isPartial())
@@ -67,9 +70,10 @@ export async function handleLease(
 }
 
 /**
- * Tells a plugin which keys the primary has changed.
+ * Notifies a plugin of the keys that the primary has changed.
  *
- * Invariant: `done` resolves only when the plugin has been told of every earlier commit, so no call is answered from a stale cache.
+ * Invariant: `done` resolves only when the plugin has been notified of every earlier commit, so no call is served from a stale
+ * cache.
  */
 export class Invalidations {
   readonly #hosting: Hosting;

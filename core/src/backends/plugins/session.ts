@@ -22,12 +22,12 @@ export type Session = {
   readonly entries: PluginEntries;
   /** How many writes the plugin has made. */
   readonly writes: () => number;
-  /** Set by a write that the secondaries have not confirmed. The plugin may have cached it, so the session answers no more. */
+  /** Set by a write that the secondaries have not confirmed. The plugin may have cached it, so the session serves no more calls. */
   readonly unconfirmed: () => Refusal | undefined;
   /** Only on a performance secondary. */
   readonly invalidations: Invalidations | undefined;
   isInitialized: boolean;
-  /** Calls that go on after their deadline. */
+  /** The number of calls that are still running after their deadline. */
   lateCalls: number;
   roleCalls: number;
   openApi?: Json;
@@ -45,7 +45,10 @@ export function hostingOf({ hosting }: MountInstance): Hosting {
   return hosting;
 }
 
-/** It reads the mount anew: with an older row, a slow caller would bring back the options or the version from before a tune. */
+/**
+ * Runs `work` in the mount's session. It rereads the mount: with an older row, a slow caller would bring back the options or the
+ * version from before a tune.
+ */
 export async function inSession<T>(
   instance: MountInstance,
   signal: Signal,
@@ -72,7 +75,7 @@ export async function inSession<T>(
   }
 }
 
-/** For the server's own requests, which come from no client. */
+/** Sends a request that the server itself originates. */
 export function send(instance: MountInstance, signal: Signal, request: PluginRequest): Promise<PluginReply> {
   return inSession(instance, signal, ({ backend }, mount) =>
     backend.handle({ id: uuid(hostingOf(instance).env.entropy), ...mountFields(mount), ...request }, signal),
@@ -85,7 +88,10 @@ export function mountFields(
   return { mountPoint: mountRequestPath(mount), mountType: publicType(mount), mountAccessor: mount.accessor };
 }
 
-/** After an error the mount still serves, so that its configuration can be repaired. The periodic job tries again. */
+/**
+ * Initializes the plugin. After an error the mount still serves, so that its configuration can be repaired, and the periodic job
+ * tries again.
+ */
 export async function initialize(
   instance: MountInstance,
   session: Session,

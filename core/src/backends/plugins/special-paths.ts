@@ -11,7 +11,10 @@ export function pathBelow(mount: MountEntry, { operation, path }: Request): stri
   return (operation === 'list' ? `${withoutSlashes(path)}/` : path).slice(pathInNamespace(mount).length);
 }
 
-/** The routes of plugins often allow a trailing slash, which must not spare a caller `sudo`. */
+/**
+ * Returns the access that a path requires. Plugin routes often allow a trailing slash, which must not exempt a caller from
+ * `sudo`.
+ */
 export function accessAt(
   { root, unauthenticated }: SpecialPaths,
   mount: MountEntry,

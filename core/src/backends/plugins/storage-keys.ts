@@ -1,4 +1,7 @@
-/** A plugin's entries are opaque: any may be a revocation, or depend on another. So they come back all together, or not at all. */
+/**
+ * The storage keys of a plugin. Its entries are opaque: any may be a revocation, or depend on another. So they are recovered all
+ * together, or not at all.
+ */
 import { badRequest } from '../../base/refusal.ts';
 import { type KeyRow, type KeyTable, keyTable } from '../../model/logical/key-table.ts';
 import { asLastWritten, type Recovery } from '../../model/logical/recovery.ts';

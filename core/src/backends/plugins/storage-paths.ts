@@ -24,7 +24,7 @@ export type StoragePaths = { readonly local: readonly string[]; readonly keyMate
 export const PATHS_KEY = 'paths';
 export const LOCAL_ENTRIES = 'local/';
 
-/** Of one transaction that moves entries. */
+/** The limit for one transaction that moves entries. */
 const MOVED_KEYS_MAX = 64;
 const MOVED_BYTES_MAX = 512 * 1024;
 
@@ -46,7 +46,10 @@ export class PluginEntries {
     this.#paths = stored;
   }
 
-  /** Returns whether the paths have changed. A local one stays local, or another version of the plugin would lose its entries. */
+  /**
+   * Records the plugin's declared paths, and returns whether they changed. A local path stays local, or another version of the
+   * plugin would lose its entries.
+   */
   declare({ localStorage, sealWrapStorage }: SpecialPaths): boolean {
     const prefixesOf = (patterns: readonly string[]) => patterns.map((one) => one.replace(/\*$/, ''));
     const before = this.#paths;

@@ -17,7 +17,7 @@ import type { TokenEntry } from '../../model/tokens/token.ts';
 
 const NS_PER_MS = 1e6;
 
-/** A plugin's duration within our range. */
+/** Clamps a plugin's duration to the supported range. */
 export function boundedMs(ms = 0): number {
   return ms > 0 ? Math.min(Math.ceil(ms), DURATION_MS_MAX) : 0;
 }

@@ -96,7 +96,10 @@ async function rootPassword(external: ExternalContext, { owner, connection }: Ac
   return found?.stored === stored ? found.password : stored;
 }
 
-/** The primary may have rotated the password without this cluster learning of it. What is found stays in memory. */
+/**
+ * Searches for the current password, which the primary may have rotated without this cluster learning of it. The result is kept
+ * in memory only.
+ */
 async function findSuccessor(
   external: ExternalContext,
   account: Account,

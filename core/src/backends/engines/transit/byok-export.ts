@@ -3,7 +3,7 @@ import { transitByokExport, transitByokExportVersion } from '@holdfast/api/endpo
 import { type Bytes, fromBase64 } from '../../../base/bytes.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { versionsAsked } from './export.ts';
+import { requestedVersions } from './export.ts';
 import { internalError, userError } from './failure.ts';
 import { getVersions, usableKey } from './key.ts';
 import { oaepHash, wrapKey } from './wrapping-key.ts';
@@ -24,7 +24,7 @@ async function byokExport({ env, view, fields }: Call): Promise<Response> {
   const wrapping = (await getVersions(view, destination.name, [latestVersion])).get(latestVersion);
   const publicKey = fromBase64(wrapping?.publicKey ?? '') as Bytes;
   const keys: Record<string, string> = {};
-  const versions = await versionsAsked(view, source, 'version' in fields ? fields.version : undefined);
+  const versions = await requestedVersions(view, source, 'version' in fields ? fields.version : undefined);
   for (const [number, { privateKey, secret }] of versions) {
     const material = fromBase64(privateKey ?? secret ?? '') as Bytes;
     if (material.length === 0) throw internalError(`version ${number} has no private key`);

@@ -10,10 +10,10 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { internalError, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, putVersion, requireKey } from './key.ts';
+import { keyOperation, type Work } from './key-operation.ts';
 import { KEY_TYPES } from './key-type.ts';
-import { type Work, working } from './working.ts';
 
-export const keyCsrRoute = route(transitKeyCsr, { update: working(requestCertificate) });
+export const keyCsrRoute = route(transitKeyCsr, { update: keyOperation(requestCertificate) });
 export const keySetCertificateRoute = route(transitKeySetCertificate, { update: setCertificate });
 
 /** Returns the key version that a certificate is for. */
@@ -41,7 +41,7 @@ async function requestCertificate({ view, fields }: Context<typeof transitKeyCsr
   if (version.privateKey === undefined) {
     throw userError('could not create the csr: private key not imported for key version selected');
   }
-  return { isLong: true, answer: (env) => signRequest(env, key, version, template) };
+  return { isLong: true, respond: (env) => signRequest(env, key, version, template) };
 }
 
 async function signRequest(env: Env, key: Key, version: KeyVersion, template: Template): Promise<Response> {

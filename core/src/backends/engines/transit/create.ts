@@ -1,9 +1,9 @@
 /** Creates a key: validates its settings against its type, and generates the first version. */
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { internalError, userError } from './failure.ts';
+import { generateVersion, type KeygenContext } from './generate-version.ts';
 import { type Key, type KeyVersion, putKey, putVersion } from './key.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
-import { type Maker, makeVersion } from './make-version.ts';
 
 export type NewKey = {
   readonly name: string;
@@ -59,9 +59,9 @@ export function blankKey(requested: NewKey): Key {
 }
 
 /** Generates a key with its first version, without storing it. */
-export async function generateKey(context: Maker, requested: NewKey): Promise<GeneratedKey> {
+export async function generateKey(context: KeygenContext, requested: NewKey): Promise<GeneratedKey> {
   const blank = blankKey(requested);
-  return { key: { ...blank, latestVersion: 1 }, version: await makeVersion(context, blank) };
+  return { key: { ...blank, latestVersion: 1 }, version: await generateVersion(context, blank) };
 }
 
 export function putGenerated(view: Tx, { key, version }: GeneratedKey): void {

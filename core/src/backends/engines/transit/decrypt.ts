@@ -17,13 +17,13 @@ import { decryptItems, type Ring, versionsNamed } from './cipher.ts';
 import { requireSameContext } from './encrypt.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { getVersions, type Key, requireKey } from './key.ts';
+import { keyOperation, type Work } from './key-operation.ts';
 import { KEY_TYPES } from './key-type.ts';
 import { chosenRing, hasRecovered, withAmbiguity, withRecovered } from './recovered.ts';
-import { type Work, working } from './working.ts';
 
 const NAMES = ['ciphertext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
 
-export const decryptRoute = route(transitDecrypt, { update: working(decrypt) });
+export const decryptRoute = route(transitDecrypt, { update: keyOperation(decrypt) });
 
 async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
@@ -41,7 +41,7 @@ async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): P
   const strictness = { partialFailureCode: fields.partial_failure_response_code };
   return {
     isLong: decryptsSlowly(ring, items),
-    async answer(env, signal) {
+    async respond(env, signal) {
       const results = await inSteps(env, items, signal, async (step, from) =>
         (await plaintextsOf(env, ring, step, from)).map((one) =>
           one instanceof ItemFailure ? one : { plaintext: toBase64(one) },

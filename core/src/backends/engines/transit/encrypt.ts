@@ -24,9 +24,9 @@ import { encryptItems, type Ring } from './cipher.ts';
 import { upsertDisabled } from './config-keys.ts';
 import { type GeneratedKey, generateKey, type NewKey, putGenerated } from './create.ts';
 import { ItemFailure, userError } from './failure.ts';
+import type { KeygenContext } from './generate-version.ts';
 import { getKey, getVersions, type Key, usableKey } from './key.ts';
 import { isKeyType, KEY_TYPES } from './key-type.ts';
-import type { Maker } from './make-version.ts';
 import { paddingOf } from './padding.ts';
 
 type Call = Context<typeof transitEncrypt>;
@@ -88,7 +88,7 @@ async function read(call: Call): Promise<EncryptInput> {
   };
 }
 
-async function encrypt(input: EncryptInput, maker: Maker): Promise<EncryptResult> {
+async function encrypt(input: EncryptInput, maker: KeygenContext): Promise<EncryptResult> {
   const { env, signal } = maker;
   const { with: key, items, isBatch, partialFailureCode } = input;
   const made = 'type' in key ? await generateKey(maker, key) : undefined;
@@ -97,7 +97,7 @@ async function encrypt(input: EncryptInput, maker: Maker): Promise<EncryptResult
   return { made, response: await itemsResponse(env, isBatch, items, results, { partialFailureCode }) };
 }
 
-function makerOf({ env, mount }: Call): Maker {
+function makerOf({ env, mount }: Call): KeygenContext {
   return { env, turn: mountPrefix(mount) };
 }
 

@@ -7,6 +7,7 @@ import { certificateChain } from '../../../base/x509/pem.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { internalError, userError } from './failure.ts';
+import { ed25519Point } from './generate-version.ts';
 import {
   getVersions,
   type Key,
@@ -17,7 +18,6 @@ import {
   type Versions,
 } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
-import { ed25519Point } from './make-version.ts';
 
 type Call = Context<typeof transitExport> | Context<typeof transitExportVersion>;
 
@@ -37,7 +37,7 @@ async function exportKey({ env, view, fields }: Call): Promise<Response> {
   const isPublic = part === 'public-key' || part === 'certificate-chain';
   if (!key.exportable && !isPublic) throw userError('private key material is not exportable');
   checkPart(key, part);
-  const versions = await versionsAsked(view, key, 'version' in fields ? fields.version : undefined);
+  const versions = await requestedVersions(view, key, 'version' in fields ? fields.version : undefined);
   const keys = await shownVersions(env, versions, (version) => exported(env, key, version, part, format));
   return { data: { name: key.name, type: key.type, keys } };
 }
@@ -54,8 +54,8 @@ function checkPart(key: Key, part: Part): void {
   }
 }
 
-/** The version that a path names ("3", "v3" or "latest"), or all that are usable. */
-export async function versionsAsked(
+/** Returns the version that a path names ("3", "v3" or "latest"), or all usable ones. */
+export async function requestedVersions(
   view: Context['view'],
   key: Key,
   named: string | undefined,
@@ -125,6 +125,6 @@ function inForm(
   }
   if (format === 'der') return der;
   const text = env.crypto.keys.toPem(fromBase64(der) as Bytes, form);
-  // Vault keeps the last line end for RSA only.
+  // Vault keeps the trailing newline only for RSA.
   return family === 'rsa' ? text : text.trimEnd();
 }

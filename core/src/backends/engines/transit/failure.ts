@@ -1,11 +1,11 @@
 /**
- * Failures as Vault's transit engine tells them. In a batch each item has its own text; alone, a failure is the answer:
- * 400 for the caller's mistakes, and 500 with the text in a list for what Vault takes for its own.
+ * Errors as Vault's transit engine reports them. In a batch each item has its own message. For a single item the error is the
+ * response: 400 for client errors, and 500 with the message in a list for what Vault considers its own.
  */
 import { errorList, Refusal } from '../../../base/refusal.ts';
 
 export class ItemFailure extends Refusal {
-  /** The text without the list around it. */
+  /** The message without the list around it. */
   readonly text: string;
 
   constructor(status: 400 | 500, text: string) {
@@ -14,12 +14,12 @@ export class ItemFailure extends Refusal {
   }
 }
 
-/** The caller's mistake: 400. */
+/** A client error: 400. */
 export function userError(text: string): ItemFailure {
   return new ItemFailure(400, text);
 }
 
-/** What Vault answers with 500, though mostly it is the caller's mistake too. */
+/** An error for which Vault returns 500, although most of these are client errors too. */
 export function internalError(text: string): ItemFailure {
   return new ItemFailure(500, text);
 }

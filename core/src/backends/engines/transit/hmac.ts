@@ -1,4 +1,4 @@
-/** <mount>/hmac/{name}, with the hash in the path or not, and the half of verify that is about HMACs. */
+/** <mount>/hmac/{name}, optionally with the hash in the path, and the HMAC half of verify. */
 import { transitHmac, transitHmacAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Bytes, EMPTY, equalConstantTime, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { HashAlgorithm } from '../../../base/keys.ts';
@@ -9,9 +9,9 @@ import { attempt, type Item, inSteps, isLarge, itemsResponse, single, textItems 
 import { PREFIX, versioned, versionsNamed } from './cipher.ts';
 import { ItemFailure, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, requireKey, type Versions } from './key.ts';
+import { keyOperation, type Work } from './key-operation.ts';
 import { withRecovered } from './recovered.ts';
 import { inputOf, isHash } from './signature.ts';
-import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitHmac> | Context<typeof transitHmacAlgorithm>;
 
@@ -27,7 +27,7 @@ async function hmac({ env, view, fields }: Call): Promise<Work> {
     : single({ input: fields.input });
   return {
     isLong: isLarge(items),
-    async answer(env, signal) {
+    async respond(env, signal) {
       const results = await inSteps(env, items, signal, async (step) => {
         const inputs = step.map((item) => attempt(() => inputOf(item, 'missing input for HMAC')));
         const macs = await macsOf(env, hash, inputs, () => secret);
@@ -40,20 +40,20 @@ async function hmac({ env, view, fields }: Call): Promise<Work> {
   };
 }
 
-export const hmacRoute = route(transitHmac, { update: working(hmac) });
-export const hmacAlgorithmRoute = route(transitHmacAlgorithm, { update: working(hmac) });
+export const hmacRoute = route(transitHmac, { update: keyOperation(hmac) });
+export const hmacAlgorithmRoute = route(transitHmacAlgorithm, { update: keyOperation(hmac) });
 
-/** The version that makes HMACs. */
-function hmacVersion(key: Key, asked: number): number {
-  if (asked === 0 || asked === key.latestVersion) return key.latestVersion;
-  if (key.minEncryptionVersion > 0 && asked < key.minEncryptionVersion) {
+/** Returns the key version to compute HMACs with. */
+function hmacVersion(key: Key, requested: number): number {
+  if (requested === 0 || requested === key.latestVersion) return key.latestVersion;
+  if (key.minEncryptionVersion > 0 && requested < key.minEncryptionVersion) {
     throw userError('cannot generate HMAC: version is too old (disallowed by policy)');
   }
-  if (asked < 0) throw userError('key version does not exist (cannot be negative)');
-  if (asked > key.latestVersion) {
+  if (requested < 0) throw userError('key version does not exist (cannot be negative)');
+  if (requested > key.latestVersion) {
     throw userError(`key version does not exist; latest key version is ${key.latestVersion}`);
   }
-  return asked;
+  return requested;
 }
 
 function usable(key: Key, versions: Versions, number: number): KeyVersion {
@@ -74,12 +74,12 @@ function hashNamed(name: string, unknown: (name: string) => string): HashAlgorit
   return name;
 }
 
-/** The HMAC of each input that is one; `keyOf` gives its key by place. */
+/** Computes the HMAC of each valid input. `keyOf` returns its key by index. */
 async function macsOf(
   env: Context['env'],
   hash: HashAlgorithm,
   inputs: readonly (Bytes | ItemFailure)[],
-  keyOf: (place: number) => Bytes,
+  keyOf: (index: number) => Bytes,
 ): Promise<readonly (Bytes | ItemFailure)[]> {
   const tasks = inputs.flatMap((message, i) =>
     message instanceof ItemFailure ? [] : [{ kind: 'hmac' as const, hash, key: keyOf(i), message }],
@@ -89,9 +89,9 @@ async function macsOf(
   return inputs.map((input) => (input instanceof ItemFailure ? input : (macs[next++] as Bytes)));
 }
 
-type Proof = { readonly mac: Bytes; readonly secret: Bytes; readonly input: Bytes };
+type ParsedHmac = { readonly mac: Bytes; readonly secret: Bytes; readonly input: Bytes };
 
-/** Says whether the `hmac` of each item is that of its `input`. */
+/** Checks each item's `hmac` against its `input`. */
 export async function verifyHmacs(
   view: ReadTx,
   name: string,
@@ -104,16 +104,16 @@ export async function verifyHmacs(
   const versions = await getVersions(view, key.name, versionsNamed(key, items, 'hmac'));
   return {
     isLong: isLarge(items),
-    async answer(env, signal) {
+    async respond(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         withRecovered({ key, versions }, step, 'hmac', isValid, async (ring, some) => {
-          const proofs = some.map((item) => attempt(() => proofOf(ring.key, ring.versions, item)));
+          const proofs = some.map((item) => attempt(() => parseHmac(ring.key, ring.versions, item)));
           const inputs = proofs.map((proof) => (proof instanceof ItemFailure ? proof : proof.input));
-          const macs = await macsOf(env, hash, inputs, (i) => (proofs[i] as Proof).secret);
+          const macs = await macsOf(env, hash, inputs, (i) => (proofs[i] as ParsedHmac).secret);
           return macs.map((mac, i) => {
             if (mac instanceof ItemFailure) return mac;
-            const valid = equalConstantTime(mac, (proofs[i] as Proof).mac);
-            // A batch leaves out what is false.
+            const valid = equalConstantTime(mac, (proofs[i] as ParsedHmac).mac);
+            // A batch omits a false `valid`.
             return isBatch && !valid ? {} : { valid };
           });
         }),
@@ -127,7 +127,7 @@ export function isValid(result: { readonly valid?: boolean } | ItemFailure): boo
   return !(result instanceof ItemFailure) && result.valid === true;
 }
 
-function proofOf(key: Key, versions: Versions, item: Item): Proof {
+function parseHmac(key: Key, versions: Versions, item: Item): ParsedHmac {
   const input = inputOf(item);
   const text = item.texts['hmac'];
   if (text === undefined) throw userError('missing hmac');

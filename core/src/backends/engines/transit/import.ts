@@ -1,4 +1,4 @@
-/** <mount>/keys/{name}/import and import_version: keys that were made elsewhere. */
+/** <mount>/keys/{name}/import and import_version: keys that were generated elsewhere. */
 import { transitKeyImport, transitKeyImportVersion } from '@holdfast/api/endpoints/transit-keys';
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -11,6 +11,7 @@ import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
 import { autoRotatePeriod, blankKey } from './create.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
+import { privateHalf } from './generate-version.ts';
 import {
   getKey,
   getVersions,
@@ -22,14 +23,13 @@ import {
   usableKey,
 } from './key.ts';
 import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType, KEY_TYPES, type KeyType } from './key-type.ts';
-import { privateHalf } from './make-version.ts';
-import { changed, checkRoom, isAlike } from './rotate.ts';
+import { changed, checkVersionLimit, isAlike } from './rotate.ts';
 import { isOfType } from './vault-policy.ts';
 import { getWrappingKey, oaepHash, unwrapKey, type WrappingKey } from './wrapping-key.ts';
 
 const HMAC_KEY_BYTES = 32;
 
-/** A version on its way, and the key that it is for as it was when the request came. */
+/** The material being imported, and its key as it was when the request arrived. */
 type Given = { readonly key: Key; readonly material: Material };
 type Found = { readonly key: Key; readonly version: KeyVersion };
 
@@ -96,13 +96,13 @@ async function newKey({ view, fields, request }: ImportCall): Promise<Given> {
   return { key, material: await givenMaterial(view, fields, key) };
 }
 
-/** What one round of the counter mode gives. */
+/** The output of one round of the counter mode. */
 const COUNTER_KEY_BYTES = 32;
 
 /**
- * OpenBao and Vault 1.19 derive from imported keys by the counter mode, so their ciphertexts open here and ours there; Vault
- * 1.21.4 and 2.0 use HKDF. Types that need another length have no derived keys in the counter mode. What earlier versions
- * imported, and what a snapshot or a backup brings, keeps the mode that is stored with it.
+ * Chooses the KDF of an imported key. OpenBao and Vault 1.19 derive from imported keys by the counter mode, so their ciphertexts
+ * decrypt here and ours there; Vault 1.21.4 and 2.0 use HKDF. Types that need another length have no derived keys in the counter
+ * mode. Keys imported by earlier versions, or from a snapshot or a backup, keep the mode that is stored with them.
  */
 function importedKdf(type: KeyType): Key['kdf'] {
   return KEY_TYPES[type].keyBytes === COUNTER_KEY_BYTES ? 'counter' : 'hkdf';
@@ -132,7 +132,7 @@ function failed(why: string): ItemFailure {
   return internalError(`error importing key: ${why}`);
 }
 
-function commonMembers(env: Env): Pick<KeyVersion, 'creationTime' | 'hmacKey'> {
+function commonFields(env: Env): Pick<KeyVersion, 'creationTime' | 'hmacKey'> {
   return { creationTime: env.clock.now(), hmacKey: toBase64(env.entropy.bytes(HMAC_KEY_BYTES)) };
 }
 
@@ -142,7 +142,7 @@ function publicVersion(env: Env, key: Key, publicPem: string): KeyVersion {
   const pair = env.crypto.keys.read(publicPem);
   if (pair === undefined) throw failed('error parsing public key: not in PEM format');
   if (!isOfType(pair, key.type)) throw wrongType(key, pair);
-  return { ...commonMembers(env), publicKey: toBase64(pair.publicKey) };
+  return { ...commonFields(env), publicKey: toBase64(pair.publicKey) };
 }
 
 /** `secret` is PKCS#8, or the bytes of a symmetric key. */
@@ -155,7 +155,7 @@ function secretVersion(env: Env, key: Key, secret: Bytes): KeyVersion {
       throw failed('error parsing asymmetric key: it is not a PKCS#8 private key');
     }
     if (!isOfType(pair, type)) throw wrongType(key, pair);
-    return { ...commonMembers(env), ...privateHalf(env, type, pair.privateKey) };
+    return { ...commonFields(env), ...privateHalf(env, type, pair.privateKey) };
   }
   const fits =
     type === 'hmac'
@@ -163,7 +163,7 @@ function secretVersion(env: Env, key: Key, secret: Bytes): KeyVersion {
       : secret.length === keyBytes;
   if (!fits) throw failed(`invalid key size ${secret.length} bytes for key type ${type}`);
   const encoded = toBase64(secret);
-  return { ...commonMembers(env), secret: encoded, ...(type === 'hmac' && { hmacKey: encoded }) };
+  return { ...commonFields(env), secret: encoded, ...(type === 'hmac' && { hmacKey: encoded }) };
 }
 
 function wrongType({ type }: Key, pair: { readonly kind: string; readonly bits: number }): ItemFailure {
@@ -213,7 +213,7 @@ async function importVersion(call: VersionCall, found: Found): Promise<Response>
   const before = (await getVersions(view, key.name, [number])).get(number);
   const isPrivate = made.publicKey === undefined || made.privateKey !== undefined;
   if (fields.version !== undefined) checkUpdate(before, isPrivate);
-  const completes = before !== undefined && isHalf(before) && before.publicKey === made.publicKey;
+  const completes = before !== undefined && isPublicOnly(before) && before.publicKey === made.publicKey;
   if (fields.version !== undefined && !completes) {
     throw internalError('cannot import key, key pair does not match');
   }
@@ -222,18 +222,18 @@ async function importVersion(call: VersionCall, found: Found): Promise<Response>
     putVersion(view, key.name, number, { ...before, ...privateHalf(env, key.type, privateKey) });
     return NO_CONTENT;
   }
-  checkRoom(key);
+  checkVersionLimit(key);
   return putImported(view, key, made);
 }
 
-/** Whether only the public half is here. */
-function isHalf(version: KeyVersion): boolean {
+/** Whether the version has only a public key. */
+function isPublicOnly(version: KeyVersion): boolean {
   return version.publicKey !== undefined && version.privateKey === undefined;
 }
 
 function checkUpdate(before: KeyVersion | undefined, isPrivate: boolean): void {
   if (before === undefined) throw internalError('no such key version');
-  if (!isHalf(before)) throw internalError('private key imported, key version cannot be updated');
+  if (!isPublicOnly(before)) throw internalError('private key imported, key version cannot be updated');
   if (!isPrivate) {
     throw internalError('cannot add a public key to a key version that already has a public key set');
   }

@@ -1,4 +1,4 @@
-/** The types of keys, and what each can do. Names and abilities are Vault's; `xchacha20-poly1305` is OpenBao's. */
+/** The key types and their capabilities. They are Vault's, except `xchacha20-poly1305`, which is OpenBao's. */
 import type { Cipher } from '../../../base/ciphers.ts';
 import type { KeyType as AsymmetricType } from '../../../base/keys.ts';
 
@@ -16,31 +16,31 @@ export type KeyType =
   | 'rsa-4096'
   | 'hmac';
 
-export type Abilities = {
+export type Capabilities = {
   readonly encrypts: boolean;
   readonly signs: boolean;
-  /** Each context can have a key of its own. */
+  /** Whether it supports key derivation: a separate key for each context. */
   readonly derives: boolean;
-  /** The same plaintext can give the same ciphertext. */
+  /** Whether it supports convergent encryption: the same ciphertext for the same plaintext. */
   readonly converges: boolean;
-  /** Of the symmetric ciphers only. */
+  /** Only for symmetric types. */
   readonly cipher?: Cipher;
   readonly keyBytes?: number;
-  /** Of keys with a public half only. */
+  /** Only for asymmetric types. */
   readonly asymmetric?: AsymmetricType;
   /** What Vault calls the public key in a list of versions. */
   readonly publicName?: string;
 };
 
-function symmetric(cipher: Cipher, keyBytes: number): Abilities {
+function symmetric(cipher: Cipher, keyBytes: number): Capabilities {
   return { encrypts: true, signs: false, derives: true, converges: true, cipher, keyBytes };
 }
 
-function ecdsa(asymmetric: AsymmetricType, publicName: string): Abilities {
+function ecdsa(asymmetric: AsymmetricType, publicName: string): Capabilities {
   return { encrypts: false, signs: true, derives: false, converges: false, asymmetric, publicName };
 }
 
-function rsa(asymmetric: AsymmetricType): Abilities {
+function rsa(asymmetric: AsymmetricType): Capabilities {
   return {
     encrypts: true,
     signs: true,
@@ -51,7 +51,7 @@ function rsa(asymmetric: AsymmetricType): Abilities {
   };
 }
 
-export const KEY_TYPES: { readonly [type in KeyType]: Abilities } = {
+export const KEY_TYPES: { readonly [type in KeyType]: Capabilities } = {
   'aes128-gcm96': symmetric('aes-128-gcm', 16),
   'aes256-gcm96': symmetric('aes-256-gcm', 32),
   'chacha20-poly1305': symmetric('chacha20-poly1305', 32),
@@ -77,6 +77,6 @@ export function isKeyType(name: string): name is KeyType {
   return Object.hasOwn(KEY_TYPES, name);
 }
 
-/** Bytes of an `hmac` key. */
+/** The minimum size of an `hmac` key, bytes. */
 export const HMAC_KEY_BYTES_MIN = 32;
 export const HMAC_KEY_BYTES_MAX = 512;

@@ -22,24 +22,24 @@ export type Key = {
   /** Imported keys, and those from before Vault 0.6, derive by the counter mode of NIST SP 800-108. */
   readonly kdf: 'hkdf' | 'counter';
   readonly convergent: boolean;
-  /** How nonces follow from plaintexts where a version does not say it: 1 or 2, or -1 when all versions do. */
+  /** The convergent nonce scheme for versions that do not record one: 1 or 2, or -1 if all versions do. */
   readonly convergentVersion: number;
   readonly exportable: boolean;
   readonly allowPlaintextBackup: boolean;
   readonly deletionAllowed: boolean;
-  /** Nobody may use it until it is restored. */
+  /** The key is unusable until it is restored. */
   readonly softDeleted?: true;
   readonly latestVersion: number;
-  /** Older versions are gone; 0 until the key is trimmed. */
+  /** Older versions are deleted; 0 until the key is trimmed. */
   readonly minAvailableVersion: number;
   readonly minDecryptionVersion: number;
   /** 0 allows the latest only. */
   readonly minEncryptionVersion: number;
   /** 0 is never. */
   readonly autoRotatePeriodMs: number;
-  /** Of `hmac` keys, bytes. */
+  /** The size of an `hmac` key, bytes. */
   readonly keySize?: number;
-  /** Its latest version was made elsewhere. */
+  /** Whether its latest version was generated elsewhere. */
   readonly imported: boolean;
   readonly allowImportedRotation: boolean;
   readonly backupInfo?: Event;
@@ -51,7 +51,7 @@ export type Event = Migrated & { readonly time: number; readonly version: number
 
 export type KeyVersion = Migrated & {
   readonly creationTime: number;
-  /** Base64. What HMACs are made with, for `hmac` keys the key itself. */
+  /** The HMAC key, in base64. For `hmac` keys it is the key itself. */
   readonly hmacKey: string;
   /**
    * Base64 of a symmetric key. For `ed25519` the 64 bytes that Vault keeps, seed and public key: a derived key follows
@@ -65,7 +65,7 @@ export type KeyVersion = Migrated & {
   readonly convergentVersion?: number;
   /** Base64 of DER. */
   readonly certificates?: readonly string[];
-  /** What former primaries generated under the same number (recovered.ts). It goes with this entry. */
+  /** Material that former primaries generated under the same version number (recovered.ts). It is deleted with this entry. */
   readonly recovered?: readonly RecoveredKey[];
 };
 
@@ -76,12 +76,15 @@ export type RecoveredKey = {
 
 export type Versions = ReadonlyMap<number, KeyVersion>;
 
-/** Most versions of one key: deleting it is one record (RECORD_OPS_MAX). Daily rotation takes ten years to get here. */
+/**
+ * The maximum number of versions of one key: deleting it is one WAL entry (RECORD_OPS_MAX). Daily rotation takes ten years to get
+ * here.
+ */
 export const VERSIONS_MAX = 4000;
 
 export const KEYS = 'policy/';
 
-/** `name`, when a key can have it. Refusal 404 as for any path that leads nowhere. */
+/** Validates a key name and returns it. Throws Refusal 404, as for any unknown path, if it is invalid. */
 export function keyName(name: string): string {
   if (isIdentifier(name)) return name;
   throw new Refusal(
@@ -98,19 +101,19 @@ export function getKey(view: ReadTx, name: string): Promise<Key | undefined> {
   return getFrozenJson<Key>(view, KEYS + keyName(name));
 }
 
-/** The key to work with. Fails for one that is soft-deleted. */
+/** Returns the key for a cryptographic operation. Fails if it is soft-deleted. */
 export async function usableKey(view: ReadTx, name: string): Promise<Key | undefined> {
   const key = await getKey(view, name);
   if (key?.softDeleted) throw userError('refusing to use soft-deleted key');
   return key;
 }
 
-/** The same, or Vault's failure with `missing`. */
+/** Like `usableKey`, but fails with Vault's message `missing` if there is no such key. */
 export async function requireKey(view: ReadTx, name: string, missing: string): Promise<Key> {
   return present(await usableKey(view, name), missing);
 }
 
-/** The key to change its settings, whether it may be used or not; or Vault's failure with `missing`. */
+/** Returns the key for a change of settings, even if it is soft-deleted. Fails with Vault's message `missing` if there is none. */
 export async function requireStoredKey(view: ReadTx, name: string, missing: string): Promise<Key> {
   return present(await getKey(view, name), missing);
 }
@@ -135,7 +138,7 @@ export function putVersion(view: Tx, name: string, number: number, version: KeyV
   putJson(view, versionPrefix(name) + number, version);
 }
 
-/** Those of `numbers` that are there. */
+/** Returns those of the versions `numbers` that exist. */
 export async function getVersions(view: ReadTx, name: string, numbers: Iterable<number>): Promise<Versions> {
   const found = new Map<number, KeyVersion>();
   for (const number of new Set(numbers)) {
@@ -156,7 +159,7 @@ export function usableVersions(view: ReadTx, key: Key): Promise<Versions> {
   return versionsFrom(view, key, key.minDecryptionVersion);
 }
 
-/** `convert` of each version, by number. A key pair takes about a millisecond, and a key may have thousands. */
+/** Applies `convert` to each version, in steps. A key pair takes about a millisecond, and a key may have thousands. */
 export function* converting<From, To>(
   versions: Iterable<readonly [number, From]>,
   convert: (version: From) => To,
@@ -169,7 +172,7 @@ export function* converting<From, To>(
   return converted;
 }
 
-/** The member `keys` of an answer. */
+/** Builds the `keys` field of a response. */
 export async function shownVersions<T>(
   env: Env,
   versions: Versions,

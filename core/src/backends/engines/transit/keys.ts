@@ -31,7 +31,7 @@ export const keysRoute = route(transitKeys, {
 export const keyRoute = route(transitKey, {
   read,
   update: withExternalCall({
-    prepare: wantedKey,
+    prepare: requestedKey,
     call: async (wanted, external) => wanted && (await generateKey(external, wanted)),
     handle: create,
   }),
@@ -46,8 +46,8 @@ async function read(call: Call): Promise<Response> {
   return shownKey(call, key, context);
 }
 
-/** What is to be made; undefined when a key of that name is there. */
-async function wantedKey({ view, fields }: Call): Promise<NewKey | undefined> {
+/** Returns the key to create, or undefined if one of that name exists. */
+async function requestedKey({ view, fields }: Call): Promise<NewKey | undefined> {
   const { type, derived, convergent_encryption: convergent, key_size: keySize } = fields;
   const autoRotatePeriodMs = autoRotatePeriod(fields.auto_rotate_period);
   if (convergent && !derived) throw userError('convergent encryption requires derivation to be enabled');

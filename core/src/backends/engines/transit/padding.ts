@@ -6,7 +6,10 @@ import type { KeyType } from './key-type.ts';
 
 const OAEP: RsaPadding = { hash: 'sha2-256' };
 
-/** Fails in Vault's words, which begin with `field`, for an unknown scheme and for any scheme with a key that is not RSA. */
+/**
+ * Parses a padding scheme. Fails with Vault's message, which begins with `field`, for an unknown scheme and for any scheme with a
+ * key that is not RSA.
+ */
 export function paddingNamed(scheme: string, type: KeyType, field: string): RsaPadding {
   if (scheme === '') return OAEP;
   if (scheme !== 'oaep' && scheme !== 'pkcs1v15') {

@@ -1,7 +1,7 @@
 /**
- * Lost keys and rotations: without them, what clients encrypted in the loss window stays unreadable. An encryption writes
- * nothing, so even an untouched key may be in use here. Put-back therefore adds lost key material first, and takes material
- * away only in a second step that needs `cas`.
+ * Put-back of lost keys and rotations. Without them, what clients encrypted in the loss window stays unreadable. An encryption
+ * writes nothing, so even an untouched key may be in use here. Put-back therefore adds lost key material first, and takes
+ * material away only in a second step that needs `cas`.
  */
 
 import { badRequest } from '../../../base/refusal.ts';
@@ -43,7 +43,7 @@ type Lost = {
   readonly name: string;
   /** Undefined when it deleted the key. */
   readonly key: Key | undefined;
-  /** Those that it wrote, in order. */
+  /** The versions that it wrote, in order. */
   readonly versions: Versions;
 };
 
@@ -60,7 +60,7 @@ export const transitPutBack: PutBack = {
     if (here === undefined)
       return at.untouched || (lost.versions.size === 0 && lost.key === undefined)
         ? copyRows(at, rows)
-        : remake(at.view, lost);
+        : recreate(at.view, lost);
     if (lost.key === undefined) return deletion(at, here);
     const missing = await missingMaterial(at.view, lost.key, lost.versions);
     if (at.untouched && keepsLatest(here, lost.key) && (await onlyAdds(at.view, here, lost, missing)))
@@ -71,7 +71,7 @@ export const transitPutBack: PutBack = {
   restrictions,
 };
 
-/** Applies them in ways that an operator can undo: a lost deletion as a soft one, a lost trim as a minimum version. */
+/** Applies the lost restrictions in ways that an operator can undo: a deletion as a soft delete, a trim as a minimum version. */
 async function restrictions(
   { view, isNew }: PutBackContext,
   rows: LostRows,
@@ -124,7 +124,7 @@ function lostKey(name: string, rows: LostRows, here: Key | undefined): Lost {
   return { name, key, versions: new Map(versions.sort(([a], [b]) => a - b)) };
 }
 
-/** A version with the keys that were recovered into it, each by itself. */
+/** Returns a version's own material and each key that was recovered into it, separately. */
 export function materialOf(key: Key, { recovered = [], ...version }: KeyVersion): readonly RecoveredKey[] {
   const { type, derived, kdf, convergent, convergentVersion } = key;
   return [{ settings: { type, derived, kdf, convergent, convergentVersion }, version }, ...recovered];
@@ -225,7 +225,7 @@ function isInterchangeable(here: Key, lost: Key): boolean {
   return members.every((member) => here[member] === lost[member]) && (lost.exportable || !here.exportable);
 }
 
-/** The lost settings on the key of this cluster, which has all lost material. */
+/** Applies the lost settings to this cluster's key, which already has all lost material. */
 function settings(view: Tx, here: Key, lost: Key): PutBackPlan {
   const minAvailableVersion = Math.max(here.minAvailableVersion, lost.minAvailableVersion);
   const limit = (version: number) => Math.min(here.latestVersion, Math.max(version, minAvailableVersion));
@@ -261,8 +261,8 @@ function deletion({ view, untouched }: PutBackContext, here: Key): PutBackPlan {
   return { action: 'destroy', state: 'conflict', danger: IN_USE, apply: () => deleteKey(view, here) };
 }
 
-/** The versions from before the loss window went with the key. */
-function remake(view: Tx, { name, key, versions }: Lost): PutBackPlan | undefined {
+/** Recreates a key that is deleted here. Its versions from before the loss window were deleted with it. */
+function recreate(view: Tx, { name, key, versions }: Lost): PutBackPlan | undefined {
   if (key === undefined || !versions.has(key.latestVersion)) return undefined;
   let first = key.latestVersion;
   while (versions.has(first - 1)) first--;

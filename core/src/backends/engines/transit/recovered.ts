@@ -57,7 +57,7 @@ export function chosenRing(ring: Ring, choice: number): Ring {
   return { key: { ...ring.key, ...chosen.settings }, versions: new Map([[number, chosen.version]]) };
 }
 
-/** With `pkcs1v15` every key yields bytes, so no key can be found by trying. */
+/** Adds a warning if the key used is ambiguous: with `pkcs1v15` every key yields bytes, so trying cannot find the right one. */
 export function withAmbiguity(response: Response, ring: Ring, items: readonly Item[]): Response {
   const isAmbiguous =
     hasRecovered(ring) &&

@@ -1,6 +1,6 @@
 /**
- * Keys from a snapshot. A key returns in the last state that continues the one of the snapshot: with its newer versions, and
- * with its minimums. Another key of that name stays, and gets the material as a put-back would add it.
+ * Recovery of keys from a snapshot. A key is recovered in the last state that continues the snapshot's, with its newer versions
+ * and its minimum versions. A different key of that name stays, and gets the material as a put-back would add it.
  */
 
 import { sameJson } from '../../../base/json.ts';
@@ -54,8 +54,8 @@ const KEY: Recoverable = {
   },
 };
 
-/** A key that was created after the snapshot returns too: clients may have encrypted with it. */
-export const carryKey: RecoverKey = async (at, row) => {
+/** Recovers a key, even one created after the snapshot: clients may have encrypted with it. */
+export const recoverKey: RecoverKey = async (at, row) => {
   const name = row.slice(KEYS.length);
   const { last, continued } = await statesOf(at, name, undefined);
   if (last !== undefined) await (await planOf(at.view, name, last)).apply();
@@ -73,7 +73,7 @@ async function stateIn(view: ReadTx, name: string): Promise<State | undefined> {
   return key && { key, versions: await versionsFrom(view, key, Math.max(1, key.minAvailableVersion)) };
 }
 
-/** Whether `next` has the latest material of `state`, and so is no other key of that name. */
+/** Whether `next` has the latest material of `state`, and so is not a different key of that name. */
 function continues(next: State, { key, versions }: State): boolean {
   const [latest, there] = [versions.get(key.latestVersion), next.versions.get(key.latestVersion)];
   return (
@@ -143,7 +143,7 @@ async function planOf(view: Tx, name: string, state: State): Promise<RecoveryPla
     };
     return { here, isSame: false, apply };
   }
-  // The minimum of the other key would not hold these back.
+  // The other key's minimum version would not restrict these.
   const usable = new Map([...state.versions].filter(([number]) => number >= key.minDecryptionVersion));
   const missing = await missingMaterial(view, key, usable);
   const { softDeleted, ...restored } = here;

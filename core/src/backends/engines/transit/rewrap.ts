@@ -7,12 +7,12 @@ import { decryptionRing, decryptsSlowly, plaintextsOf } from './decrypt.ts';
 import { encryptionRing, requireSameContext } from './encrypt.ts';
 import { userError } from './failure.ts';
 import { requireKey } from './key.ts';
+import { keyOperation, type Work } from './key-operation.ts';
 import { withAmbiguity } from './recovered.ts';
-import { type Work, working } from './working.ts';
 
 const NAMES = ['ciphertext', 'context', 'nonce', 'decrypt_padding_scheme', 'encrypt_padding_scheme'];
 
-export const rewrapRoute = route(transitRewrap, { update: working(rewrap) });
+export const rewrapRoute = route(transitRewrap, { update: keyOperation(rewrap) });
 
 async function rewrap({ env, view, fields }: Context<typeof transitRewrap>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
@@ -30,7 +30,7 @@ async function rewrap({ env, view, fields }: Context<typeof transitRewrap>): Pro
   const after = await encryptionRing(view, key, items);
   return {
     isLong: decryptsSlowly(before, items),
-    async answer(env, signal) {
+    async respond(env, signal) {
       const results = await inSteps(env, items, signal, async (step, from) => {
         const messages = await plaintextsOf(env, before, step, from);
         return encryptMessages(env, after, step, messages, from);

@@ -7,6 +7,7 @@ import { certificateChain, pem } from '../../../base/x509/pem.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
+import { ed25519Point } from './generate-version.ts';
 import {
   type Event,
   type Key,
@@ -16,10 +17,9 @@ import {
   usableVersions,
 } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
-import { ed25519Point } from './make-version.ts';
 import { derivedPoint } from './signature.ts';
 
-/** The answer with `key`. `context` asks for the public keys that a derived key has in it. */
+/** Builds the response that describes `key`. With `context`, a derived key shows its public keys for that context. */
 export async function shownKey(
   call: Pick<Context, 'env' | 'view'> & ApiLevelContext,
   key: Key,

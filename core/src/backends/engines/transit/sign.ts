@@ -3,8 +3,8 @@ import { transitSign, transitSignAlgorithm } from '@holdfast/api/endpoints/trans
 import { type Context, route } from '../../../model/logical/context.ts';
 import { attemptAll, inSteps, itemsResponse, single, textItems, usesPrivateKeyLong } from './batch.ts';
 import { getVersions, requireKey } from './key.ts';
+import { keyOperation, type Work } from './key-operation.ts';
 import { checkOptions, signatureOptions, signItem } from './signature.ts';
-import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitSign> | Context<typeof transitSignAlgorithm>;
 
@@ -20,12 +20,12 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
   const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
   return {
     isLong: usesPrivateKeyLong(key.type, items),
-    async answer(env, signal) {
+    async respond(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         attemptAll(env, step, async (item) => {
           const { publicKey, ...signed } = await signItem(env, ring, item, options, asked);
           if (publicKey === undefined) return signed;
-          // The member has another name in a batch.
+          // The field has another name in a batch.
           return isBatch ? { ...signed, publickey: publicKey } : { ...signed, public_key: publicKey };
         }),
       );
@@ -34,5 +34,5 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
   };
 }
 
-export const signRoute = route(transitSign, { update: working(sign) });
-export const signAlgorithmRoute = route(transitSignAlgorithm, { update: working(sign) });
+export const signRoute = route(transitSign, { update: keyOperation(sign) });
+export const signAlgorithmRoute = route(transitSignAlgorithm, { update: keyOperation(sign) });

@@ -8,9 +8,9 @@ import { base64Bytes } from './base64.ts';
 import { attempt, type Item } from './batch.ts';
 import { keyFor, PREFIX, type Ring, TOO_OLD, versioned, versionFor } from './cipher.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
+import { ed25519Point, ed25519PrivateKey } from './generate-version.ts';
 import type { Key, KeyVersion } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
-import { ed25519Point, ed25519PrivateKey } from './make-version.ts';
 
 /** Hashes by the names that Vault gives them, with their lengths in bytes. */
 const HASH_BYTES: { readonly [hash in HashAlgorithm]: number } = {
@@ -32,7 +32,7 @@ export function isHash(name: string): name is HashAlgorithm {
 export type SignatureOptions = {
   readonly hash: HashAlgorithm | 'none';
   readonly prehashed: boolean;
-  /** For RSA keys; any text until such a key is used. */
+  /** For RSA keys. It is not validated until such a key is used. */
   readonly algorithm: string;
   readonly form: 'asn1' | 'jws';
   readonly saltLength: 'auto' | 'hash' | number;
@@ -50,7 +50,7 @@ type Fields = {
 
 const DEFAULT_HASH = 'sha2-256';
 
-/** The hash that a request names: the path wins, then the newer member. */
+/** Returns the hash that a request names: the path wins, then the newer field. */
 export function hashName(fields: Pick<Fields, 'urlalgorithm' | 'hash_algorithm' | 'algorithm'>): string {
   return fields.urlalgorithm || fields.hash_algorithm || fields.algorithm || DEFAULT_HASH;
 }
@@ -69,7 +69,7 @@ export function signatureOptions(fields: Fields): SignatureOptions {
   };
 }
 
-/** Go counts the longest salt as 0 and that of the hash as -1. */
+/** Parses the salt length. Go encodes the maximum as 0, and the hash's length as -1. */
 function saltLength(given: string): SignatureOptions['saltLength'] {
   const text = given.toLowerCase();
   if (text === 'auto' || text === 'hash') return text;
@@ -81,15 +81,19 @@ function saltLength(given: string): SignatureOptions['saltLength'] {
   return number === 0 ? 'auto' : number === -1 ? 'hash' : number;
 }
 
-/** Fails for options that no key has. */
-export function checkOptions(key: Key, options: SignatureOptions, verb: 'signing' | 'verification'): void {
-  if (!KEY_TYPES[key.type].signs) throw userError(`key type ${key.type} does not support ${verb}`);
+/** Fails for invalid options. */
+export function checkOptions(
+  key: Key,
+  options: SignatureOptions,
+  operation: 'signing' | 'verification',
+): void {
+  if (!KEY_TYPES[key.type].signs) throw userError(`key type ${key.type} does not support ${operation}`);
   if (options.hash === 'none' && (!options.prehashed || options.algorithm !== 'pkcs1v15')) {
     throw userError('hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15');
   }
 }
 
-/** What the port needs to know. Fails as Vault does for what does not fit the key. */
+/** Returns the scheme for the crypto port. Fails as Vault does for options that do not fit the key. */
 function schemeFor(key: Key, options: SignatureOptions, message: Bytes): SignatureScheme {
   const { hash, prehashed, algorithm, form, saltLength: salt } = options;
   if (key.type === 'ed25519') return { kind: 'ed25519' };
@@ -147,21 +151,21 @@ export function derivedPoint(env: Env, key: Key, version: KeyVersion, context: B
 export type Signed = {
   readonly signature: string;
   readonly key_version: number;
-  /** Of the context, for derived keys. */
+  /** The context's public key, for derived keys. */
   readonly publicKey: string | undefined;
 };
 
-/** Signs the `input` of an item with version `asked`. */
+/** Signs an item's `input` with the version `requested`. */
 export async function signItem(
   env: Env,
   { key, versions }: Ring,
   item: Item,
   options: SignatureOptions,
-  asked: number,
+  requested: number,
 ): Promise<Signed> {
   const message = inputOf(item);
   const context = contextOf(item);
-  const number = versionFor('signing', key, asked);
+  const number = versionFor('signing', key, requested);
   const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
   if (version === undefined) throw internalError('no such key version');
   const derived = derivedPair(env, key, version, context);
@@ -197,7 +201,7 @@ async function signed(
   }
 }
 
-/** Whether the `signature` of an item is good. */
+/** Whether an item's `signature` is valid. */
 export async function verifyItem(
   env: Env,
   { key, versions }: Ring,
@@ -217,7 +221,7 @@ export async function verifyItem(
   if (key.type.startsWith('ecdsa-') && options.form === 'asn1') checkPair(signature);
   if (options.prehashed && key.type.startsWith('ecdsa-') && message.length === 0) return false;
   const scheme = attempt(() => schemeFor(key, options, message));
-  // A hash of another length is no mistake here: nobody has signed it.
+  // A hash of another length is not an error here: it cannot have been signed.
   if (scheme instanceof ItemFailure && scheme.text.includes('must be hashed')) return false;
   if (scheme instanceof ItemFailure) throw scheme;
   const publicKey = derivedPair(env, key, version, context)?.publicKey ?? version;

@@ -4,11 +4,11 @@ import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { readByOthers } from '../../../model/logical/recovery.ts';
 import { KEYS } from './key.ts';
 import { transitPutBack } from './put-back.ts';
-import { carryKey } from './recovery.ts';
+import { recoverKey } from './recovery.ts';
 
 export const transitKeys: KeyTable = keyTable([
   // Its minimum versions revoke the older ones.
-  { keys: KEYS, class: 'credential', putBack: [transitPutBack], carry: carryKey },
+  { keys: KEYS, class: 'credential', putBack: [transitPutBack], carry: recoverKey },
   {
     keys: 'version/',
     class: 'key-material',

@@ -22,9 +22,9 @@ import { ZERO_TIME } from '../../../base/time.ts';
 import { pem } from '../../../base/x509/pem.ts';
 import { blankKey } from './create.ts';
 import { internalError } from './failure.ts';
+import { ed25519Point, ed25519PrivateKey, ed25519PublicKey, privateHalf } from './generate-version.ts';
 import { converting, type Event, type Key, type KeyVersion, VERSIONS_MAX, type Versions } from './key.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
-import { ed25519Point, ed25519PrivateKey, ed25519PublicKey, privateHalf } from './make-version.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -57,7 +57,7 @@ const NS_PER_MS = 1_000_000n;
 
 export type Stored = { readonly key: Key; readonly versions: Versions };
 
-/** `versions` are all that are there, also those that may not be used now. */
+/** Converts a key to Vault's format. `versions` are all that exist, including those that are no longer usable. */
 export function* toVault(
   env: Env,
   { key, versions }: Stored,
@@ -122,7 +122,7 @@ function entryOf(env: Env, key: Key, version: KeyVersion): Json {
   return {
     ...NO_ENTRY,
     ...(version.secret !== undefined && { key: version.secret }),
-    // Go takes an empty text for a key of no bytes, with which anybody could compute a valid HMAC.
+    // Go reads an empty string as a zero-length key, with which anyone could compute a valid HMAC.
     hmac_key: version.hmacKey || null,
     time: displayTime(version, 'creationTime'),
     creation_time: Math.floor(version.creationTime / 1000),
@@ -161,7 +161,7 @@ function numberOf(base64Url: string | undefined): object | null {
   return bytes === undefined ? null : exactNumber(BigInt(`0x0${toHex(bytes)}`));
 }
 
-/** The key of a backup, called `name` unless that is empty. Fails for what is no backup. */
+/** Parses the key in a backup, and names it `name` unless that is empty. Fails for a malformed backup. */
 export function* fromVault(
   env: Env,
   backup: unknown,
@@ -205,7 +205,7 @@ export function migratedEvent(backup: unknown): Pick<Key, 'restoreInfo'> | undef
   return isObject(migrated) ? eventOf(migrated, 'restore_info', 'restoreInfo') : undefined;
 }
 
-/** Versions are walked through from the oldest to the latest, so these numbers must be as this server sets them. */
+/** Validates the version numbers. Code iterates from the oldest version to the latest, so they must be as this server sets them. */
 function checkNumbers(key: Key, versionsMax: number): void {
   const { latestVersion, minAvailableVersion, minDecryptionVersion, minEncryptionVersion } = key;
   const isOrdered =
@@ -340,7 +340,7 @@ function readJwk(
   );
 }
 
-/** Longest number of a key, decimal digits: an RSA modulus of 16 384 bits has 4933. */
+/** The maximum decimal digits of a number in a key: a 16,384-bit RSA modulus has 4,933. */
 const DIGITS_MAX = 5000;
 
 function base64Url(value: unknown, bytes = 0): string | undefined {

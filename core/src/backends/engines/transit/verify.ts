@@ -6,9 +6,9 @@ import { versionsNamed } from './cipher.ts';
 import { userError } from './failure.ts';
 import { isValid, verifyHmacs } from './hmac.ts';
 import { getVersions, requireKey } from './key.ts';
+import { keyOperation, type Work } from './key-operation.ts';
 import { hasRecovered, withRecovered } from './recovered.ts';
 import { checkOptions, hashName, signatureOptions, verifyItem } from './signature.ts';
-import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitVerify> | Context<typeof transitVerifyAlgorithm>;
 
@@ -18,7 +18,7 @@ async function verify({ env, view, fields }: Call): Promise<Work> {
   const items = isBatch
     ? await textItems(env, fields.batch_input, ['input', 'context', 'signature', 'hmac'])
     : single({ input, context, signature, hmac });
-  if (proofOf(items, isBatch) === 'hmac') {
+  if (verifiedFieldOf(items, isBatch) === 'hmac') {
     return verifyHmacs(view, fields.name, items, isBatch, hashName(fields));
   }
   const options = signatureOptions(fields);
@@ -28,7 +28,7 @@ async function verify({ env, view, fields }: Call): Promise<Work> {
   if (!hasRecovered(ring)) checkOptions(key, options, 'verification');
   return {
     isLong: isLarge(items),
-    async answer(env, signal) {
+    async respond(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         withRecovered(ring, step, 'signature', isValid, (one, some) =>
           attemptAll(env, some, async (item) => {
@@ -42,8 +42,8 @@ async function verify({ env, view, fields }: Call): Promise<Work> {
   };
 }
 
-/** What the items bring to be verified: all the same. */
-function proofOf(items: readonly Item[], isBatch: boolean): 'signature' | 'hmac' {
+/** Returns whether the items carry signatures or HMACs. All must be of one kind. */
+function verifiedFieldOf(items: readonly Item[], isBatch: boolean): 'signature' | 'hmac' {
   const found = new Set(
     items.map(({ texts }) =>
       texts['signature'] !== undefined ? 'signature' : texts['hmac'] !== undefined ? 'hmac' : 'none',
@@ -62,5 +62,5 @@ function proofOf(items: readonly Item[], isBatch: boolean): 'signature' | 'hmac'
   return proof;
 }
 
-export const verifyRoute = route(transitVerify, { update: working(verify) });
-export const verifyAlgorithmRoute = route(transitVerifyAlgorithm, { update: working(verify) });
+export const verifyRoute = route(transitVerify, { update: keyOperation(verify) });
+export const verifyAlgorithmRoute = route(transitVerifyAlgorithm, { update: keyOperation(verify) });

@@ -1,6 +1,6 @@
 /**
- * <mount>/wrapping_key: an RSA key of the mount, made when it is first needed, that protects keys on their way here. They
- * come as in PKCS#11's CKM_RSA_AES_KEY_WRAP: an AES key encrypted by RSA-OAEP, then the key wrapped with that AES key.
+ * <mount>/wrapping_key: the mount's RSA key for importing keys, generated on first use. Keys arrive as in PKCS#11's
+ * CKM_RSA_AES_KEY_WRAP: an AES key encrypted by RSA-OAEP, then the key wrapped with that AES key.
  */
 
 import { transitWrappingKey } from '@holdfast/api/endpoints/transit-keys';
@@ -15,14 +15,14 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { internalError, userError } from './failure.ts';
-import { type Maker, privateHalf } from './make-version.ts';
+import { type KeygenContext, privateHalf } from './generate-version.ts';
 
 /** Base64 of PKCS#8 and SubjectPublicKeyInfo. */
 export type WrappingKey = { readonly privateKey: string; readonly publicKey: string };
 
 const ENTRY = 'wrapping-key';
 const TYPE = 'rsa-4096';
-/** Length of what RSA-4096 encrypts. */
+/** The length of an RSA-4096 ciphertext. */
 const ENCRYPTED_BYTES = 512;
 const AES_KEY_BYTES = 32;
 
@@ -33,7 +33,7 @@ export const wrappingKeyRoute = route(transitWrappingKey, {
       if (known === undefined && !(await isWritable(tx, mount))) throw new SharedWrite();
       return known;
     },
-    call: async (known, external) => known ?? (await makeWrappingKey(external)),
+    call: async (known, external) => known ?? (await generateWrappingKey(external)),
     handle: async ({ view }, found) => {
       const known = await getWrappingKey(view);
       if (known === undefined) putWrappingKey(view, found);
@@ -50,7 +50,7 @@ export function putWrappingKey(view: Tx, key: WrappingKey): void {
   putJson(view, ENTRY, key);
 }
 
-async function makeWrappingKey(maker: Maker): Promise<WrappingKey> {
+async function generateWrappingKey(maker: KeygenContext): Promise<WrappingKey> {
   const { env } = maker;
   const made = await env.crypto.keys.generate(TYPE, maker);
   const { privateKey = '', publicKey = '' } = privateHalf(env, TYPE, made);
@@ -72,7 +72,7 @@ export function oaepHash(name: string): HashAlgorithm {
   return hash;
 }
 
-/** The key that was wrapped for a mount. Nothing can have been while it has no wrapping key. */
+/** Unwraps a key. Nothing can have been wrapped for a mount that has no wrapping key yet. */
 export async function unwrapKey(
   env: Env,
   wrappingKey: WrappingKey | undefined,

@@ -1,4 +1,4 @@
-/** New versions of keys. Making an RSA key takes seconds: call it outside of transactions. */
+/** Generates key versions. An RSA key takes seconds, so call it outside transactions. */
 
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, concat, fromBase64, toBase64 } from '../../../base/bytes.ts';
@@ -10,7 +10,7 @@ import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, KEY_TYPES, type KeyType } from 
 
 const HMAC_KEY_BYTES = 32;
 
-/** How nonces of convergent keys follow from plaintexts today: by an HMAC whose key is derived for the context. */
+/** The current convergent scheme: the nonce is an HMAC of the plaintext, under a key derived for the context. */
 const CONVERGENT_VERSION = 3;
 
 export type VersionOptions = {
@@ -20,21 +20,21 @@ export type VersionOptions = {
   readonly convergentVersion: number;
 };
 
-/** What new keys are made with, and for whom. */
-export type Maker = Requester & { readonly env: Env };
+/** What key generation needs: the environment, and the requester. */
+export type KeygenContext = Requester & { readonly env: Env };
 
-export async function makeVersion(maker: Maker, options: VersionOptions): Promise<KeyVersion> {
-  const { env } = maker;
+export async function generateVersion(context: KeygenContext, options: VersionOptions): Promise<KeyVersion> {
+  const { env } = context;
   const { type, keySize, convergent, convergentVersion } = options;
   const { asymmetric, keyBytes } = KEY_TYPES[type];
   const common = {
     creationTime: env.clock.now(),
     hmacKey: toBase64(env.entropy.bytes(HMAC_KEY_BYTES)),
-    // Keys of the first scheme stay with it: their callers bring nonces.
+    // Keys of the first scheme keep it, because their callers supply nonces.
     ...(convergent && convergentVersion !== 1 && { convergentVersion: CONVERGENT_VERSION }),
   };
   if (asymmetric !== undefined) {
-    return { ...common, ...privateHalf(env, type, await env.crypto.keys.generate(asymmetric, maker)) };
+    return { ...common, ...privateHalf(env, type, await env.crypto.keys.generate(asymmetric, context)) };
   }
   if (type === 'hmac') {
     const size = keySize ?? 0;
@@ -49,7 +49,7 @@ export async function makeVersion(maker: Maker, options: VersionOptions): Promis
   return { ...common, secret: toBase64(env.entropy.bytes(keyBytes as number)) };
 }
 
-/** Members of a version whose private key is `privateKey` (PKCS#8). */
+/** Returns the fields of a version whose private key is `privateKey` (PKCS#8). */
 export function privateHalf(
   env: Env,
   type: KeyType,
@@ -62,7 +62,7 @@ export function privateHalf(
   return { ...halves, secret: toBase64(concat(ed25519Seed(key.privateKey), ed25519Point(key.publicKey))) };
 }
 
-/** DER in front of a raw Ed25519 key (RFC 8410), and the length of one. */
+/** The DER prefix of a raw Ed25519 key (RFC 8410), and the length of such a key. */
 const ED25519_PKCS8 = fromBase64('MC4CAQAwBQYDK2VwBCIEIA') as Bytes;
 const ED25519_SPKI = fromBase64('MCowBQYDK2VwAyEA') as Bytes;
 const ED25519_BYTES = 32;
