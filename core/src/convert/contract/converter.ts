@@ -1,9 +1,9 @@
 /**
- * What a converter declares, and what it gets.
+ * The interface between the conversion run and a converter, which turns Vault's or OpenBao's entries into Holdfast's.
  *
  * The unit of conversion is an item: one entry of the source with all that it reads. An item is a function from what it reads to
  * what it writes. The run records both, so that a warm standby converts only the items whose input has changed, and deletes what
- * they no longer write. So a converter keeps no state between items, and calls nothing outside.
+ * they no longer write. So a converter keeps no state between items, and calls no external system.
  *
  * An item sees the writes of earlier items, and may replace them. Items that update the same key are converted again together, so
  * numerous items should not share one. `env.entropy` gives an item the same bytes each time that it is converted.
@@ -24,9 +24,9 @@ import type { Stored } from '../source/stored.ts';
 export type Product = 'vault' | 'openbao';
 
 export type SourceMount = {
-  /** As Holdfast stores it, with the UUID and accessor of the source where it can have them. */
+  /** The mount as Holdfast stores it, with the source's UUID and accessor where possible. */
   readonly entry: MountEntry;
-  /** Of its entries in the source, with a trailing slash. */
+  /** The prefix of its entries in the source, with a trailing slash. */
   readonly prefix: string;
   readonly backendAwareUuid: string;
   /** Undefined when it is not converted: it is excluded, blocked, or was being disabled. */
@@ -39,28 +39,28 @@ export type SourceNamespace = {
   /** Undefined for the root namespace, whose prefix is ''. */
   readonly namespace: Namespace | undefined;
   readonly prefix: string;
-  /** With the built-in ones. */
+  /** Including the built-in ones. */
   readonly mounts: readonly SourceMount[];
 };
 
 export type Reporter = {
   isExcluded(path: string): boolean;
   /**
-   * Converts the thing at the API path `path`, unless it is excluded, and counts it. If `work` throws Unconvertible or a Refusal, its
-   * writes are undone and the path is reported, which stops the restore. Gives whether it was converted. Parts may nest, but do not
-   * run concurrently.
+   * Converts the thing at the API path `path`, unless it is excluded, and counts it. If `work` throws Unconvertible or a Refusal,
+   * its writes are undone and the path is reported, which stops the restore. Returns whether it was converted. Parts may nest,
+   * but do not run concurrently.
    */
   part(path: string, work: () => Promise<void>): Promise<boolean>;
-  /** Tells the operator of a difference that does not stop the restore. Equal notes are merged. */
+  /** Reports a difference that does not stop the restore. Equal notes are merged. */
   note(path: string, text: string): void;
 };
 
-/** API paths and source keys are relative to the mount. */
+/** One unit of conversion, and everything that a converter may use for it. API paths and source keys are relative to the mount. */
 export type Item = Reporter & {
   /** What follows `entries` in the key; '' for a single entry. */
   readonly name: string;
   readonly value: Bytes;
-  /** `value` as JSON. When the item or part that called it ends, each field that is set must have been taken. */
+  /** `value` as JSON. Every field that is set must have been consumed when the calling item or part ends. */
   stored(): Stored;
   readonly source: SourceStorage;
   /** The storage of the mount's namespace, and that of the whole source. */
@@ -69,19 +69,22 @@ export type Item = Reporter & {
   readonly product: Product;
   /** When the snapshot was taken, ms since 1970. A standby converts an item that reads it in every cycle. */
   takenAt(): number;
-  /** Whether `time` is at or before `takenAt`. The item is converted again only when the answer changes. */
+  /** Whether `time` is at or before `takenAt`. The item is converted again only when the result changes. */
   hasPassed(time: number): boolean;
   /** The keys of the source's root barrier, by term. A standby converts an item that reads them in every cycle. */
   termKeys(): ReadonlyMap<number, Bytes>;
-  /** One of them, without that cost: the key of a term never changes. */
+  /** Returns one term's key, without that cost: the key of a term never changes. */
   termKey(term: number): Bytes | undefined;
   /** The mount that serves the request path, such as `auth/approle/login`, in this namespace or in `within`. */
   mountOf(path: string, within?: SourceNamespace): SourceMount | undefined;
-  /** Undefined unless the mount arrives in this namespace. A lookup in `tx` would make the item depend on every other mount. */
+  /**
+   * Returns the mount of an alias, or undefined unless it is converted into this namespace. A lookup in `tx` would make the item
+   * depend on every other mount.
+   */
   mountOfAlias(accessor: string): Pick<MountEntry, 'local'> | undefined;
   /** Undefined for one that does not exist or is excluded. The root namespace has the ID `root`. */
   namespaceOf(id: string): SourceNamespace | undefined;
-  /** Parents first. */
+  /** All namespaces, parents first. */
   namespaces(): readonly SourceNamespace[];
   /** This item with the `mount`, `view`, `source` and paths of another mount. */
   at(mount: SourceMount): Item;
@@ -96,29 +99,30 @@ export type Item = Reporter & {
   readonly links: Tx;
   useFeature(feature: Feature): Promise<void>;
   /**
-   * Reports that `path` cannot be converted, and that the item has written a substitute that grants nothing. The writes stay, and
-   * the entry is kept as a closed item. A warm standby goes on; a restore asks first. `accessors` name mounts that close with it.
+   * Closes `path`: reports that it cannot be converted, and that the item has written a substitute that grants nothing. The
+   * writes stay, and the entry is kept as a closed item. A warm standby continues; a restore asks first. `accessors` name mounts
+   * that close with it.
    */
   close(path: string, reason: string, accessors?: readonly string[]): void;
   /** If the plugin cannot run here, fails the part, or where blockers are kept, only reports `path` as closed. Call it last. */
   needPlugin(path: string, id: PluginId): Promise<void>;
-  /** Gives why `work` has failed, whose writes are then undone. It reports nothing, so the caller must. */
+  /** Runs `work`. If it fails, undoes its writes and returns the reason. It reports nothing, so the caller must. */
   failureOf(work: () => Promise<void>): Promise<string | undefined>;
   /** Whether an earlier item at `path` was kept closed. */
   isClosed(path: string): Promise<boolean>;
-  /** If it was, keeps this item's entry with it. Gives whether it was. */
+  /** If an earlier item at `path` was kept closed, keeps this item's entry with it. Returns whether it was. */
   keepWith(path: string): Promise<boolean>;
   /**
-   * Runs the handler of a write in `tx`, as the API import would by a request, and gives the data of its response. A path that
-   * starts with a slash is relative to the namespace: `/sys/import/secret`. A field that is set, and that the endpoint lacks, fails
-   * by the import's rule. So does a handler that calls an external system, unless `offline` takes the place of its `reach`.
+   * Runs the handler of a write in `tx`, as the API import would by a request, and returns the data of its response. A path that
+   * starts with a slash is relative to the namespace: `/sys/import/secret`. A field that is set, and that the endpoint lacks,
+   * fails by the import's rule. So does a handler that calls an external system, unless `offline` replaces its `call`.
    */
   write(path: string, body: Json, offline?: (question: unknown) => unknown): Promise<Json>;
 };
 
 /**
- * `entries` is a key, or with a trailing slash all keys below a folder; '' is the whole mount. An entry belongs to the sections with
- * the longest match. One that belongs to none stops the restore.
+ * A group of source entries that one function converts. `entries` is a key, or with a trailing slash all keys below a folder; ''
+ * is the whole mount. An entry belongs to the sections with the longest match. One that belongs to none stops the restore.
  */
 export type Section =
   | {
@@ -126,7 +130,7 @@ export type Section =
       /** The API path of an item, which makes it one part. Without it, `convert` calls `part` itself. */
       readonly path?: (name: string) => string;
       readonly convert: (item: Item) => Promise<void>;
-      /** A note for when `path` is excluded: what no longer restricts the items that do arrive. */
+      /** A note for when `path` is excluded: what no longer restricts the items that are converted. */
       readonly ifExcluded?: string;
       /** A closed item is kept with the entries that it has read. This reads those that an early failure would miss. */
       readonly readRest?: (item: Item) => Promise<unknown>;
@@ -139,7 +143,7 @@ export type Section =
 export type SourceLease = {
   readonly id: string;
   readonly internal: Stored;
-  /** Of the response that gave the secret. */
+  /** The data of the response that issued the secret. */
   readonly data: Json;
   /** ms since 1970. The lease of a dead token has expired. */
   readonly issueTime: number;
@@ -148,9 +152,9 @@ export type SourceLease = {
   readonly holder: string;
 };
 
-/** One for each type of mount. */
+/** Converts one type of mount. */
 export type Converter = {
-  /** Each after those that it refers to. A section runs for all mounts of the type before the next one does. */
+  /** The sections, each after those that it refers to. A section runs for all mounts of the type before the next one does. */
   readonly sections: (mount: SourceMount) => readonly Section[];
   /**
    * Secrets engines: Holdfast's form of a lease's `internal_data`. Undefined: Holdfast keeps no lease for such a secret. `closed`: what

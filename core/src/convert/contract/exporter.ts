@@ -1,9 +1,10 @@
 /**
- * What an exporter declares, and what it gets. An exporter is the inverse of a converter: it reads Holdfast's entries of one type of
- * mount, and writes those of Vault or OpenBao.
+ * The interface between the export run and an exporter. An exporter is the inverse of a converter: it reads Holdfast's entries of
+ * one type of mount, and writes those of Vault or OpenBao.
  *
- * The unit of an export is an item: one entry of Holdfast with all that it reads. An item that throws Unconvertible is left out, and
- * its writes are dropped. An exporter calls nothing outside, and writes nothing to Holdfast. Texts for the operator hold no stored value.
+ * The unit of an export is an item: one entry of Holdfast with all that it reads. An item that throws Unconvertible is left out,
+ * and its writes are dropped. An exporter calls no external system, and writes nothing to Holdfast. Messages for the operator
+ * contain no stored value.
  */
 
 import type { ExportCheck } from '@holdfast/api/export-status';
@@ -19,9 +20,9 @@ import type { Product } from './converter.ts';
 
 export type ExportedMount = {
   readonly entry: MountEntry;
-  /** In the target. A built-in mount gets another one. */
+  /** Its UUID in the target. A built-in mount gets a different one. */
   readonly uuid: string;
-  /** Of its entries in the target, with a trailing slash. For the system and token mounts, that of their namespace. */
+  /** The prefix of its entries in the target, with a trailing slash. For the system and token mounts, that of their namespace. */
   readonly prefix: string;
   readonly backendAwareUuid: string;
   /** Undefined when the mount is left out. That can happen until the identity store is exported. */
@@ -32,7 +33,7 @@ export type ExportedNamespace = {
   /** Undefined for the root namespace, whose prefix is ''. A namespace keeps its ID. */
   readonly namespace: Namespace | undefined;
   readonly prefix: string;
-  /** With the built-in ones, and those that are left out. */
+  /** Including the built-in ones, and those that are left out. */
   readonly mounts: readonly ExportedMount[];
 };
 
@@ -48,7 +49,10 @@ export type Target = {
 /** An object is written as JSON, and a string as its UTF-8. */
 export type TargetValue = Bytes | string | object;
 
-/** API paths and keys of the target are relative to the mount. With a leading slash, they count from the root of the cluster. */
+/**
+ * One unit of export, and everything that an exporter may use for it. API paths and target keys are relative to the mount. With a
+ * leading slash, they are relative to the root of the cluster.
+ */
 export type ExportItem = {
   /** What follows `keys` in the key; '' for a single entry. */
   readonly name: string;
@@ -67,7 +71,7 @@ export type ExportItem = {
   readonly now: number;
   /** Its writes are dropped, and the CLI has not yet prepared the target. */
   readonly isDryRun: boolean;
-  /** The service tokens that the operator has given. They stand in no finding. */
+  /** The service tokens that the operator has supplied. They never appear in the report. */
   readonly tokenTexts: readonly string[];
   /** Holdfast denies this mount the server's own credentials, files and sockets, as it does in a namespace. The target would not. */
   readonly isConfined: boolean;
@@ -75,22 +79,34 @@ export type ExportItem = {
   put(key: string, value: TargetValue): void;
   /** The entry becomes the concatenation of all that is appended to it, as a protobuf message with a repeated field does. */
   append(key: string, part: Bytes): void;
-  /** The same value for all items of the mount, such as a salt. */
+  /** Computes a value once for all items of the mount, such as a salt. */
   once<T>(name: string, make: () => T | Promise<T>): Promise<T>;
 
-  /** Exports the thing at `path`, and counts it. If `work` fails, its writes are dropped and it is left out. Gives whether it was exported. */
+  /**
+   * Exports the thing at `path`, and counts it. If `work` fails, its writes are dropped and it is left out. Returns whether it
+   * was exported.
+   */
   part(path: string, work: () => Promise<void>): Promise<boolean>;
-  /** Tells of a difference that weakens nothing and loses nothing. Equal texts are merged. */
+  /** Reports a difference that weakens nothing and loses nothing. Equal messages are merged. */
   note(path: string, text: string): void;
-  /** Tells where the target itself decides less strictly, and no entry could change that. The operator sees it before the key holders are asked. */
+  /**
+   * Reports where the target itself is less strict, and no entry could change that. The operator sees it before the key holders
+   * are asked.
+   */
   warn(path: string, text: string): void;
-  /** Tells that `path` does not return, or returns so that it grants less. The writes stay. The export then needs `-partial`. */
+  /**
+   * Reports that `path` is not exported, or is exported so that it grants less. The writes stay. The export then needs
+   * `-partial`.
+   */
   lose(path: string, reason: string): void;
   /** Names a client that must log in again. */
   needsLogin(client: string, text: string): void;
-  /** For what the target must check on its own host. The CLI sends this write to the target before it takes the snapshot. It holds no secret. */
+  /**
+   * Registers a write for something that the target must check on its own host. The CLI sends it to the target before it takes
+   * the snapshot. It contains no secret.
+   */
   prepare(path: string, body: Json): void;
-  /** For a mount that would grant more without this item. */
+  /** Leaves out a mount that would grant more without this item. */
   leaveOutMount(mount: ExportedMount, reason: string): void;
   /** Whether an earlier item or part at `path` was left out. */
   isLeftOut(path: string): boolean;
@@ -101,19 +117,20 @@ export type ExportItem = {
 
   /** The mount that serves the request path, such as `auth/approle/login`, in this namespace or in `within`. */
   mountOf(path: string, within?: ExportedNamespace): ExportedMount | undefined;
-  /** In any namespace. */
+  /** Finds a mount in any namespace. */
   mountByAccessor(accessor: string): ExportedMount | undefined;
   /** Undefined for one that does not exist or is left out. The root namespace has the ID `root`. */
   namespaceOf(id: string): ExportedNamespace | undefined;
-  /** Parents first. */
+  /** All namespaces, parents first. */
   namespaces(): readonly ExportedNamespace[];
   /** This item with the `mount`, `tx`, `view`, paths and keys of another mount, which is not left out. */
   at(mount: ExportedMount): Promise<ExportItem>;
 };
 
 /**
- * `keys` is a key of Holdfast, or with a trailing slash all keys below a folder. A key belongs to the section with the longest match.
- * Each row of the backend's key table has a section with its `keys` (`exporters.test.ts`).
+ * A group of Holdfast's entries that one function exports. `keys` is a key of Holdfast, or with a trailing slash all keys below a
+ * folder. A key belongs to the section with the longest match. Each row of the backend's key table has a section with its `keys`
+ * (`exporters.test.ts`).
  */
 export type ExportSection =
   | {
@@ -121,7 +138,7 @@ export type ExportSection =
       /** The API path of an item, which makes it one part. Without it, `export` calls `part` itself. It holds no credential. */
       readonly path?: (name: string) => string;
       readonly export: (item: ExportItem) => Promise<void>;
-      /** What must stay behind with an item or part that fails, so that its absence grants nothing. */
+      /** What must be left out with an item or part that fails, so that its absence grants nothing. */
       readonly ifLeftOut: 'nothing' | 'mount' | 'everything';
       /** Its items may be many, and their only findings are their own losses and notes. A quick dry run reads few of them. */
       readonly isIndependent?: true;
@@ -138,11 +155,11 @@ export type ExportedLease = {
   readonly expireTime: number;
 };
 
-/** One for each type of mount. */
+/** Exports one type of mount. */
 export type Exporter = {
   /** Runs before the sections, with an item that has no entry. If it fails, the mount is left out. */
   readonly start?: (item: ExportItem) => Promise<void>;
-  /** Each after those that it refers to. */
+  /** The sections, each after those that it refers to. */
   readonly sections: (mount: ExportedMount) => readonly ExportSection[];
   /** Secrets engines: `internal` is the `internal_data` of the target's secret, with its `secret_type`. `data` is that of its response. */
   readonly lease?: (

@@ -1,6 +1,6 @@
 /**
- * Turns a document of Holdfast into one of Go, with a decision for each field. The type checker asks for one when a field is added
- * to the stored type. A stored field without one may be a restriction, so it fails the item.
+ * Maps a Holdfast document to a Go one, with an explicit decision for each field. The type checker demands one when a field is
+ * added to the stored type. A stored field without one may be a restriction, so it fails the item.
  */
 import { ZERO_TIME } from '../../base/time.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -12,14 +12,14 @@ export type Decision<V> = string | ((value: V) => Json) | { readonly omitted: st
 type FieldName<T> = T extends unknown ? keyof T : never;
 type FieldValue<T, Name> = T extends unknown ? (Name extends keyof T ? T[Name] : undefined) : never;
 
-/** For a union, those of all its members. */
+/** The decisions for every field of `T`; for a union, of all its members. */
 export type Decisions<T> = { readonly [Name in FieldName<T>]: Decision<FieldValue<T, Name>> };
 
 const NS_PER_MS = 1e6;
 /** Just below the longest `time.Duration`. */
 const NS_MAX = 9e18;
 
-/** A function is called for an absent field too. */
+/** Applies the decisions to a document. A function is called for an absent field too. */
 export function fieldsOf<T extends object>(document: T, decisions: NoInfer<Decisions<T>>): Json {
   const values = document as Json;
   const unknown = Object.keys(values).filter(
@@ -40,7 +40,7 @@ export function fieldsOf<T extends object>(document: T, decisions: NoInfer<Decis
   return fields;
 }
 
-/** A restriction that the target would ignore: the item fails if the field is set. */
+/** The decision for a restriction that the target would ignore: the item fails if the field is set. */
 export function refused(reason: string): (value: unknown) => Json {
   return (value) => {
     if (isSet(value)) throw new Unconvertible(reason);

@@ -1,4 +1,4 @@
-/** What must close with an item that cannot be converted, so that its absence grants nothing. */
+/** What must be closed along with an item that cannot be converted, so that its absence grants nothing. */
 import { EXTERNAL } from '../../model/mounts/external-plugins.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 
@@ -18,10 +18,10 @@ const RESTRICTIONS: ReadonlyMap<string, Closes> = new Map([
   ['pki revoked/', 'mount'],
 ]);
 
-/** In an auth method, a login fails without these. Any other entry may restrict it. */
+/** The entries of an auth method without which a login fails. Any other entry may restrict logins. */
 const ADMITS = /^(?:\w+ (?:cel\/)?role\/|cert cert\/|userpass user\/|approle secret_id)/;
 
-/** In `sys/`, whatever needs one of these fails without it. Any other entry may be a restriction. */
+/** The entries in `sys/` without which whatever needs them fails. Any other entry may be a restriction. */
 const ENABLES = /^sys\/(?:login-mfa\/method\/|password_policy\/|workflows\/|external-keys\/|config\/cors)$/;
 
 export function closesWith(

@@ -54,7 +54,7 @@ const AUTH_METHODS: Readonly<Record<string, Converter>> = {
   userpass: userpassConverter,
 };
 
-/** Undefined for a type that Holdfast does not support. */
+/** Returns the converter of a mount type, or undefined if Holdfast does not support it. */
 export function converterOf({ table, type }: Pick<MountEntry, 'table' | 'type'>): Converter | undefined {
   const tables = [BUILT_IN, table === 'auth' ? AUTH_METHODS : ENGINES];
   return tables.find((converters) => Object.hasOwn(converters, type))?.[type];

@@ -57,7 +57,7 @@ const AUTH_METHODS: Readonly<Record<string, Exporter>> = {
   userpass: userpassExporter,
 };
 
-/** Undefined for a type that this version does not know. */
+/** Returns the exporter of a mount type, or undefined if this version does not know it. */
 export function exporterOf({ table, type }: Pick<MountEntry, 'table' | 'type'>): Exporter | undefined {
   const tables = [IN_BOTH_TABLES, table === 'auth' ? AUTH_METHODS : ENGINES];
   return tables.find((exporters) => Object.hasOwn(exporters, type))?.[type];

@@ -11,12 +11,12 @@ import type { ExportedMount, ExportItem } from '../../contract/exporter.ts';
 const PAGE_KEYS = 64;
 const ALIAS_TEMPLATE = /identity\.entity\.aliases\.([^.\s]+)\.([^\s}]+)/g;
 
-/** Such as `metadata.team`, for the aliases of the item's mount and the policies of all namespaces. */
+/** Returns the alias fields, such as `metadata.team`, that the policies of all namespaces read for the item's mount. */
 export async function aliasFieldsInPolicies(item: ExportItem): Promise<readonly string[]> {
   const systems = item.namespaces().flatMap((namespace) => item.mountOf('sys', namespace) ?? []);
-  // One mount keeps the result for all.
-  const keeper = await item.at(systems[0] ?? item.mount);
-  const fields = await keeper.once('alias fields in policies', () => fieldsByAccessor(item, systems));
+  // One mount caches the result for all.
+  const cacheOwner = await item.at(systems[0] ?? item.mount);
+  const fields = await cacheOwner.once('alias fields in policies', () => fieldsByAccessor(item, systems));
   return [...(fields.get(item.mount.entry.accessor) ?? [])];
 }
 

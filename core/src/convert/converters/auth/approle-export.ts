@@ -83,7 +83,7 @@ async function putRole(item: ExportItem, role: Role, key: string): Promise<void>
   item.verify(`${path}/role-id`);
 }
 
-/** Undefined for a key that is not text. */
+/** Returns the role's key as a string, or undefined if it is not text. */
 function keyText({ key }: Role): string | undefined {
   const text = tryText(fromBase64(key));
   return text !== undefined && toBase64(utf8(text)) === key ? text : undefined;
@@ -154,7 +154,7 @@ function saltOf(item: ExportItem): Promise<string> {
   return item.once('salt', () => uuid(item.env.entropy));
 }
 
-/** By the UUID of the role. */
+/** Returns the roles whose secret IDs are exported, by UUID. */
 function ownersOf(item: ExportItem): Promise<Map<string, Owner>> {
   return item.once('owners', () => new Map<string, Owner>());
 }

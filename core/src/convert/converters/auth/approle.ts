@@ -75,7 +75,7 @@ async function readSecretIds(item: Item): Promise<void> {
       await item.source.get(`${secretIds}${hash}/${name}`);
 }
 
-/** The oldest roles hash their name as it was typed, which only the index of role IDs has kept. */
+/** Returns the role name as it was typed. The oldest roles hash that spelling, which only the role ID index has kept. */
 async function spellingOf(item: Item, roleId: string): Promise<string> {
   const entry = await indexEntry(item, 'role_id/', roleId);
   const spelling = entry === undefined ? item.name : new Stored(jsonOf(entry)).text('name');

@@ -57,7 +57,7 @@ export const awsAuthExporter: Exporter = {
   login: awsLoginFields,
 };
 
-/** For entries whose key is also their API path, and without which the mount may grant more. */
+/** Builds a section for entries whose key is also their API path, and without which the mount may grant more. */
 function section(
   keys: string,
   stored: string,

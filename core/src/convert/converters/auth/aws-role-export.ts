@@ -46,7 +46,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
 }
 
 export const awsLoginFields: NonNullable<Exporter['login']> = async ({ view }, { internal, metadata }) => {
-  // The grant of this backend has stored it.
+  // This backend's login stored it.
   const login = internal as IamLogin | Ec2Login | undefined;
   const role = login && (await getRole(view, login.roleName));
   if (login === undefined || role?.authType !== login.type)
@@ -66,7 +66,7 @@ export const awsLoginFields: NonNullable<Exporter['login']> = async ({ view }, {
       inferred_entity_id: role.inferredRegion === '' ? '' : principal.session,
       inferred_aws_region: role.inferredRegion,
     },
-    // Vault takes a token without it for that of an EC2 login.
+    // Vault treats a token without it as that of an EC2 login.
     metadata: { ...metadata, auth_type: login.type },
   };
 };

@@ -1,4 +1,4 @@
-/** The aws auth method. Entries of its two lists count until a tidy removes them, so the expired ones arrive too. */
+/** The aws auth method. Entries of its two lists count until a tidy removes them, so the expired ones are converted too. */
 import { tagIn } from '../../../backends/auth/aws/deny-list.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
@@ -36,7 +36,7 @@ export const awsAuthConverter: Converter = {
   login: awsLogin,
 };
 
-/** Entries that one write to `path`, followed by their name, brings. */
+/** Builds a section whose entries are each converted by one write to `path` followed by the entry's name. */
 function written(entries: string, path: string, fieldsOf = (stored: Stored) => stored.rest()): Section {
   return {
     entries,

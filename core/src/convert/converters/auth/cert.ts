@@ -50,7 +50,7 @@ export const certConverter: Converter = {
 };
 
 async function convertConfig(item: Item): Promise<void> {
-  // A cache size of 0 was never chosen, and no write takes it.
+  // A cache size of 0 means unset, and no write accepts it.
   const chosen = Object.entries(item.stored().rest()).filter(([, value]) => value !== 0);
   await item.write('config', Object.fromEntries(chosen));
 }

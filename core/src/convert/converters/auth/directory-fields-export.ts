@@ -5,10 +5,13 @@ import type { Json } from '../../../model/logical/request.ts';
 import { fieldsOf } from '../../contract/fields.ts';
 import { strictCertificates } from './pem-export.ts';
 
-/** The caller stores `password_policy`, whose place differs, and reports the schedule with `reportRootSchedule`. */
+/**
+ * Returns Vault's stored connection fields. The caller stores `password_policy`, whose location differs, and reports the schedule
+ * with `reportRootSchedule`.
+ */
 export function storedDirectoryFields(settings: Settings, bindpass: string): Json {
   const fields = fieldsOf(settings, {
-    // The target splits at commas, and dials each part as it stands.
+    // The target splits at commas, and dials each part verbatim.
     url: (list) => ({
       url: list
         .split(',')

@@ -30,7 +30,10 @@ const FLAGS = [
   'username_as_alias',
 ];
 
-/** As the fields of a request, with `bindpass`. Each is given, so that no default of a first write applies. */
+/**
+ * Converts the stored connection to request fields, with `bindpass`. Every field is set, so that no default of a first write
+ * applies.
+ */
 export function directoryFields(stored: Stored): Json {
   // Vault keeps the former behavior for a configuration that is older than the setting.
   const unlessCleared = (name: string) => stored.flag(name) || !stored.has(name);

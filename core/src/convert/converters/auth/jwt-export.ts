@@ -64,7 +64,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
   item.verify('config', { except: rewritten(given, fields) });
 }
 
-/** Holdfast also takes the URL of the discovery document. */
+/** Returns the issuer's URL. Holdfast also accepts that of the discovery document. */
 function issuerIn(given: string): string {
   const url = given.trim();
   return url.endsWith(DISCOVERY_PATH) ? url.slice(0, -DISCOVERY_PATH.length) : url;
@@ -80,7 +80,7 @@ function pairFields(pairs: Config['jwksPairs']): Json {
   return { jwks_pairs: stored };
 }
 
-/** Holdfast also takes the switches and the depth as strings. */
+/** Normalizes the provider settings. Holdfast also accepts the switches and the depth as strings. */
 function providerFields(item: ExportItem, provider: Json): Json {
   if (item.target.product === 'openbao' && provider['provider'] === 'azure' && usesDirectory(provider))
     throw new Unconvertible(

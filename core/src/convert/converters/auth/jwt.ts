@@ -1,4 +1,4 @@
-/** The jwt and oidc auth methods. The issuer is first asked at a login. */
+/** The jwt and oidc auth methods. The issuer is not contacted until the first login. */
 
 import { jwtRole } from '@holdfast/api/endpoints/jwt';
 import { firstKeys } from '@holdfast/api/import-ignored';
@@ -68,7 +68,7 @@ async function convertConfig(item: Item): Promise<void> {
   item.note('config', `logins call Google Workspace, so every node needs ${needed}${setting}`);
 }
 
-/** Not by a write, whose checks depend on the mount's present TTL and are stricter than those of older versions. */
+/** Stores a role directly. A write's checks depend on the mount's current TTL, and are stricter than those of older versions. */
 async function convertRole(item: Item): Promise<void> {
   // Both only apply to the callback modes that are refused.
   const stored = item.stored().ignore('poll_interval', 'oidc_disable_confirmation');

@@ -13,7 +13,7 @@ import { rewritten, strictCertificates, strictPublicKeys } from './pem-export.ts
 import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
 
 const SELECTOR = 'bound_service_account_namespace_selector';
-/** Unquoted, these are no strings in YAML 1.1. */
+/** Values that YAML 1.1 does not read as strings unless they are quoted. */
 const YAML_SCALAR = /^(?:[\d.-]|(?:true|false|yes|no|on|off|null|y|n)$)/i;
 
 export const kubernetesExporter: Exporter = {
@@ -107,7 +107,7 @@ async function exportRole(item: ExportItem): Promise<void> {
   item.verify(path, { except: rewritten({ [SELECTOR]: role.namespaceSelector }, fields) });
 }
 
-/** A text that is no selector admits no namespace here, and might admit all on the target. */
+/** Rewrites a selector for the target. An invalid one admits no namespace here, and might admit all there. */
 function strictSelector(selector: string): string {
   const labels = labelsOf(selector);
   if (labels === undefined) return '';

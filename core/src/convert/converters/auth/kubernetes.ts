@@ -43,7 +43,7 @@ async function convertConfig(item: Item): Promise<void> {
     );
 }
 
-/** Not by a write, which refuses a period above the mount's present maximum TTL. */
+/** Stores a role directly, because a write refuses a period above the mount's current maximum TTL. */
 async function convertRole(item: Item): Promise<void> {
   const stored = item.stored();
   const namespaceSelector = stored.text('bound_service_account_namespace_selector');

@@ -36,7 +36,7 @@ export const ldapAuthExporter: Exporter = {
     ...agendaRows('config').map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),
   ],
   async login({ view }, { internal }) {
-    // The login of this auth method has stored it.
+    // This auth method's login stored it.
     const login = internal as LdapLogin | undefined;
     const config = await getConnection<Config>(view);
     // Vault would send the password to whichever servers are configured.

@@ -13,7 +13,7 @@ import { directoryFields } from './directory-fields.ts';
 import { rotationFields } from './rotation-fields.ts';
 import { tokenFields } from './token-fields.ts';
 
-/** How the source reads a directory, by the version of Vault. Holdfast does as the current one. */
+/** How the source reads a directory, by Vault version. Holdfast behaves like the current one. */
 type Client = 'before-1.9' | 'before-1.16' | 'current';
 
 export const ldapAuthConverter: Converter = {
@@ -25,7 +25,7 @@ export const ldapAuthConverter: Converter = {
   async login({ view }, { internal, metadata, auth }) {
     const [name = '', password] = [metadata['username'], internal.text('password')];
     const config = await getConnection<Config>(view);
-    // A directory takes a bind without a password for an anonymous one, and reports success.
+    // A directory treats a bind without a password as anonymous, and reports success.
     if (config === undefined || password === '' || password.startsWith('\0')) return undefined;
     const alias = new Stored(auth).object('alias').text('name') || name;
     return { name, password, urls: urlsOf(config), alias } satisfies LdapLogin;
@@ -72,7 +72,7 @@ function adjustments(item: Item, stored: Stored, client: Client): Json {
   return { ...(skipsGroups && { groupdn: '' }), ...(isByLoginName && { username_as_alias: true }) };
 }
 
-/** Not by a write, which may lowercase the name: an entry that no login matches must not come into force. */
+/** Stores a group directly. A write may lowercase the name, and an entry that no login matches must not take effect. */
 async function convertGroup(item: Item): Promise<void> {
   putJson(item.view, GROUPS + item.name, { policies: item.stored().texts('Policies') } satisfies Group);
 }

@@ -1,4 +1,7 @@
-/** PEM as Go reads it. Holdfast also takes indented blocks, PKCS#7 bundles and several keys in one text. A text that Go reads alike stays as it is. */
+/**
+ * Rewrites PEM so that Go can read it. Holdfast also accepts indented blocks, PKCS#7 bundles and several keys in one text. A text
+ * that Go reads the same way is left unchanged.
+ */
 import { isCertificate, type PemBlock, pem, pemBlocks } from '@holdfast/api/pem';
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';

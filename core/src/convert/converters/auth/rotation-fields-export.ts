@@ -13,7 +13,10 @@ export const ROTATION_FIELDS: readonly string[] = [
 
 const LACKING = { omitted: 'the target has no scheduled root rotation' };
 
-/** `path` is the API path of the configuration. `isSuspended` is its `disable_automated_rotation`. */
+/**
+ * Reports a rotation schedule that the target cannot keep. `path` is the API path of the configuration. `isSuspended` is its
+ * `disable_automated_rotation`.
+ */
 export function reportRootSchedule(
   item: ExportItem,
   path: string,

@@ -2,7 +2,7 @@
 import type { Json } from '../../../model/logical/request.ts';
 import type { Stored } from '../../source/stored.ts';
 
-/** As the fields of a request. */
+/** Converts the stored rotation settings to request fields. */
 export function rotationFields(stored: Stored): Json {
   return {
     rotation_period: stored.seconds('rotation_period'),

@@ -9,15 +9,15 @@ import type { Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 
-/** The stored name of each deprecated field that the method has. It counts while its `token_` twin is empty. */
+/** The stored name of each deprecated field that the method has. It applies while its `token_` counterpart is empty. */
 export type Twins<Old extends OldTokenField> = { readonly [name in Old]?: string };
 
 type TokenSettings<Old> = { readonly token: TokenParameters; readonly oldNames: readonly Old[] };
 
-/** By their stored numbers. */
+/** The token types, indexed by their stored numbers. */
 export const TOKEN_TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
 
-/** As a backend stores them. `oldNames` are the deprecated fields that a read shows. */
+/** Converts the token settings to the form that a backend stores. `oldNames` are the deprecated fields that a read shows. */
 export function tokenSettings<Old extends OldTokenField>(
   stored: Stored,
   twins: Twins<Old> = {},
@@ -56,7 +56,7 @@ export function tokenSettings<Old extends OldTokenField>(
   return { token, oldNames };
 }
 
-/** For a role that is stored without a request, which would pass the version gate. */
+/** Like `tokenSettings`, but also applies the version gate, for a role that is stored without a request. */
 export async function gatedTokenSettings<Old extends OldTokenField>(
   item: Item,
   stored: Stored,
@@ -67,7 +67,7 @@ export async function gatedTokenSettings<Old extends OldTokenField>(
   return settings;
 }
 
-/** The same as the fields of a request, with durations in seconds. */
+/** Converts the token settings to request fields, with durations in seconds. */
 export function tokenFields(stored: Stored, twins: Twins<OldTokenField> = {}): Json {
   const { token, oldNames } = tokenSettings(stored, twins);
   return { ...shownTokenFields(token), ...shownOldNames(oldNames, token) };

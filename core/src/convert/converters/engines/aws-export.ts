@@ -68,7 +68,7 @@ async function exportAccount(item: ExportItem): Promise<void> {
       keys: (keys) => ({ access_key: keys.accessKeyId, secret_key: keys.secretAccessKey }),
       time: { omitted: 'for the schedule' },
       pending: reported,
-      // AWS may accept only the one or the other.
+      // AWS may accept only one of the two keys.
       previous: refused(UNFINISHED),
     }),
     ...fieldsOf(settings, {

@@ -21,7 +21,10 @@ type Setting = { readonly name: string; readonly value: string; readonly text: s
 const PG_URL = /^(postgres(?:ql)?:\/\/)(?:([^:/?]*)(?::([^/?]*))?@)?([^?]*)(?:\?(.*))?$/is;
 const PG_KEYWORD = /(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\\]|\\.)*))/gs;
 const PG_RESTRICTION = /^(?:sslcrl|ssl_m(?:in|ax)_protocol_version|hostaddr)=.|^channel_binding=require$/;
-/** They change nothing in Holdfast, or are part of `sslmode`. Go's driver would send them to the server, which refuses them. */
+/**
+ * Parameters that have no effect in Holdfast, or are part of `sslmode`. Go's driver would send them to the server, which refuses
+ * them.
+ */
 const PG_UNKNOWN =
   /^(?:keepalives\w*|pool_\w+|fallback_application_name|gsslib|gssencmode|ssl|requiressl|sslcompression|sslcertmode|m(?:in|ax)_protocol_version|load_balance_hosts|min_read_buffer_size|statement_cache_mode|prefer_simple_protocol)$/;
 const MYSQL_DSN = /^(?:([^:]*)(?::(.*))?@)?([^@]*\/[^/?]*)(?:\?([^/]*))?$/s;
@@ -92,7 +95,7 @@ function ofPostgresql({ details, password, product }: Given): Changes {
   };
 }
 
-/** As Holdfast's driver decides it. */
+/** Returns the SSL mode as Holdfast's driver determines it. */
 function sslModeOf(details: Details, settingOf: (name: string) => string | undefined): string {
   const isRequired = settingOf('requiressl') === '1' || settingOf('ssl') === 'true';
   const mode = settingOf('sslmode') || (isRequired ? 'require' : 'prefer');

@@ -18,7 +18,7 @@ import { passwordOf, UNFINISHED } from './accounts/passwords-export.ts';
 import { ADDRESS_CHANGES, type Changes } from './database-address-export.ts';
 import { sqlFor } from './database-role-export.ts';
 
-/** Holdfast ignores them in a built-in connection. The target would obey them, and reads names in any letter case. */
+/** Settings that Holdfast ignores in a built-in connection. The target would obey them, and reads names in any case. */
 const ONLY_OF_GO = /^(?:use_private_ip|use_psc|tls_private_key|supported_credential_types)$/i;
 /** A Unix socket or a file, as the addresses of the three dialects name one. */
 const OF_SERVER =
@@ -106,7 +106,7 @@ async function pluginOf(
   return [name, ''];
 }
 
-/** In the types that the client sent. */
+/** Returns the connection details in the types that the client sent. */
 function detailsOf(connection: Connection): Json {
   if (connection.external) return settingsOf(connection);
   const { details, shownDetails } = connection;
@@ -144,7 +144,10 @@ function detailsOf(connection: Connection): Json {
   };
 }
 
-/** A connection that the target would protect less goes without its address. Its root password may have no other copy. */
+/**
+ * Returns the address changes for the target. A connection that the target would protect less is exported without its address,
+ * since its root password may have no other copy.
+ */
 function changesOf(item: ExportItem, connection: Connection, password: string): Changes {
   const { name, details } = connection;
   const kind = dialectOf(connection)?.kind;

@@ -132,8 +132,8 @@ export async function exportStaticRole(item: ExportItem): Promise<void> {
 }
 
 /**
- * Go fills only the exact spelling of a placeholder, so `'{{ password }}'` would itself become the password. Gives the same list
- * when nothing changes.
+ * Normalizes placeholders. Go fills only their exact spelling, so `'{{ password }}'` would itself become the password. Returns
+ * the same list if nothing changes.
  */
 export function sqlFor(connection: Connection | undefined, statements: Statements): Statements {
   if (connection?.external) return statements;

@@ -1,4 +1,4 @@
-/** The database secrets engine. Statements arrive unchecked: one that Holdfast cannot fill fails when it runs. */
+/** The database secrets engine. Statements are converted unchecked: one that Holdfast cannot fill fails when it runs. */
 
 import type { Field } from '@holdfast/api';
 import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
@@ -45,7 +45,7 @@ import { storedAt } from './entries.ts';
 
 const DETAILS: Readonly<Record<string, Field>> = CONNECTION_DETAILS;
 
-/** By their stored numbers. */
+/** The credential types, indexed by their stored numbers. */
 export const CREDENTIAL_TYPES: readonly string[] = ['password', 'rsa_private_key', 'client_certificate'];
 
 export const databaseConverter: Converter = {
@@ -161,7 +161,7 @@ function keyIn(stored: Stored, field: string): string {
   return text(fromBase64(stored.text(field)) ?? EMPTY);
 }
 
-/** A role may outlast its connection, but stays behind with one that is excluded. */
+/** A role may outlast its connection, but is left out with one that is excluded. */
 function roleSection(entries: string, path: string, convert: (item: Item) => Promise<void>): Section {
   return {
     entries,

@@ -20,7 +20,7 @@ export function written(
   };
 }
 
-/** Another entry of the mount. Its fields need not be taken. */
+/** Reads another entry of the mount. Its fields need not be consumed. */
 export async function storedAt({ source }: Pick<Item, 'source'>, key: string): Promise<Stored | undefined> {
   const value = await source.get(key);
   return value && new Stored(jsonOf(value));
@@ -30,7 +30,7 @@ export function sha256Hex({ env }: Item, message: string): string {
   return toHex(env.crypto.sha256(utf8(message)));
 }
 
-/** For switches that only allow more: the item at `path` is stricter without them. */
+/** Drops switches that only allow more: the item at `path` is stricter without them. */
 export function dropSwitches(item: Item, stored: Stored, path: string, ...names: readonly string[]): void {
   for (const name of names)
     if (stored.flag(name)) item.note(path, `converted without ${name}, which Holdfast does not support`);

@@ -9,8 +9,8 @@ import type { ExportItem } from '../../contract/exporter.ts';
 export const CONVERGENT_VERSION = 3;
 
 /**
- * The two entries are the two halves of a backup. `fields` replace those of its policy, and `root` precedes both keys.
- * Gives the size of the larger entry in bytes.
+ * Writes a key's two entries, which are the two halves of a backup. `fields` replace those of its policy, and `root` precedes
+ * both keys. Returns the size of the larger entry in bytes.
  */
 export async function putKeyPolicy(
   item: ExportItem,

@@ -97,7 +97,7 @@ function metadataCasOf({ target }: ExportItem) {
   return target.product === 'openbao' ? 'metadataCasRequired' : WITHOUT_METADATA_CAS;
 }
 
-/** A secret that has not been written since its mount got versions. */
+/** Exports a secret that has not been written since its mount was upgraded to versions. */
 async function exportUpgraded(item: ExportItem): Promise<void> {
   const since = item.mount.entry.versionedSince;
   if (since === undefined || (await item.view.get(HISTORIES + item.name)) !== undefined) return;
@@ -134,7 +134,7 @@ async function exportSecret(item: ExportItem, history: Noted): Promise<void> {
     item.verify(`data/${path}`, { exact: true, except: ['metadata'] });
 }
 
-/** Gives whether the target can read the document. */
+/** Checks a document's numbers, and returns whether the target can read it. */
 function checkNumbers(item: ExportItem, document: Bytes): boolean {
   const precision = precisionOf(document);
   if (precision === 'rounded')
@@ -187,7 +187,7 @@ function versionOf(item: ExportItem, version: Version, isDestroyed: boolean): Js
   });
 }
 
-/** With the nanoseconds that it had before a migration: clients compare whole responses. */
+/** Returns a timestamp with the nanoseconds that it had before a migration: clients compare whole responses. */
 function timestampOf(
   of: Migrated,
   field: string,

@@ -35,7 +35,7 @@ export class SecretNames {
   readonly #secret: Bytes;
   readonly #salt: string;
   readonly #top: Folder;
-  /** Those of the last path, from the top down. Secrets come in key order, so the next one shares most of them. */
+  /** The folders of the last path, from the top down. Secrets come in key order, so the next one shares most of them. */
   readonly #folders: Folder[] = [];
 
   constructor({ env, mount }: ExportItem) {

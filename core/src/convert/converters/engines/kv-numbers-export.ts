@@ -7,7 +7,10 @@ const [QUOTE, BACKSLASH, ZERO, NINE] = [0x22, 0x5c, 0x30, 0x39];
 /** What a number has besides digits: `+`, `-`, `.`, `E` and `e`. */
 const SIGNS: readonly number[] = [0x2b, 0x2d, 0x2e, 0x45, 0x65];
 
-/** What doubles make of the numbers in a JSON text. It is not parsed, because few documents have a number that matters. */
+/**
+ * Determines how the numbers in a JSON text survive conversion to doubles. The text is not parsed, because few documents have a
+ * number that matters.
+ */
 export function precisionOf(json: Bytes): Precision {
   let precision: Precision = 'exact';
   for (let at = 0; at < json.length; at++) {

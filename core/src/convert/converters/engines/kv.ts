@@ -84,7 +84,7 @@ export const kvConverter: Converter = {
   lease: async () => undefined,
 };
 
-/** With a leading slash it would count from the namespace. */
+/** Returns the API path of a version 1 secret. With a leading slash it would be relative to the namespace. */
 export function version1Path(name: string): string {
   return name.replace(/^\//, '%2F');
 }
@@ -166,7 +166,10 @@ export function saltedVersionKey(env: Item['env'], salt: string, path: string, n
   return `versions/${name.slice(0, 3)}/${name.slice(3)}`;
 }
 
-/** The upgrade from version 1 has not reached this secret. The mount serves nothing meanwhile, so it has no other version. */
+/**
+ * Converts a secret that the upgrade from version 1 has not reached. The mount serves nothing meanwhile, so it has no other
+ * version.
+ */
 async function finishUpgrade(item: Item, root: string): Promise<void> {
   const stored = await item.source.get(`${root}upgrading`);
   const upgrade = stored && messageOf(UPGRADE, stored);
@@ -176,7 +179,7 @@ async function finishUpgrade(item: Item, root: string): Promise<void> {
   await importSecret(item, item.name, history, undefined, () => documentOf(item, item.value));
 }
 
-/** Vault files the metadata under the path without empty segments, and keeps in it the spelling of the first write. */
+/** Removes empty segments. Vault stores the metadata under that path, and keeps the spelling of the first write inside it. */
 export function cleaned(path: string): string {
   return path.replace(/\/{2,}/g, '/').replace(/^\/|\/$/g, '');
 }

@@ -68,7 +68,7 @@ export async function leaseOfLoan(
   return { internal: { secret_type: 'creds', name: '', deletion_ldif: NO_DELETION, template_data: {} } };
 }
 
-/** False when the target has to rotate its password first. */
+/** Exports an account. Returns false if the target has to rotate its password first. */
 async function exportAccount(
   item: ExportItem,
   set: string,
@@ -140,7 +140,7 @@ function leasedLoans(item: ExportItem): Promise<ReadonlySet<unknown>> {
   });
 }
 
-/** It belongs to no token. Vault has no namespaces, so the key is that of the root namespace. */
+/** Writes a lease that belongs to no token. Vault has no namespaces, so the key is that of the root namespace. */
 function putLease(item: ExportItem, set: string, name: string, expireTime: number): void {
   const path = `${mountRequestPath(item.mount.entry)}${SETS}${set}/check-out`;
   const id = `${path}/${base62(item.env.entropy, RANDOM_LENGTH)}`;

@@ -29,7 +29,7 @@ import { convertStaticIntent, rotationOf } from './accounts/passwords.ts';
 import { adoptUser, leaseLimitsOf } from './accounts/users.ts';
 import { sha256Hex, storedAt, written } from './entries.ts';
 
-/** By their stored numbers; 0 is older than the setting. */
+/** The credential types, indexed by their stored numbers; 0 predates the setting. */
 export const CREDENTIAL_TYPES: readonly string[] = ['password', 'password', 'phrase'];
 export const LOAN_TYPE = 'checkout-creds';
 /** The `deletion_ldif` that an export gives the lease of an account that is checked in. Its revocation changes nothing. */
@@ -143,7 +143,7 @@ async function convertSet(item: Item): Promise<void> {
     const checkOut = await storedAt(item, `checkout/${name}`);
     if (checkOut === undefined || checkOut.flag('is_available')) continue;
     const shownHash = checkOut.text('borrower_client_token');
-    // Its lease, if the snapshot has one, adds the token and the true end.
+    // Its lease, if the snapshot has one, adds the token and the real expiry.
     const loan: Loan = {
       id: loanId(item, jsonOf((await item.source.get(`password/${name}`)) ?? EMPTY)),
       entityId: checkOut.text('borrower_entity_id'),
@@ -179,7 +179,10 @@ async function convertLoan(
   return { kind: 'loan', set, name, place, id };
 }
 
-/** A lease outlasts its check-in. Each check-in changes the password, which therefore tells the loans of an account apart. */
+/**
+ * Derives a loan's ID from its password. A lease outlasts its check-in, and each check-in changes the password, which therefore
+ * distinguishes an account's loans.
+ */
 function loanId(item: Item, password: unknown): string {
   return sha256Hex(item, `${item.mount.uuid}/${password}`);
 }

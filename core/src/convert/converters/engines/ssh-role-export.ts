@@ -146,7 +146,10 @@ function rangesOf(list: string): string {
   return ranges.join();
 }
 
-/** The target takes spaces for a part of a name. An empty list and a single star may allow all, so no other list becomes one. */
+/**
+ * Normalizes a list of names, since the target treats spaces as part of a name. An empty list and a single star may allow all, so
+ * no other list becomes one.
+ */
 function namesOf(list: string): string {
   const names = itemsOf(list).join();
   return names === '' || names === '*' ? list : names;

@@ -2,7 +2,7 @@
 import type { Converter } from '../../contract/converter.ts';
 import { written } from './entries.ts';
 
-/** By their stored numbers. */
+/** The algorithms, indexed by their stored numbers. */
 export const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
 
 export const totpConverter: Converter = {

@@ -27,7 +27,7 @@ const SHARED_TYPES = [
   'rsa-3072',
 ] as const;
 
-/** By their stored numbers. Vault's 10 is a managed key. */
+/** The key types, indexed by their stored numbers. Vault's 10 is a managed key. */
 export const TYPES: Readonly<Record<Product, readonly (KeyType | undefined)[]>> = {
   vault: [...SHARED_TYPES, undefined, 'hmac'],
   openbao: [...SHARED_TYPES, 'hmac', 'xchacha20-poly1305'],
@@ -152,7 +152,7 @@ async function exactKeys({ env }: Item, entry: Bytes): Promise<unknown> {
   return new Stored(await runPaced(readJsonExact(text(entry)), paceOf(env))).raw('keys');
 }
 
-/** A trim shortens the archive before it changes the key. The place of the latest version shows where the archive begins. */
+/** A trim shortens the archive before it changes the key. The index of the latest version shows where the archive begins. */
 function firstArchived(stored: Stored, keys: unknown, archived: unknown): number {
   const number = stored.number('latest_version');
   const latest = new Stored(keys, 'keys.').object(String(number));

@@ -14,11 +14,11 @@ import { identityIn } from './home.ts';
 
 type Closing = {
   readonly reason: string;
-  /** Of its alias, which the converted group may lack. */
+  /** The mount accessor of its alias, which the converted group may lack. */
   readonly accessor?: string | undefined;
 };
 
-/** For a group of the item's bucket. Its first reason is reported. */
+/** Marks a group of the item's bucket for closing. Its first reason is reported. */
 export async function closeLater(item: Item, id: string, closing: Closing): Promise<void> {
   const key = folderOf(item) + id;
   putJson(item.links, key, { ...closing, ...(await getJson<Closing>(item.links, key)) });
@@ -38,7 +38,7 @@ export async function disableForeign(item: Item, { namespaceId: from, id }: Grou
   if (home) await disableEntity(home, id);
 }
 
-/** Also those of its member groups, at any depth. Gives the accessors of their aliases. */
+/** Disables a group's members, and those of its member groups at any depth. Returns the accessors of their aliases. */
 async function disableMembers(item: Item, groupId: string): Promise<readonly string[]> {
   const pace = paceOf(item.env);
   const accessors = new Set<string>();

@@ -16,7 +16,10 @@ const KINDS = {
 
 export const RESTRICTS: RegExp = /"deny"|_parameters|_wrapping_ttl/;
 
-/** A name that is taken gets the ID appended, as by Vault's own deduplication. `refuse` learns when that may lift a restriction. */
+/**
+ * Returns a unique name: one that is taken gets the ID appended, as in Vault's own deduplication. `refuse` is called if that may
+ * lift a restriction.
+ */
 export async function freeName(
   item: Item,
   kind: Kind,
@@ -42,7 +45,10 @@ export async function freeName(
   return `${name}-${id}`;
 }
 
-/** Whether the alias arrives. Of two rivals that merges.ts has left, the operator chooses, unless their mount is gone. */
+/**
+ * Whether the alias is converted. Between two duplicates that merges.ts has left, the operator chooses, unless their mount no
+ * longer exists.
+ */
 export async function admitAlias(
   item: Item,
   kind: Kind,
@@ -60,7 +66,7 @@ export async function admitAlias(
     return false;
   }
   if (rival === undefined) return item.part(path, async () => undefined);
-  // Its logins would get the rights of the rival, without its own restrictions.
+  // Its logins would get the duplicate's rights, without its own restrictions.
   if (kind === 'entity') await disableEntity(item, rival);
   item.close(
     path,
@@ -70,7 +76,7 @@ export async function admitAlias(
   return false;
 }
 
-/** The substitute for a restriction of this entity that cannot be converted. */
+/** Disables an entity, as the substitute for a restriction that cannot be converted. */
 export async function disableEntity(item: Item, id: string): Promise<void> {
   const entity = await getEntity(item.tx, id);
   if (entity === undefined || entity.disabled) return;

@@ -29,8 +29,8 @@ export function isLeftOutMount(item: ExportItem, accessor: string): boolean {
   return mount !== undefined && mount.exporter === undefined;
 }
 
-/** What an alias of the entity or group with the target's ID `canonicalId` says about its place. */
-export function placeFields(item: ExportItem, canonicalId: string, mountAccessor: string): Json {
+/** Returns the fields that tie an alias to its mount, and to the entity or group whose ID in the target is `canonicalId`. */
+export function aliasOwnerFields(item: ExportItem, canonicalId: string, mountAccessor: string): Json {
   const entry = item.mountByAccessor(mountAccessor)?.entry;
   return {
     canonicalId,
@@ -47,7 +47,7 @@ async function exportEntity(item: ExportItem): Promise<void> {
   const name = await uniqueName(item, entity.name, entity.id, entityNameKey);
   const aliases: Json[] = [];
   for (const alias of entity.aliases)
-    if (await arrives(item, entity, alias)) aliases.push(await aliasFields(item, entity, alias));
+    if (await isAliasExported(item, entity, alias)) aliases.push(await aliasFields(item, entity, alias));
   const fields = fieldsOf<Entity>(entity, {
     id: () => ({ id, bucket: bucketKey('Entity', id), namespace: namespaceId(item.tx.namespace) }),
     name: () => ({ name }),
@@ -68,8 +68,11 @@ async function exportEntity(item: ExportItem): Promise<void> {
     item.verify(path, { except: await exceptedOf(item) });
 }
 
-/** Those of removed mounts stay, as in the target itself. So do those that a policy template reads, because it may deny. */
-async function arrives(
+/**
+ * Whether an alias is exported. Those of removed mounts are, as the target keeps its own. So are those that a policy template
+ * reads, because it may deny.
+ */
+async function isAliasExported(
   item: ExportItem,
   entity: Entity,
   { mountAccessor, name, local }: Alias,
@@ -90,7 +93,7 @@ async function aliasFields(item: ExportItem, entity: Entity, alias: Alias): Prom
   const name = await uniqueName(item, alias.name, entity.id, (one) => factorKey(alias.mountAccessor, one));
   return fieldsOf(alias, {
     id: () => ({ id }),
-    mountAccessor: (accessor) => placeFields(item, canonicalId, accessor),
+    mountAccessor: (accessor) => aliasOwnerFields(item, canonicalId, accessor),
     name: () => ({ name }),
     metadata: (metadata) => ({ metadata: pairMessages(metadata) }),
     customMetadata: (metadata) => ({ customMetadata: pairMessages(metadata) }),

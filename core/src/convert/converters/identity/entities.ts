@@ -74,7 +74,10 @@ async function convertEntity(
   await convertSecrets(item, stored);
 }
 
-/** The last of an ID counts. Those of removed mounts stay, because policy templates still see them. */
+/**
+ * Converts an entity's aliases. The last with a given ID wins. Those of removed mounts stay, because policy templates still see
+ * them.
+ */
 async function aliasesOf(item: Item, all: readonly Decoded<typeof ALIAS>[]): Promise<readonly Alias[]> {
   const aliases: Alias[] = [];
   for (const stored of new Map(all.map((alias) => [alias.id, alias])).values()) {

@@ -22,7 +22,7 @@ import { fieldsOf } from '../../contract/fields.ts';
 import { encodeMessage } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { bucketKey, pack } from './buckets-export.ts';
-import { isLeftOutMount, placeFields } from './entities-export.ts';
+import { aliasOwnerFields, isLeftOutMount } from './entities-export.ts';
 import { GROUP } from './messages.ts';
 import { idInTarget, metadataFields, ownId, timeDecisions, uniqueName } from './names-export.ts';
 import { policyUsesOf } from './policy-uses-export.ts';
@@ -91,7 +91,7 @@ async function aliasFields(
   );
   return fieldsOf(alias, {
     id: () => ({ id }),
-    mountAccessor: (accessor) => placeFields(item, idInTarget(item, group.id), accessor),
+    mountAccessor: (accessor) => aliasOwnerFields(item, idInTarget(item, group.id), accessor),
     name: () => ({ name }),
     local: { omitted: 'for performance replication' },
     ...timeDecisions(alias),
@@ -110,7 +110,7 @@ async function dropForeignMembers(item: ExportItem, group: Group): Promise<void>
         .length > 0
     );
   };
-  // A group of a namespace that stays behind may contain entities that arrive.
+  // A group of a namespace that is left out may contain entities that are exported.
   const arriving = group.ancestorMembers.filter(
     ({ namespaceId: from, kind }) => item.namespaceOf(from) !== undefined || (isAny && kind === 'group'),
   );
@@ -129,7 +129,7 @@ async function dropForeignMembers(item: ExportItem, group: Group): Promise<void>
   );
 }
 
-/** One that applies to the members of `group` because they are in it. */
+/** Returns a restricting policy that applies to the members of `group` because they are in it. */
 async function restrictingPolicy(item: ExportItem, group: Group): Promise<string | undefined> {
   const { restricting, byGroups } = await policyUsesOf(item);
   for (const id of [group.id, ...(await groupsAbove(item.tx, [group.id]))]) {

@@ -26,7 +26,7 @@ import { homeOf } from './home.ts';
 import { successorOf } from './merges.ts';
 import { type ALIAS, BUCKET_FOLDERS, GROUP, metadataOf, timesOf, unpack } from './messages.ts';
 
-/** Learns why the group has to be closed. */
+/** A callback that receives the reason why the group has to be closed. */
 type Refuse = (reason: string) => void;
 
 const BUCKETS = BUCKET_FOLDERS.Group;
@@ -158,7 +158,7 @@ async function nest(item: Item, parentId: string, ids: readonly string[], refuse
   await save(home, parent, { ancestorMembers: [...(parent.ancestorMembers ?? []), ...members] });
 }
 
-/** For a group at `item` with a member from `home`. Gives the ID of that namespace. */
+/** Admits a member from the namespace `home` to a group at `item`. Returns the ID of that namespace. */
 async function admitForeign(item: Item, groupId: string, home: Item, refuse: Refuse): Promise<string> {
   const isFromAbove = isWithin(item.tx.namespace, home.tx.namespace);
   if (!isFromAbove && (await allEnforcements(item.tx)).some(({ groupIds }) => groupIds.length > 0)) {
@@ -173,7 +173,7 @@ async function admitForeign(item: Item, groupId: string, home: Item, refuse: Ref
   return namespaceId(home.tx.namespace);
 }
 
-/** `saveGroup` counts a change, and a conversion is none. */
+/** Saves a group without counting a change, as `saveGroup` would: a conversion is not one. */
 function save({ tx, env, useFeature }: Item, before: Group, added: Partial<Group>): Promise<void> {
   return saveGroup(
     tx,

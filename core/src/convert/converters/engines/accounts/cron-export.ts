@@ -27,7 +27,10 @@ const SEVENTH_DAY = 1n << 7n;
 // TypeScript does not declare it yet.
 const { rawJSON } = JSON as typeof JSON & { rawJSON(text: string): object };
 
-/** Undefined for one that Vault cannot express, such as `L` for the last day. Its stored form has no time zone, and counts in UTC. */
+/**
+ * Converts a schedule to Vault's parsed form. Returns undefined if Vault cannot express it, such as `L` for the last day. The
+ * stored form has no time zone, and uses UTC.
+ */
 export function parsedSchedule(cron: string): object | undefined {
   const pattern = cron.replace(/^(?:CRON_)?TZ=\S+\s+/, '').toLowerCase();
   const texts = (NICKNAMES.get(pattern) ?? pattern).split(/\s+/);

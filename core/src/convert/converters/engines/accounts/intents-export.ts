@@ -4,7 +4,7 @@ import type { Json } from '../../../../model/logical/request.ts';
 import type { ExportItem } from '../../../contract/exporter.ts';
 import { INTENTS } from './intents.ts';
 
-/** The target leaves a younger entry to the request that has stored it. */
+/** The age given to an intent. The target leaves a younger one to the request that stored it. */
 const AGE_MS = 600_000;
 
 export function putIntent(item: ExportItem, type: string, data: Json): void {

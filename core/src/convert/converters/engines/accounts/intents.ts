@@ -1,4 +1,7 @@
-/** An engine of Vault stores an intent before it changes another system, and deletes it when it has stored the outcome. */
+/**
+ * Intents are the write-ahead entries of Vault's engines (`wal/`). An engine stores one before it changes an external system, and
+ * deletes it once it has stored the outcome.
+ */
 
 import type { Bytes } from '../../../../base/bytes.ts';
 import type { Item, Section } from '../../../contract/converter.ts';

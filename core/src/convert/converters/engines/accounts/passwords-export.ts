@@ -14,11 +14,11 @@ import { Unconvertible } from '../../../source/storage.ts';
 import { hasTimeZone, parsedSchedule } from './cron-export.ts';
 
 export type StaticRotation = {
-  /** Of the target's `static_account`. */
+  /** The fields of the target's `static_account`. */
   readonly fields: Json;
   /** The password that the target has to set first, through an intent. */
   readonly pending: string | undefined;
-  /** Of a read, which may differ from Holdfast's. */
+  /** The fields of a read that may differ from Holdfast's. */
   readonly except: readonly string[];
 };
 
@@ -34,19 +34,19 @@ type Rotating = {
   readonly obstacle?: string | undefined;
 };
 
-/** A static role of the target needs a period. */
+/** The period that stands for "never", since the target's static roles need one. */
 export const NEVER_MS: number = 100 * 365 * 24 * 3_600_000;
 export const UNFINISHED =
   'a rotation is unfinished, and the target could lose the credential that works: let the rotation finish, and export again';
 
-/** An export and its verification take less. */
+/** Longer than an export and its verification take. */
 export const SOON_MS = 3_600_000;
 const CREDENTIAL_FIELDS = ['password', 'last_password', 'rsa_private_key', 'last_vault_rotation'];
 /** Enough for a schedule with several weekdays. */
 const DATES_COMPARED = 8;
 const SCHEDULE_FIELDS = ['rotation_period', 'rotation_schedule', 'rotation_window', 'last_vault_rotation'];
 
-/** Reports at `path` when the other system may have another one. */
+/** Returns a stored password, and reports at `path` if the external system may have a different one. */
 export async function passwordOf(
   item: ExportItem,
   owner: Parameters<typeof getPassword>[1],
@@ -122,7 +122,7 @@ export async function staticRotationOf(item: ExportItem, role: Rotating): Promis
   return { fields, pending, except: ['ttl', ...dated, ...changing] };
 }
 
-/** As `nextRotation` of the engines, which needs a running mount. */
+/** Like the engines' `nextRotation`, which needs a running mount. */
 function nextRotationOf(
   { env, now }: ExportItem,
   { periodMs, cron, windowMs, since }: Schedule,

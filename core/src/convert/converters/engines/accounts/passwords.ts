@@ -15,7 +15,7 @@ import type { Stored } from '../../../source/stored.ts';
 import { storedAt } from '../entries.ts';
 import { INTENTS, intentOf } from './intents.ts';
 
-/** From the `static_account` of a role. Its next rotation is not earlier than the source had planned. */
+/** Reads the schedule and password from a role's `static_account`. The next rotation is no earlier than the source had planned. */
 export async function rotationOf(
   item: Item,
   account: Stored,
@@ -48,7 +48,7 @@ export async function rotationOf(
   };
 }
 
-/** An entry of `wal/` for a static role. `ownerOf` gives undefined for a role that is not stored. */
+/** Converts a `wal/` entry for a static role. `ownerOf` returns undefined for a role that is not stored. */
 export async function convertStaticIntent(
   item: Item,
   data: Stored,
@@ -68,7 +68,10 @@ export async function convertStaticIntent(
     await keepPending(item, owner, pendingIn);
 }
 
-/** The other system may have the password of this intent. Of several intents the newest counts, as in Vault. */
+/**
+ * Stores an intent's password as pending, since the external system may have it. Of several intents the newest counts, as in
+ * Vault.
+ */
 export async function keepPending(
   item: Item,
   owner: Task,

@@ -24,7 +24,7 @@ export const USER_ID: Decisions<UserId & { readonly isUnique: boolean }> = {
   isUnique: OF_HOLDFAST,
 };
 
-/** What all these engines store. `pathOf` gives the API path of a connection. */
+/** Returns the sections that all these engines share. `pathOf` gives the API path of a connection. */
 export function accountSections(pathOf: (connection: string) => string): readonly ExportSection[] {
   return [
     { keys: USERS, export: (item) => reportUnleased(item, pathOf), ifLeftOut: 'nothing' },
@@ -39,7 +39,7 @@ export function accountSections(pathOf: (connection: string) => string): readonl
   ];
 }
 
-/** The target would delete whoever has the name. */
+/** Fails unless the user is known to be the engine's: the target would delete any user of that name. */
 export async function mustBeOwn(
   { view }: ExportItem,
   user: UserId & { readonly name: string; readonly isUnique: boolean },
@@ -48,7 +48,7 @@ export async function mustBeOwn(
     throw new Unconvertible(`the name ${user.name} may belong to another user by now`);
 }
 
-/** Those of the mount whose IDs begin with `folder`. */
+/** Yields the mount's leases whose IDs begin with `folder`. */
 export async function* leasesIn(item: ExportItem, folder: string): AsyncGenerator<SecretLease> {
   const [tx, pace] = [inNamespace(item.tx, undefined), paceOf(item.env)];
   const prefix = leaseKey(mountRequestPath(item.mount.entry) + folder);
@@ -63,7 +63,10 @@ export async function* leasesIn(item: ExportItem, folder: string): AsyncGenerato
   } while (page.length === PAGE_KEYS);
 }
 
-/** A user whose creation was cut off has the lease that was stored ahead, unless an operator has removed that by force. */
+/**
+ * Reports users without a lease. One whose creation was interrupted has its write-ahead lease, unless an operator has
+ * force-revoked that.
+ */
 async function reportUnleased(item: ExportItem, pathOf: (connection: string) => string): Promise<void> {
   const state = item.json<UserState>();
   const name = typeof state === 'object' ? state.createdAs : undefined;

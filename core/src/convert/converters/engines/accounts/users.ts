@@ -7,8 +7,8 @@ import type { Item } from '../../../contract/converter.ts';
 import { sha256Hex } from '../entries.ts';
 
 /**
- * Gives the user of the lease or intent `id` that entry. Each has an epoch of its own: no counter is shared, and the engine asks the
- * other system for renewals that came after the snapshot, as it does for the users of a former primary.
+ * Creates that entry for the user of the lease or intent `id`. Each user gets its own epoch, so no counter is shared, and the
+ * engine checks the external system for renewals after the snapshot, as it does for a former primary's users.
  */
 export function adoptUser(item: Item, connection: string, id: string): UserId & { readonly isUnique: false } {
   const user = { connection, epoch: `converted-${sha256Hex(item, id).slice(0, 32)}`, serial: 0 };
@@ -16,7 +16,7 @@ export function adoptUser(item: Item, connection: string, id: string): UserId & 
   return { ...user, isUnique: false };
 }
 
-/** For the lease of a user that nothing could revoke. */
+/** Handles the lease of a user that nothing could revoke. */
 export async function leaveUser(item: Item, path: string): Promise<'closed' | undefined> {
   if (await item.isClosed(path)) return 'closed';
   item.note(path, 'it is not converted, and neither are its leases; delete their users manually');

@@ -57,7 +57,7 @@ async function exportAccount(item: ExportItem): Promise<void> {
   if (item.target.product === 'vault') item.verify(accountPath(item.name), { except: ['orders'] });
 }
 
-/** It lets the account fetch and revoke its certificate. */
+/** Exports a completed order, which lets the account fetch and revoke its certificate. */
 async function exportOrder(item: ExportItem): Promise<void> {
   const order = item.json<Order>();
   const { id, accountId, issued } = order;

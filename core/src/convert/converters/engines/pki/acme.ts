@@ -50,7 +50,7 @@ function convertAccount(item: Item): void {
   });
 }
 
-/** It lets the account fetch and revoke its certificate. */
+/** Converts a completed order, which lets the account fetch and revoke its certificate. */
 function convertOrder(item: Item, accountId: string, id: string): void {
   const stored = new Stored(jsonOf(item.value));
   const expireTime = stored.time('expires') ?? 0;

@@ -46,8 +46,8 @@ import { Unconvertible } from '../../../source/storage.ts';
 import { withHyphens } from './certificates.ts';
 import { standIn } from './stand-in.ts';
 
-/** The issuer that stands for an authority in the target, and the number of leading zeros of its further entries. */
-type Lister = { readonly issuer: Issuer; readonly hasKey: boolean; readonly zeros: number };
+/** The issuer that represents a CA in the target, and the number of leading zeros of its further entries. */
+type CrlIssuer = { readonly issuer: Issuer; readonly hasKey: boolean; readonly zeros: number };
 
 /** RFC 5280, 4.1.2.5. */
 const NO_EXPIRY = Date.UTC(9999, 11, 31, 23, 59, 59);
@@ -96,7 +96,7 @@ export async function exportRevokedIssuers(item: ExportItem, catalog: Catalog): 
 
 async function exportCertificate(item: ExportItem): Promise<void> {
   item.put(`certs/${withHyphens(item.name)}`, item.value);
-  // Vault's own choice among the issuers of one authority is arbitrary too.
+  // Vault's own choice among the issuers of one CA is arbitrary too.
   item.verify(`cert/${withColons(item.name)}`, { except: ['issuer_id'] });
 }
 
@@ -106,12 +106,15 @@ async function exportRevocation(item: ExportItem): Promise<void> {
   if (certificate !== undefined) item.verify(`cert/${withColons(item.name)}`, { except: ['issuer_id'] });
 }
 
-/** Nearly all repeat a revocation. One of an imported issuer has no other entry once that issuer is deleted. */
+/**
+ * Exports a `listed/` entry. Nearly all repeat a revocation, but that of an imported issuer has no other entry once the issuer is
+ * deleted.
+ */
 async function exportListed(item: ExportItem): Promise<void> {
   const [list = ''] = item.name.split('/');
   const entry = listedEntry(item.name);
   const serial = serialHex(entry.serial);
-  const signers = (await listersOf(item)).get(list)?.map(({ issuer }) => issuer.id) ?? [];
+  const signers = (await crlIssuersOf(item)).get(list)?.map(({ issuer }) => issuer.id) ?? [];
   if (signers.length === 0) return;
   const revokedIssuers = await item.once('revoked issuers', async () =>
     (await getCatalog(item.view)).issuers.filter(({ revocationTime }) => revocationTime !== undefined),
@@ -122,7 +125,7 @@ async function exportListed(item: ExportItem): Promise<void> {
     await putUnlessLocal(item, serial, { time: entry.time, notAfter: NO_EXPIRY, list }, undefined);
 }
 
-/** The target has no unified CRL, so its own CRL lists these. */
+/** Exports a unified revocation. The target has no unified CRL, so its own CRL lists these. */
 async function exportUnified(item: ExportItem): Promise<void> {
   const stored = await getCertificate(item.view, item.name);
   for (const { cluster: _, ...revocation } of item.json<readonly UnifiedRevocation[]>()) {
@@ -179,7 +182,7 @@ async function putEntries(
   });
   const put = (zeros: number, issuerId = '') =>
     item.put(`revoked/${'00-'.repeat(zeros)}${withHyphens(serial)}`, { ...fields, issuer_id: issuerId });
-  const byList = await listersOf(item);
+  const byList = await crlIssuersOf(item);
   const named = listsIn(revocation).flatMap((list) => byList.get(list) ?? []);
   // Under the name of a deleted issuer. The target finds the signer of a certificate, or lists it on the default CRL.
   if (isFirst && der && named.some(({ issuer }) => issuer.subjectHash === revocation.list)) return put(0);
@@ -203,14 +206,17 @@ function listsIn({ list, otherLists = [] }: Revocation): readonly string[] {
   return [list, ...otherLists];
 }
 
-/** By list. The target ignores a revocation whose own issuer lacks the usage, even if another issuer of the authority has it. */
-function listersOf(item: ExportItem): Promise<ReadonlyMap<string, readonly Lister[]>> {
+/**
+ * Returns the issuers for each list. The target ignores a revocation whose own issuer lacks the usage, even if another issuer of
+ * the CA has it.
+ */
+function crlIssuersOf(item: ExportItem): Promise<ReadonlyMap<string, readonly CrlIssuer[]>> {
   return item.once('listers', async () => {
     const catalog = await getCatalog(item.view);
     const rank = (issuer: Issuer) =>
       2 * Number(canSign(catalog, issuer, 'crl-signing')) + Number(canSign(catalog, issuer, 'ocsp-signing'));
     const ranked = catalog.issuers.map((issuer) => ({ issuer, rank: rank(issuer) }));
-    const byList = new Map<string, readonly Lister[]>();
+    const byList = new Map<string, readonly CrlIssuer[]>();
     let zeros = 0;
     for (const { issuer } of ranked.sort((a, b) => b.rank - a.rank)) {
       if (byList.has(authorityOf(issuer))) continue;

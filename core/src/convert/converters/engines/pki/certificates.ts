@@ -63,7 +63,7 @@ async function convertCertificate({ view, name, value }: Item): Promise<void> {
   if (value.length > 0) view.put(CERTIFICATE_PREFIX + serialOf(name), value);
 }
 
-/** After all issuers, since it belongs to the CRL of the parent. */
+/** Converts an issuer's revocation. It runs after all issuers, since it belongs to the parent's CRL. */
 async function convertIssuerRevocation(item: Item): Promise<void> {
   const catalog = await getCatalog(item.view);
   const issuer = findIssuer(catalog, item.name);
@@ -109,7 +109,10 @@ function unknownRevocation(
   return { time: known?.time ?? time, notAfter, list, otherLists };
 }
 
-/** The numbers jump, because clients may have CRLs from after the snapshot. The other fields describe the lists of the source. */
+/**
+ * Converts the CRL numbers. They jump, because clients may have CRLs from after the snapshot. The other fields describe the
+ * source's CRLs.
+ */
 async function convertListNumbers({ view, value }: Item): Promise<void> {
   const stored = new Stored(jsonOf(value));
   for (const issuer of (await getCatalog(view)).issuers) {

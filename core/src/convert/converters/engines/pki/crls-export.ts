@@ -1,6 +1,6 @@
 /**
  * The target serves a stored CRL, and builds none when it starts. So the export signs a complete and an empty delta CRL for each
- * authority, with the revocations of all clusters that this one knows. The target continues their numbers.
+ * CA, with the revocations of all clusters that this one knows. The target continues their numbers.
  */
 
 import { authorityFor } from '../../../../backends/engines/pki/authority.ts';
@@ -36,7 +36,7 @@ export async function exportCrls(item: ExportItem, catalog: Catalog): Promise<vo
   const config = await crlConfig.get(item.view);
   const nextUpdate = item.now + periodMs(config.expiry);
   const pace = paceOf(item.env);
-  // An authority that signs no CRL now keeps its number for the day on which it does again.
+  // A CA that signs no CRL now keeps its number, in case it does again.
   const crls = new Map<string, Crl>();
   for (const issuer of catalog.issuers) {
     if (!crls.has(authorityOf(issuer)))

@@ -26,7 +26,7 @@ import { choiceOf, settingsOf } from './settings.ts';
 
 export const MIGRATION_LOG = 'config/legacyMigrationBundleLog';
 
-/** By their stored numbers. */
+/** The values of `leaf_not_after_behavior`, indexed by their stored numbers. */
 export const END_BEHAVIORS = ['err', 'truncate', 'permit', 'always_enforce_err'];
 export const USAGE_BITS = {
   'read-only': 0,

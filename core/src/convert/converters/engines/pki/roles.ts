@@ -76,7 +76,7 @@ function upgraded(stored: Stored): Partial<Role> {
   };
 }
 
-/** The former field, a text with commas, wins. */
+/** Reads a list. The former field, a comma-separated string, wins. */
 function listOf(stored: Stored, name: string): readonly string[] {
   const list = stored.texts(`${name}_list`);
   return stored.text(name) === '' ? list : stored.text(name).split(',');

@@ -9,7 +9,7 @@ import type { Json } from '../../../../model/logical/request.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import type { Stored } from '../../../source/stored.ts';
 
-/** Each declared field has its value in `given`, or else the stored one of its name. */
+/** Builds settings in which each declared field has its value from `given`, or else the stored one of its name. */
 export function settingsOf<D extends Declared>(
   declared: D,
   stored: Stored,
@@ -24,7 +24,7 @@ export function settingsOf<D extends Declared>(
   return Object.fromEntries(values) as Settings<D>;
 }
 
-/** The same for a configuration, where a text or a number that is newer than the entry has its default. */
+/** Like `settingsOf`, for a configuration: a string or number that is newer than the entry gets its default. */
 export function configOf<D extends Declared>(
   declared: D,
   stored: Stored,
@@ -36,7 +36,7 @@ export function configOf<D extends Declared>(
   return { ...defaultsOf(declared), ...Object.fromEntries(chosen) };
 }
 
-/** An unknown choice could be a restriction. */
+/** Validates a choice. An unknown one could be a restriction. */
 export function choiceOf(name: string, value: string | undefined, choices: readonly string[]): string {
   if (value !== undefined && choices.includes(value)) return value;
   throw new Unconvertible(`Holdfast does not support its value of ${name}`);
