@@ -77,7 +77,7 @@ test('the environment names the token and the address of dev mode', () => {
   assert.equal(parseArguments([], environment).dev, undefined);
 });
 
-test('a flag that cannot be obeyed is refused with its name', () => {
+test('an invalid flag is refused with its name', () => {
   for (const [args, text] of [
     [['-confg=a'], 'flag provided but not defined: -confg; did you mean "config"?'],
     [['-zzz'], 'flag provided but not defined: -zzz'],

@@ -113,7 +113,7 @@ test('headers that operators set for the web interface are sent with it at once,
   while ((await sent()) !== 'DENY') await new Promise((resolve) => setTimeout(resolve, 10));
 });
 
-test('dev mode with TLS tells where its authority is, and stores no token when told so', async () => {
+test('dev mode with TLS prints where its CA is, and stores no token when told so', async () => {
   using home = serverHome();
   const port = await freePort();
   const certificates = join(home.path, 'tls');
@@ -403,7 +403,7 @@ test('the process has the name that it was started under, and shows its flags wi
   }
 });
 
-test('the server outlives whoever read what it says', async () => {
+test('the server keeps running when the reader of its output exits', async () => {
   using home = serverHome();
   const port = await freePort();
   await using server = new ServerProcess(home.path, [

@@ -30,7 +30,7 @@ function failing(errors: Error[]): StorageEngine {
   };
 }
 
-test('a failed disk is told once, an old fence never, and both still fail the commit', async () => {
+test('a failed disk is reported once, a stale fencing token never, and both still fail the commit', async () => {
   const told: string[] = [];
   const engine = watchEngine(
     failing([new FencedError('old'), new Fault('EIO'), new Fault('closed')]),
@@ -65,7 +65,7 @@ test('a compaction reaches the engine, which removes filtered entries from its f
   assert.equal(compactions, 1);
 });
 
-test('a failed sync of a Raft member is told without a commit, but no full disk, damage or dropped generation', async () => {
+test('a failed sync of a Raft member is reported without a commit, but no full disk, damage or dropped generation', async () => {
   for (const call of ['sync', 'checkRoom'] as const) {
     const errors = [
       new Fault('closed'),

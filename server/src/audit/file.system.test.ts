@@ -68,7 +68,7 @@ test('after a rotation, reopen writes to a new file', async (t) => {
   assert.equal(await readFile(path, 'utf8'), 'new\n');
 });
 
-test('CVE-2025-6000: nothing that can be run, linked or is special', async (t) => {
+test('CVE-2025-6000: executable, hard-linked and special files are refused', async (t) => {
   const dir = await folder(t);
   const path = join(dir, 'audit.log');
   const attempt = (options: Record<string, string>) => open('file', { file_path: path, ...options });
@@ -93,7 +93,7 @@ test('CVE-2025-6000: nothing that can be run, linked or is special', async (t) =
   await assert.rejects(attempt({}), /is a directory|on a directory|not a regular file/);
 });
 
-test('a link leads where its owner wants, to a file or a stream, and not in circles', async (t) => {
+test('a symbolic link is followed to a file or a stream, and a loop is refused', async (t) => {
   const dir = await folder(t);
   const path = join(dir, 'audit.log');
   await symlink('other-disk/audit.log', path);
@@ -110,7 +110,7 @@ test('a link leads where its owner wants, to a file or a stream, and not in circ
   await assert.rejects(open('file', { file_path: path }), refused(/symbolic link loop/));
 });
 
-test('a link of a stranger is not followed, also when it takes the place of the file', async (t) => {
+test("another user's link is not followed, even when it replaces the file", async (t) => {
   const dir = await folder(t);
   const path = join(dir, 'audit.log');
   const wary = auditDevices({ forbidden: [], linkOwners: [] });
@@ -124,7 +124,7 @@ test('a link of a stranger is not followed, also when it takes the place of the 
   assert.equal(await readFile(join(dir, 'victim'), 'utf8'), 'untouched');
 });
 
-test('a write that fails names the file, and the reason in the words of the system', async (t) => {
+test("a failed write names the file and the system's error", async (t) => {
   const path = join(await folder(t), 'audit.log');
   const device = await open('file', { file_path: path });
   await unlink(path);
@@ -149,7 +149,7 @@ test('standard streams have many names', async () => {
   }
 });
 
-test('a line begins a line of its own behind one that a full disk or a crash cut off', async (t) => {
+test('a new line starts after one that a full disk or a crash truncated', async (t) => {
   const path = join(await folder(t), 'audit.log');
   await writeFile(path, 'whole\nhal');
   const device = await open('file', { file_path: path });
@@ -221,7 +221,7 @@ test('a write after close fails or lands in a reopened file, never silently nowh
   await device.close();
 });
 
-test('a device file is refused with what would do', async () => {
+test('a device file is refused with the remedy', async () => {
   await assert.rejects(open('file', { file_path: '/dev/zero' }), refused(/not a regular file, a named pipe/));
 });
 
@@ -234,7 +234,7 @@ test('unknown types and missing paths are refused; discard and stdout need no fi
   await (await open('file', { file_path: 'stdout' })).close();
 });
 
-test('a folder that no file system makes is refused, and no thread is busy with it for ever', async () => {
+test('a folder that cannot be created is refused, and keeps no thread busy forever', async () => {
   await assert.rejects(
     open('file', { file_path: '/proc/nowhere/below/audit.log' }),
     /unable to create the directory/,

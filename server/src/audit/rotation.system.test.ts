@@ -83,7 +83,7 @@ test('the files stay within the limit, and hold the newest lines whole and in or
   assert.equal(readFileSync(join(folder, 'other.log.1'), 'utf8'), 'kept');
 });
 
-test('beside the data it leaves room for writes: it deletes early, then fails, and recovers', async (t) => {
+test('beside the data it leaves space for writes: it deletes early, then fails, and recovers', async (t) => {
   const folder = disk(t, 140);
   const { write, names } = await deviceIn(t, folder, { bytes: 64 * MIB }, folder);
   await write(3000);

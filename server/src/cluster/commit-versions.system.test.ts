@@ -31,7 +31,7 @@ function standby(t: TestContext) {
   return { log, ask, onceConnected };
 }
 
-test('a standby node connects in the background, and gets the version as of each question', async (t) => {
+test('a standby node connects in the background, and gets the version as of each query', async (t) => {
   const versions = ['a:1', undefined, 'a:2'];
   const [a, b] = [await activeNode(t, () => versions.shift()), await activeNode(t, () => 'b:1')];
   const { ask, onceConnected } = standby(t);
@@ -42,7 +42,7 @@ test('a standby node connects in the background, and gets the version as of each
   await assert.rejects(ask(b));
 });
 
-test('the answer to an abandoned question is never taken for that of the next', async (t) => {
+test('the response to an abandoned query is never mistaken for that of the next', async (t) => {
   const scope = createScope();
   let asked = 0;
   const active = await activeNode(t, () => {

@@ -41,7 +41,7 @@ test('a large frame counts as sent while the socket takes it, and later frames k
     assert.equal(Buffer.compare((await peer.receive()) ?? Uint8Array.of(1), frame), 0);
 });
 
-test('each frame that is taken from a backlog makes room for the next', async () => {
+test('each frame that is taken from a backlog frees buffer space for the next', async () => {
   const stream = new PassThrough();
   const connection = connectionOn(stream);
   const frame = Buffer.alloc(LENGTH_BYTES + SHIP_BYTES_MAX);

@@ -31,7 +31,7 @@ function call(name: string, alpn: string, { port, material: shown, session }: Ca
         servername: name,
         ALPNProtocols: [alpn],
         checkServerIdentity: () => undefined,
-        // Each service has an authority of its own, and it is the server that has to be strict here.
+        // Each service has a CA of its own, and it is the server that has to be strict here.
         rejectUnauthorized: false,
         ...credentials(shown),
         ...(session !== undefined && { session }),

@@ -96,7 +96,7 @@ async function cluster(address: string, more: Partial<ClusterCheckInput> = {}): 
 const https = async (listener: RequestListener, more = {}) =>
   `https://${await listening(httpsServer({ ...apiTls, ...more }, listener))}`;
 
-test('the way to the API', async () => {
+test('the connection to the API', async () => {
   const good = await https(answering());
   assert.equal(await api(good), '');
   assert.match(await api(`${good}/ui`), /^stop address/);
@@ -135,7 +135,7 @@ test('role, version and clock of the server that answers', async () => {
     assert.match(await api(await https(answering(health, status))), expected);
 });
 
-test('the way to the cluster port', async () => {
+test('the connection to the cluster port', async () => {
   const good = await listening(tlsServer({ ...primaryTls, ALPNProtocols: [ALPN_DR] }));
   assert.equal(await cluster(good), '');
   assert.match(await cluster('a b'), /^stop address/);

@@ -108,7 +108,7 @@ test('a sender waits while the receiver does not read', async () => {
   await listener.close();
 });
 
-test('a stranger without a certificate of the set gets in nowhere', async () => {
+test('a client without a certificate of the replication set is refused everywhere', async () => {
   const { server } = await material();
   const { port, listener, accepted } = await listening(() => server);
   const other = await material();
@@ -130,7 +130,7 @@ test('a stranger without a certificate of the set gets in nowhere', async () => 
   await listener.close();
 });
 
-test('a client does not talk to a server that the authority did not sign', async () => {
+test('a client does not talk to a server that the CA did not sign', async () => {
   const { server, client } = await material();
   const { listener, dial } = await listening(() => server);
   const other = await material();
@@ -177,7 +177,7 @@ test('new material holds for the next connection', async () => {
   await listener.close();
 });
 
-test('strangers that open connections and say nothing do not keep a secondary out', async () => {
+test('idle connections without a handshake do not keep a secondary out', async () => {
   const { server, client } = await material();
   const { port, listener, next, dial } = await listening(() => server);
   const silent = await Promise.all(

@@ -23,7 +23,7 @@ async function serving(listener: RequestListener): Promise<{ address: string; se
   return { address: `http://127.0.0.1:${address.port}`, server };
 }
 
-test('the token goes as the client token of one PUT, and the data of the answer comes back', async () => {
+test("the token is sent as the client token of one PUT, and the response's data is returned", async () => {
   const seen: unknown[] = [];
   const { address, server } = await serving((request, response) => {
     seen.push([request.method, request.url, request.headers['x-vault-token']]);
@@ -58,7 +58,7 @@ test('a token that is refused after a lost response is reported with that cause'
   await assert.rejects(unwrap({ ...CALL, apiAddress: address }), /that attempt may have used the token/);
 });
 
-test('answers that are no wrapped token, or too large, are refused', async () => {
+test('a response without a wrapped token, or an oversized one, is refused', async () => {
   const bodies = ['', 'null', '[]', '{"data":7}', '{"data":null}', 'x'.repeat(2 * 1024 * 1024)];
   for (const body of bodies) {
     const { address, server } = await serving((_request, response) => response.end(body));
@@ -68,7 +68,7 @@ test('answers that are no wrapped token, or too large, are refused', async () =>
   }
 });
 
-test('what is no plain address of an API is refused before anything is dialled', async () => {
+test('anything but a plain API address is refused before dialling', async () => {
   const addresses = [
     '',
     'a:8200',
@@ -115,7 +115,7 @@ test('a CA file that cannot be read or holds no certificate is refused without n
   }
 });
 
-test('a folder without certificates is refused, and does not stand for the authorities of the system', async () => {
+test("a folder without certificates is refused, and does not fall back to the system's CAs", async () => {
   const caPath = mkdtempSync(join(tmpdir(), 'holdfast-ca-'));
   await assert.rejects(unwrap({ ...CALL, apiAddress: 'https://127.0.0.1:1', caPath }), /ca_path has no/);
   rmSync(caPath, { recursive: true });

@@ -347,7 +347,7 @@ test("every setting of a database is taken, in Vault's and OpenBao's forms", () 
   assert.deepEqual(database('', { PGHOST: '/run/pg' }).address.hosts, [{ host: '/run/pg', port: 5432 }]);
 });
 
-test('addresses may stand in the storage stanza, as they once did', () => {
+test('addresses may be written in the storage stanza, as they once were', () => {
   const config = read(
     'storage "inmem" {\n redirect_addr = "http://a:8200"\n cluster_addr = "https://b:8201"\n disable_clustering = "true"\n}\nlistener "tcp" {\n  tls_disable = true\n}\n',
   );
@@ -357,7 +357,7 @@ test('addresses may stand in the storage stanza, as they once did', () => {
   );
 });
 
-test('the environment goes over the file', () => {
+test('the environment overrides the file', () => {
   const file =
     'api_addr = "http://file:8200"\ncluster_addr = "https://file:8201"\nlog_level = "error"\nlog_format = "standard"\nui = true';
   const config = withLine(file, {
@@ -376,7 +376,7 @@ test('the environment goes over the file', () => {
   assert.equal(withLine(file, { VAULT_API_ADDR: '' }).apiAddr, 'http://file:8200');
 });
 
-test('our own prefix of variables goes over the one of Vault', () => {
+test('HOLDFAST_ variables override VAULT_ variables', () => {
   const environment = withOwnNames({
     VAULT_API_ADDR: 'http://a:1',
     HOLDFAST_API_ADDR: 'http://b:1',
@@ -471,7 +471,7 @@ test('settings that public configurations often misplace are warned about, as in
   assert.equal(withLine('cluster_address = "10.0.0.1:8201"').unobeyed?.length, 1);
 });
 
-test('storage that is refused names the way to raft and to the import', () => {
+test('an unsupported storage type points to raft and to the import', () => {
   const way = /is not supported: .*use storage "raft", and restore the data .* "holdfast operator import"/;
   for (const type of ['consul', 'dynamodb', 'gcs']) {
     assert.throws(() => read(`storage "${type}" {}\nlistener "tcp" { tls_disable = true }`), way, type);
@@ -530,7 +530,7 @@ test('settings that only a newer Vault or another program knows are warned about
   }
 });
 
-test('what is weaker than this server speaks is warned about and left out', () => {
+test('weak TLS settings are warned about and left out', () => {
   const tls = (lines: string) =>
     read(`storage "inmem" {}\nlistener "tcp" {\n tls_cert_file = "c"\n tls_key_file = "k"\n${lines}\n}`);
   const old = tls('tls_min_version = "tls10"');
@@ -597,7 +597,7 @@ test('a plaintext listener is warned about unless it is on loopback', () => {
   }
 });
 
-test('what is shown of the configuration holds no key material and Vault member names', () => {
+test("the sanitized configuration has no key material, and has Vault's field names", () => {
   const { sanitized } = read(
     'storage "file" { path = "/d" }\nlistener "tcp" {\n tls_cert_file = "/c"\n tls_key_file = "/k"\n}\ndefault_lease_ttl = "1h"\n',
   );
@@ -679,7 +679,7 @@ test('max_entry_size lowers the limit, or raises it up to 8 MiB', () => {
   }
 });
 
-test('a restriction that cannot be obeyed is told from a setting that restricts nothing', () => {
+test('an unenforceable restriction is distinguished from a setting that restricts nothing', () => {
   assert.equal(withLine('unsafe_allow_api_audit_creation = false').unobeyed?.length, 1);
   assert.equal(withLine('unsafe_allow_api_audit_creation = true').unobeyed, undefined);
   assert.equal(

@@ -18,7 +18,7 @@ function consul(lines: string, environment: Environment = {}) {
   return registration;
 }
 
-test('the variables of a pod go over its stanza', () => {
+test('the variables of a pod override its stanza', () => {
   const stanza = '"kubernetes" { namespace = "a", pod_name = "b" }';
   const pod = { type: 'kubernetes', server: 'https://[fd00::1]:6443', namespace: 'a', podName: 'b' };
   assert.deepEqual(read(stanza, IN_A_POD).registration, pod);
@@ -58,7 +58,7 @@ test('the agent is reached over TLS when any setting says so', () => {
   assert.equal(consul('address = "unix:///run/consul.sock"').agent.socketPath, '/run/consul.sock');
 });
 
-test("the stanza's token goes over the variables, and is not shown", () => {
+test("the stanza's token overrides the variables, and is not shown", () => {
   const variables = { CONSUL_HTTP_TOKEN: 'other', CONSUL_HTTP_TOKEN_FILE: '/t' };
   const { token, tokenFile } = consul('token = "hunter2\\n"', variables).agent;
   assert.deepEqual([token, tokenFile], ['hunter2', '']);

@@ -108,7 +108,7 @@ describe('signatures', () => {
     }
   });
 
-  test('RSA signs bytes without a word about their hash, as long as they fit', async () => {
+  test('RSA signs raw bytes without a hash identifier, as long as they fit', async () => {
     const { privateKey, publicKey } = await pair(direct, 'rsa-2048');
     const scheme = { kind: 'rsa-pkcs1v15', hash: 'none', prehashed: true } as const;
     const signature = await direct.sign(privateKey, scheme, MESSAGE);
@@ -208,7 +208,7 @@ describe('forms', () => {
       assert.deepEqual(direct.read(text), key.privateKey && { ...key, privateKey: undefined });
   });
 
-  test('what is no key is read as nothing', () => {
+  test('text that is not a key is read as undefined', () => {
     for (const text of ['', 'key', '-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----']) {
       assert.equal(direct.read(text), undefined);
       assert.equal(direct.read(utf8(text)), undefined);
@@ -256,7 +256,7 @@ describe('threads', () => {
     }
   });
 
-  test('eight RSA-4096 keys are made while the main thread goes on, and a signature passes them', async () => {
+  test('eight RSA-4096 keys are generated without blocking the main thread, and a signature overtakes them', async () => {
     const keys = threadKeys();
     // Two at once start both threads: a lucky key could be quicker than the start of the second.
     const [{ privateKey, publicKey }] = await Promise.all([

@@ -206,7 +206,7 @@ describe('certificates', () => {
   const notBefore = Date.UTC(2020, 0, 2, 3, 4, 5);
   const notAfter = Date.UTC(2049, 0, 1);
 
-  test('a leaf is signed by its authority, carries the given times and names, and is no authority', async () => {
+  test('a leaf is signed by its CA, carries the given times and names, and is not a CA', async () => {
     const authority = await crypto.createAuthority({ commonName: 'replication', notBefore, notAfter });
     const leaf = await crypto.createLeaf(authority, {
       commonName: 'node, one',
@@ -243,7 +243,7 @@ describe('certificates', () => {
     }
   });
 
-  test('two nodes with leaves of one authority make a TLS 1.3 connection that proves both', async () => {
+  test('two nodes with leaves of one CA open a mutually authenticated TLS 1.3 connection', async () => {
     const options = { notBefore: Date.UTC(2020, 0, 1), notAfter };
     const authority = await crypto.createAuthority({ commonName: 'set', ...options });
     const one = await crypto.createLeaf(authority, { commonName: 'one', dnsNames: ['one'], ...options });
@@ -303,7 +303,7 @@ describe('OpenPGP', () => {
     assert.ok(await createMessage({ text: text(utf8('still usable')) }));
   });
 
-  test('what is no key is an error', async () => {
+  test('an invalid key is an error', async () => {
     for (const bad of ['', 'not base64!', 'aGVsbG8=', '-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nxxxx']) {
       await assert.rejects(crypto.pgpEncrypt(bad, utf8('share')));
       await assert.rejects(crypto.pgpFingerprint(bad));

@@ -95,7 +95,7 @@ test('a probe of the server as a whole is answered', async () => {
   assert.deepEqual([got?.status, got?.body, edge.requests.length], [200, '', 0]);
 });
 
-test('a careless path is moved with its method, for every method, before the handler', async () => {
+test('an unclean path is redirected with its method, for every method, before the handler', async () => {
   await using edge = await openEdge();
   for (const method of ['GET', 'HEAD', 'LIST', 'PUT', 'POST', 'PATCH', 'DELETE', 'OPTIONS']) {
     const got = await exchange(edge.port, method, '/v1//secret/./data/x?version=1');
@@ -193,7 +193,7 @@ test('all bodies together have a limit too', async () => {
     assert.equal((await exchange(edge.port, 'POST', '/v1/a', { body: small }))?.status, 200);
 });
 
-test('a client that asks before it sends is told no without a go-ahead', async () => {
+test('a refused request with Expect: 100-continue gets no 100 Continue', async () => {
   await using edge = await openEdge({ settings: { max_request_size: 10 } });
   using large = new RawClient(edge.port);
   large.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Expect: 100-continue', 'Content-Length: 11', '']);
@@ -474,7 +474,7 @@ test('custom response headers go by status over class over default', async () =>
   assert.deepEqual([missing?.headers['x-a'], missing?.headers['x-b']], ['exact', 'class']);
 });
 
-test('the namespace, and what the node tells of itself, come back in headers', async () => {
+test("the namespace and the node's identity are returned in headers", async () => {
   await using edge = await openEdge({ front: { nodeHeaders: () => ({ 'x-vault-hostname': 'node-1' }) } });
   const got = await exchange(edge.port, 'GET', '/v1/a', { headers: ['X-Vault-Namespace: ns1/'] });
   assert.equal(got?.headers['x-vault-namespace'], 'ns1/');
@@ -620,7 +620,7 @@ test('closing a listener cuts requests that do not finish in time', async () => 
   never.open();
 });
 
-test('a large answer arrives whole, and whoever goes away in the middle of it disturbs nobody', async () => {
+test('a large response arrives complete, and a client that disconnects during it affects no other', async () => {
   const body = randomBytes(20 * 1024 * 1024);
   await using edge = await openEdge({ handle: async () => ({ status: 200, headers: {}, body }) });
   const get = () =>

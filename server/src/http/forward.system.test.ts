@@ -79,7 +79,7 @@ test('requests in a row share one connection to the active node', async (t) => {
   assert.equal(reuse.mock.callCount(), 2);
 });
 
-test('what this node answers itself is asked nobody else', async () => {
+test('a request that this node serves itself is not forwarded', async () => {
   const lead: Lead = { active: undefined };
   await using active = await openNode(lead, material);
   await using standby = await openNode(lead, material);
@@ -136,7 +136,7 @@ test('the active node learns which certificates a proxy may have appended', asyn
   assert.deepEqual(active.edge.requests[0]?.appendedCertificates, [2]);
 });
 
-test('a client cannot say who it is by the header of standbys', async () => {
+test('a client cannot set its identity with the forwarding header', async () => {
   const lead: Lead = { active: undefined };
   await using active = await openNode(lead, material);
   await using standby = await openNode(lead, material);
@@ -247,7 +247,7 @@ test('a request under way when the active node dies runs once, and its client le
   assert.equal((await exchange(standby.edge.port, 'GET', '/v1/secret/a'))?.status, 200);
 });
 
-test('an answer that breaks off breaks off for the client, too', async () => {
+test('a truncated response is truncated for the client too', async () => {
   const lead: Lead = { active: undefined };
   await using standby = await openNode(lead, material);
   const lines: ((line: string) => void)[] = [];

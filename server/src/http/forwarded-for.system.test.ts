@@ -67,7 +67,7 @@ test('who the client is, by configuration, socket and header', () => {
   }
 });
 
-test('a header that is not believed does not reach the handler', async () => {
+test('a header that is not trusted does not reach the handler', async () => {
   const headers = ['X-Forwarded-For: 203.0.113.9'];
   await using edge = await openEdge({ settings: LENIENT });
   await exchange(edge.port, 'GET', '/v1/a', { headers });

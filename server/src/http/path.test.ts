@@ -16,7 +16,7 @@ test('every accepted path has exactly one canonical form', () => {
   }
 });
 
-test('a careless path is moved to its clean form, with its query, and that one stays where it is', () => {
+test('an unclean path is redirected to its clean form with its query, and that form is not redirected', () => {
   for (const [raw, location] of MOVED) {
     assert.equal(readTarget(raw).moved, location, raw);
     assert.equal(

@@ -63,7 +63,7 @@ test('the client of a proxied connection is the one that its header names, with 
   }
 });
 
-test('only authorized proxies are believed; others are direct clients, or refused', async () => {
+test('only authorized proxies are trusted; others are direct clients, or refused', async () => {
   const allow = { proxy_protocol_behavior: 'allow_authorized' };
   const deny = { proxy_protocol_behavior: 'deny_unauthorized' };
   const here = { proxy_protocol_authorized_addrs: ['192.0.2.1', '127.0.0.1'] };

@@ -170,7 +170,7 @@ test('a form is read as a form unless it looks like JSON', () => {
   assert.deepEqual({ ...read('POST', '/v1/a', { headers, body: '{"a":1}' }).body }, { a: 1 });
 });
 
-test('no body, blanks and null are a body without members', () => {
+test('no body, blanks and null are a body without fields', () => {
   for (const body of ['', '  \r\n\t', 'null']) {
     assert.deepEqual(Object.keys(read('POST', '/v1/a', { body }).body), [], JSON.stringify(body));
   }

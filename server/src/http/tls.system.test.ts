@@ -42,7 +42,7 @@ function handshake(port: number, options: Parameters<typeof connect>[1]): Promis
   });
 }
 
-test('requests over TLS are answered, and browsers are told to stay with it', async () => {
+test('requests over TLS are served, with Strict-Transport-Security', async () => {
   using files = await testCertificates();
   await using edge = await openEdge({ settings: settings(files) });
   using client = new RawClient(edge.port, { ca: files.ca });
@@ -52,7 +52,7 @@ test('requests over TLS are answered, and browsers are told to stay with it', as
   assert.equal(got?.headers['strict-transport-security'], 'max-age=31536000; includeSubDomains');
 });
 
-test('plain HTTP to a port of TLS is answered with a sentence', async () => {
+test('plain HTTP to a TLS port gets an explanation', async () => {
   using files = await testCertificates();
   await using edge = await openEdge({ settings: settings(files) });
   for (const line of ['GET /v1/sys/health HTTP/1.1', 'PUT /v1/a HTTP/1.1', 'POST /v1/a HTTP/1.1']) {
@@ -382,7 +382,7 @@ test('a connection that does not finish its handshake in time is ended, whatever
   }
 });
 
-test('a DER certificate is refused with the way to PEM', async () => {
+test('a DER certificate is refused with how to convert it to PEM', async () => {
   using files = await testCertificates();
   const der = join(files.folder, 'cert.der');
   writeFileSync(der, new X509Certificate(readFileSync(files.certFile)).raw);

@@ -120,7 +120,7 @@ test('an answer without end is cut, and an aborted call ends', async (t) => {
   await assert.rejects(silent, /the request was cancelled/);
 });
 
-test('a server proves itself by the authorities that are given, and by the name that was asked', async (t) => {
+test('a server is verified against the given CAs and the requested name', async (t) => {
   const crypto = nodeCrypto();
   const times = { notBefore: Date.now() - 1000, notAfter: Date.now() + 600_000, curve: 'P-256' } as const;
   const authority = await crypto.createAuthority({ commonName: 'test', ...times });
@@ -158,7 +158,7 @@ test('a server proves itself by the authorities that are given, and by the name 
   assert.equal((await get('localhost', { caPem, headers: { host: 'other.test' } })).status, 200);
 });
 
-test('what is no address of a server is refused before anything is dialled', async (t) => {
+test('an invalid server address is refused before dialling', async (t) => {
   withoutConnections(t);
   for (const url of ['', 'file:///etc/passwd', 'issuer.test/keys', 'http://0.0.0.0/', 'http://[fe80::1]/']) {
     await assert.rejects(httpOutside.http({ method: 'GET', url }, never), /not a URL|link-local/, url);

@@ -14,7 +14,7 @@ async function service(t: TestContext) {
   return keptService(t, server, { url: new URL(`https://127.0.0.1:${await listening(t, server)}`), tls });
 }
 
-test('a connection is reused only by its keeper, with the same trust and client certificate', async (t) => {
+test('a connection is reused only by its owner, with the same trust and client certificate', async (t) => {
   const { ask, keeper } = await service(t);
   const routes = [
     {},
@@ -38,7 +38,7 @@ test('a tunnel is reused only for its proxy and login', async (t) => {
   assert.equal(await ask(named), 1);
 });
 
-test('a TLS context is kept until its keeper ends', async () => {
+test('a TLS context is kept until its owner ends', async () => {
   const role = createScope();
   const context = async () =>
     (await cachedTlsOptions(tls, { owner: ['a'], until: role.signal })).secureContext;

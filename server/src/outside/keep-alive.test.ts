@@ -71,7 +71,7 @@ test('a cancelled request, a server error and an unread response end their conne
   assert.equal(await ask(), 3);
 });
 
-test('a connection ends when it is idle or old, and with its keeper', async (t) => {
+test('a connection ends when it is idle or old, and with its owner', async (t) => {
   const { ask, askTogether, closed, clock, role } = service(t);
   await ask();
   t.mock.timers.tick(IDLE_MS_MAX);

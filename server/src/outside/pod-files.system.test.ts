@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { readPodFiles } from './pod-files.ts';
 
-test('a pod has an authority and a token, and a server elsewhere has none', async (t) => {
+test('a pod has a CA and a token, and a server elsewhere has none', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-pod-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   assert.deepEqual(await readPodFiles(folder), { caPem: undefined, token: undefined });

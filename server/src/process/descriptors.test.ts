@@ -11,7 +11,7 @@ test('whatever the limit is, connections leave descriptors for storage, audit an
   assert.deepEqual(shareDescriptors(Number.POSITIVE_INFINITY, 1), { connections: 4096, strangers: 512 });
 });
 
-test('a low limit is told with what it allows, a usual one is not', () => {
+test('a low limit gets a warning with what it allows, and a usual one does not', () => {
   assert.match(
     lowLimitWarning(256, shareDescriptors(256, 1)) ?? '',
     /only 256 files.* 120 client connections/,

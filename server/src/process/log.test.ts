@@ -46,7 +46,7 @@ test('standard lines look as Vault prints them', () => {
   }
 });
 
-test('JSON lines have the members of hclog', () => {
+test('JSON lines have the fields of hclog', () => {
   const line = formatLogLine('json', { ...ENTRY, fields: { path: 'secret/a', count: 3 } });
   assert.deepEqual(JSON.parse(line), {
     '@level': 'info',

@@ -21,7 +21,7 @@ function watched(hasWorkers = false) {
     await pressure.check();
     return calls.splice(0);
   };
-  /** The flag after 20 looks. The heap grows by `stepMib` between two, and is collected before every fifth. */
+  /** The flag after 20 checks. The heap grows by `stepMib` between two, and is collected before every fifth. */
   const under = async (liveMib: number, stepMib: number) => {
     for (let look = 0; look < 20; look++) await at(0, liveMib + (look % 5) * stepMib);
     return inUse;

@@ -72,7 +72,7 @@ test('names that Prometheus forbids are cleaned, and one name keeps one type', (
   assert.equal(text.match(/# TYPE vault_same /g)?.length, 1);
 });
 
-test('the JSON form has the members of go-metrics', async () => {
+test('the JSON form has the fields of go-metrics', async () => {
   const { clock } = testEnv();
   const metrics = createMetrics({ clock });
   metrics.gauge('vault.core.unsealed', 1, { cluster: 'c' });
@@ -131,7 +131,7 @@ test('a series that is not reported for the retention time is forgotten, a gauge
   );
 });
 
-test('the name of the cluster stands at the metrics that have it in Vault, and leaves no other series behind', () => {
+test("the cluster's name labels the metrics that have it in Vault, and leaves no stale series", () => {
   const metrics = createMetrics({ clock: testEnv().clock });
   const shown = () => prometheusText(metrics).match(/^vault.*$/gm);
   metrics.gauge('vault.core.unsealed', 0);
@@ -162,7 +162,7 @@ test('labels from outside cannot fill the memory', () => {
   assert.equal(metrics.series().length, METRICS_SERIES_MAX);
 });
 
-test('the series of many mounts leave room for others', () => {
+test('the series of many mounts leave capacity for others', () => {
   const metrics = createMetrics({ clock: testEnv().clock });
   for (let i = 0; i < METRICS_SERIES_MAX; i++) metrics.sample(`vault.route.read.m${i}-`, 1);
   metrics.increment('vault.audit.log_request_failure');

@@ -44,7 +44,7 @@ test('a sleep ends by itself, and at once with the reason of its signal', async 
   }
 });
 
-test('an unsafe start is told, a safe one is silent', () => {
+test('an unsafe start gets a warning, and a safe one does not', () => {
   const safe = ['--disable-sigusr1', '--disable-proto=delete'];
   assert.deepEqual(startWarnings({ NODE_OPTIONS: '', PATH: '/bin' }, safe), []);
   for (const [environment, flags, text] of [
@@ -73,7 +73,7 @@ test('the pid file holds the id and goes away', () => {
   assert.throws(() => writePidFile(join(folder.path, 'missing', 'server.pid'), 1), /ENOENT/);
 });
 
-test('host facts have the members that Vault shows', async () => {
+test('host information has the fields that Vault shows', async () => {
   const info = await hostInfo(Date.UTC(2024, 0, 1), ['/', '/', '/no/such/folder']);
   assert.deepEqual(Object.keys(info), ['timestamp', 'cpu', 'cpu_times', 'disk', 'host', 'memory']);
   const { disk, memory, cpu } = info;

@@ -8,7 +8,7 @@ import { loadConfig } from '../config/load.ts';
 import { testCertificates } from '../http/testing/certificates.ts';
 import { standbyFacts } from './standby-facts.ts';
 
-test('the host tells of a port in use, of the certificates it shows, and of its disk', async () => {
+test('the host reports a port in use, its certificates, and its disk', async () => {
   using files = await testCertificates();
   const folder = mkdtempSync(join(tmpdir(), 'standby-'));
   const other = createServer((socket) => socket.destroy());

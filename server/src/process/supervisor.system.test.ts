@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { openSupervisor, watchdogMs } from './supervisor.ts';
 import { NotifySocket } from './testing/notify-socket.ts';
 
-test('systemd hears of start, reload and end, in the words and the order that it expects', async () => {
+test('systemd is notified of start, reload and stop, with the messages and in the order that it expects', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-notify-'));
   using socket = new NotifySocket(join(folder.path, 'notify'));
   const supervisor = await openSupervisor({ NOTIFY_SOCKET: socket.path }, process.pid);
@@ -31,7 +31,7 @@ test('systemd hears of start, reload and end, in the words and the order that it
   assert.equal(await socket.next(), 'STOPPING=1\nSTATUS=Stopping');
 });
 
-test('signs of life are sent while the event loop works, and by the watched process alone', async () => {
+test('watchdog pings are sent while the event loop works, and only by the watched process', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-notify-'));
   using socket = new NotifySocket(join(folder.path, 'notify'));
   await openSupervisor(
@@ -47,7 +47,7 @@ test('signs of life are sent while the event loop works, and by the watched proc
   assert.equal(watchdogMs({}, 2), undefined);
 });
 
-test('an address that nobody listens at is told once, and the server goes on', async () => {
+test('an address without a listener is logged once, and the server continues', async () => {
   for (const address of ['/no/such/folder/notify', `/${'x'.repeat(200)}`, 'vsock:2:1']) {
     const lines: string[] = [];
     const supervisor = await openSupervisor({ NOTIFY_SOCKET: address }, process.pid);

@@ -93,7 +93,7 @@ test('what is packed is a tar archive with checksums, and comes out as it went i
   }
 });
 
-test('a file that is cut off anywhere is refused, and says so', async () => {
+test('a file that is truncated anywhere is refused as such', async () => {
   for (let length = 1; length < SAMPLE.length; length += 97) {
     assert.match(await refusal(SAMPLE.subarray(0, length)), /truncated/, `${length} bytes`);
   }

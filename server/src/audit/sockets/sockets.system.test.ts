@@ -171,7 +171,7 @@ test('a syslog agent may listen on a stream socket', async (t) => {
   assert.match(collector.lines.join(), /^<38>.*: line$/);
 });
 
-test('wrong options are refused with what would do', async (t) => {
+test('wrong options are refused with the remedy', async (t) => {
   const absent = join(folder(t), 'absent');
   const cases: readonly [string, Record<string, string>, RegExp][] = [
     ['socket', {}, /^address is required$/],

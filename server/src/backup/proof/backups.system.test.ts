@@ -13,7 +13,7 @@ const put = (site: Site, value: unknown, name = 'app') => site.call('POST', `sec
 const get = async (site: Site) => (await site.call('GET', 'secret/app')).value;
 const restore = (site: Site, order: object) => site.call('POST', `${DR}/backup/restore`, order);
 
-test('a restore reaches every second across increments and full backups, with the root of that second', async (t) => {
+test('a restore reaches every second across incremental and full backups, with the Merkle root of that second', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure();
@@ -162,7 +162,7 @@ test('a restore to before the log keeps the values that it replaces, and says th
   assert.equal(await get(b), 'later');
 });
 
-test('the schedule takes full backups, increments and proofs by itself', async (t) => {
+test('the schedule runs full backups, incremental backups and restore tests by itself', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure({ verify_interval: '24h' });
@@ -182,7 +182,7 @@ test('the schedule takes full backups, increments and proofs by itself', async (
   await until('the next full backup', async () => world.files('.snap').length === 2);
 });
 
-test('retention deletes old full backups with their increments, and no file of anybody else', async (t) => {
+test('retention deletes old full backups with their incremental backups, and no foreign file', async (t) => {
   const world = sites(t);
   const [a, stranger] = [await world.start('a'), await world.start('stranger')];
   await stranger.configure();
@@ -203,7 +203,7 @@ test('retention deletes old full backups with their increments, and no file of a
   assert.equal(await get(a), 3);
 });
 
-test('a proof names a damaged file, a restore of it changes nothing, and a new full backup follows', async (t) => {
+test('a restore test names a damaged file, a restore of it changes nothing, and a new full backup follows', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure();
@@ -259,7 +259,7 @@ test('after an outage of the destination, or the loss of a file, the log closes 
   assert.partialDeepStrictEqual((await a.task('verify')).proof, { passed: true, root, files: 2 });
 });
 
-test('a full backup follows when the log no longer reaches the last increment', async (t) => {
+test('a full backup follows when the log no longer reaches the last incremental backup', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure();
@@ -285,7 +285,7 @@ test('a full backup follows when an incremental one meets a damaged WAL entry', 
   assert.equal(world.files('.snap').length, 2);
 });
 
-test('a promoted standby continues the increments, and the writes that it never got stay restorable', async (t) => {
+test('a promoted secondary continues the incremental backups, and the writes that it never got stay restorable', async (t) => {
   const world = sites(t);
   const { a, b, inSync } = await world.pair();
   await a.configure();
@@ -371,7 +371,7 @@ test("Vault's automated snapshots are backups with Vault's defaults", async (t) 
   });
 });
 
-test('a rate quota fails no proof, and a proof is overdue after two intervals', async (t) => {
+test('a rate quota fails no restore test, and one is overdue after two intervals', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.call('POST', 'sys/quotas/rate-limit/few', { path: 'cubbyhole/', rate: 1, interval: '1h' });

@@ -1,4 +1,4 @@
-/** The answers of AWS that MinIO does not give, from a small S3, STS and metadata service on loopback. */
+/** The responses of AWS that MinIO does not give, from a small S3, STS and metadata service on loopback. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -74,7 +74,7 @@ test('RequestTimeout, SlowDown and an answer that is cut are retried', async (t)
   assert.deepEqual([await buffer(bucket().get({ name: 'file', bytes: 1 })), faults], [Buffer.of(1), []]);
 });
 
-test('a refusal has the words of S3, and the page of another server is no empty bucket', async (t) => {
+test("a refusal has S3's message, and another server's page is not an empty bucket", async (t) => {
   const { faults, bucket } = await smallS3(t);
   faults.push([403, 'AccessDenied'], [200, ''], [404, '']);
   await assert.rejects(bucket().list(''), { message: 'S3 answers AccessDenied: No.' });

@@ -9,7 +9,7 @@ import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 const restore = (site: Site, order: object) => site.call('POST', `${DR}/backup/restore`, order);
 const secrets = async (site: Site) => (await site.call('LIST', 'secret')).keys;
 
-/** A full backup and four increments of one secret each. `times[n]` lies between secret n and its increment. */
+/** A full backup and four incremental backups of one secret each. `times[n]` lies between secret n and its backup. */
 async function chain(t: TestContext) {
   const world = sites(t);
   const a = await world.start('a');
@@ -39,7 +39,7 @@ async function chain(t: TestContext) {
   return { world, a, times, full, increments, path, successor };
 }
 
-test('a restore refuses a missing increment and names it; a time or file before the gap restores', async (t) => {
+test('a restore refuses a missing incremental backup and names it; a time or file before the gap restores', async (t) => {
   const { times, increments, path, successor } = await chain(t);
   const { from, list, opened } = await successor();
   rmSync(path(increments[1]));

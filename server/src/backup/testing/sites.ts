@@ -1,4 +1,4 @@
-/** Whole vaults in memory with the real edge of backups, one folder for their files, and a wall clock that can jump. */
+/** Complete servers in memory with the real backup adapter, one folder for their files, and a wall clock that can jump. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -106,7 +106,7 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
     return { vault, volume, ledger, keys, call, row, task, configure };
   }
 
-  /** A primary, and a standby that follows it and takes OPERATION_TOKEN. */
+  /** A primary, and a DR secondary that follows it and takes OPERATION_TOKEN. */
   async function pair(ofPrimary: Partial<VaultDeps> = {}, ofStandby: Partial<VaultDeps> = {}) {
     const a = await start('a', ofPrimary);
     const b = await start('b', {

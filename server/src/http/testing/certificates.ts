@@ -11,7 +11,7 @@ import { systemClock } from '../../process/system-env.ts';
 export type TestCertificates = DevCertificates &
   Disposable & { readonly folder: string; readonly ca: string };
 
-/** A new authority and a certificate for localhost, in a folder that goes away at the end of the scope. */
+/** A new CA and a certificate for localhost, in a folder that goes away at the end of the scope. */
 export async function testCertificates(): Promise<TestCertificates> {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-tls-'));
   const files = await makeDevCertificates(folder.path, [], {

@@ -51,7 +51,7 @@ export const ACCEPTED: readonly (readonly [string, string])[] = [
   ['/v1/secret/%7C', '/v1/secret/|'],
   ['/v1/secret/%5E', '/v1/secret/^'],
   ['/v1/secret/%5B%5D', '/v1/secret/[]'],
-  // reserved and unreserved letters as they are
+  // reserved and unreserved characters as they are
   ['/v1/secret/a+b', '/v1/secret/a+b'],
   ['/v1/secret/*', '/v1/secret/*'],
   ['/v1/secret/a*', '/v1/secret/a*'],
@@ -184,7 +184,7 @@ export const MOVED: readonly (readonly [string, string])[] = [
   ['/v1/secret/a//', '/v1/secret/a/'],
   ['/v1/secret/a//b', '/v1/secret/a/b'],
   ['/v1/secret///a', '/v1/secret/a'],
-  // letters with a meaning are escaped on the way
+  // reserved characters are escaped in the redirect
   ['/v1//secret/a b\u00c3\u00a9%3F', '/v1/secret/a%20b%C3%A9%3F'],
   ['/\\\\evil.example//a', '/%5C%5Cevil.example/a'],
   ['//evil.example', '/evil.example'],
@@ -200,7 +200,7 @@ const SLASH = 'path must begin with a slash';
 
 /** Raw path, text of the refusal. */
 export const REFUSED: readonly (readonly [string, string])[] = [
-  // parents, in every dress
+  // parent references, in every encoding
   ['/v1/secret/%2e%2e', DOTS],
   ['/v1/secret/%2E%2E', DOTS],
   ['/v1/secret/%2e%2E/x', DOTS],

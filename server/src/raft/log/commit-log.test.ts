@@ -92,7 +92,7 @@ test('an append whose answer is lost is stored once', async () => {
   assert.deepEqual((await log.read(1, ALL, 'latest')).commits, [SMALL, SMALL]);
 });
 
-test('an unknown outcome is pursued until a retreat, which spends the fence', async () => {
+test('an unknown outcome is pursued until a retreat, which invalidates the fencing token', async () => {
   const { world, log, append } = await writing();
   world.behavior = at(commitKey(1), () => NO_ANSWER);
   const rejected = assert.rejects(append(1), /did not confirm/);
@@ -152,7 +152,7 @@ test('missing and malformed keys are reported as damage', async () => {
   }
 });
 
-test('several nodes at once raise the rows to a log, which completes a staged commit and freezes them', async () => {
+test('several nodes at once upgrade the rows to a log, which completes a staged commit and freezes them', async () => {
   const world = new EtcdWorld();
   const client = world.client();
   const { staged } = new Layout(RAFT_PREFIX);
@@ -175,7 +175,7 @@ test('several nodes at once raise the rows to a log, which completes a staged co
   await assert.rejects(rows.acquire(), /format 2/);
 });
 
-test('founding and raising leave a log alone, and a restart empties it and fences its writer', async () => {
+test('creating and upgrading leave an existing log alone, and a restart empties it and fences its writer', async () => {
   const { client, append, keys } = await writing();
   await createLog(client);
   await upgradeToLog(client);

@@ -7,7 +7,7 @@ const RESPONSE = Buffer.from(
 );
 const SENT = Date.UTC(2026, 0, 1);
 
-test('a real answer stands for the probes of a few minutes', () => {
+test('a real response is reused for the probes of a few minutes', () => {
   let ms = 0;
   const probes = new Probes({ now: () => SENT + ms, monotonic: () => ms });
   assert.equal(probes.localResponse(), undefined);
