@@ -1,11 +1,11 @@
-/** Chooses what to show from what the cluster is and where the browser stands, and moves the user on. */
+/** The root component. It chooses the page from the cluster's state and the URL, and redirects when they do not match. */
 import { type ReactNode, useEffect } from 'react';
 import { matchRoute, Route, Router, Switch, useLocation, useRouter, useSearchParams } from 'wouter';
-import { needsStatus, type Owner, redirectFor, type Screen } from './cluster/screen.ts';
+import { needsStatus, type RouteScreen, redirectFor, type Screen } from './cluster/screen.ts';
 import { useCluster } from './cluster/use-cluster.ts';
-import { Fault } from './components/fault.tsx';
+import { ErrorBoundary } from './components/error-boundary.tsx';
 import { Loading } from './components/page.tsx';
-import { fetched } from './fetched.tsx';
+import { lazyPage } from './lazy-page.tsx';
 import { hrefOf, usePath, useQuery } from './leaving/history.ts';
 import { NotFound } from './pages/not-found.tsx';
 import { InitialKeysPage } from './pages/start/initial-keys.tsx';
@@ -15,8 +15,8 @@ import { addressOf, homeStore, inNamespace, isWithin } from './session/namespace
 import { useNamespace, useSession, useStore } from './session/use-store.ts';
 import { Shell } from './shell/shell.tsx';
 
-const NamespaceGate = fetched<{ readonly children: ReactNode }>(() => import('./shell/namespace-gate.tsx'));
-const StatusLocked = fetched(() => import('./pages/dr/status-locked.tsx'));
+const NamespaceGate = lazyPage<{ readonly children: ReactNode }>(() => import('./shell/namespace-gate.tsx'));
+const StatusLocked = lazyPage(() => import('./pages/dr/status-locked.tsx'));
 
 export function App() {
   const { screen } = useCluster();
@@ -37,11 +37,11 @@ export function App() {
 function Pages() {
   const [path] = useLocation();
   return (
-    <Fault place={path}>
+    <ErrorBoundary place={path}>
       <Switch>
         {ROUTES.map((route) => (
           <Route key={route.path} path={route.path}>
-            {/* Nothing that was read or typed for one item lives on for another. The tabs of an item share their page. */}
+            {/* Nothing that was read or typed for one item carries over to another. The tabs of an item share their page. */}
             {() => <route.page key={route.path.endsWith(':tab') ? path.replace(/[^/]*$/, '') : path} />}
           </Route>
         ))}
@@ -49,7 +49,7 @@ function Pages() {
           <NotFound />
         </Route>
       </Switch>
-    </Fault>
+    </ErrorBoundary>
   );
 }
 
@@ -62,7 +62,7 @@ function Gate({ children }: { readonly children: ReactNode }) {
   const namespace = useNamespace();
   const redirect = useRedirect(screen, owner);
   const keys = useStore(initialKeysStore);
-  // Arriving elsewhere begins at the top: keys that are shown once do not move under the hand that ticks them off.
+  // Navigation scrolls to the top, except while keys that are shown once are being ticked off.
   const stays = redirect === undefined || keys !== undefined;
   useEffect(() => {
     if (!stays) go(redirect, { replace: true });
@@ -73,21 +73,21 @@ function Gate({ children }: { readonly children: ReactNode }) {
   if (locked !== undefined && needsStatus(path))
     return (
       <div key="locked" className="page">
-        <Fault place={path}>
+        <ErrorBoundary place={path}>
           <StatusLocked />
-        </Fault>
+        </ErrorBoundary>
       </div>
     );
-  // A key of the role: components, and with them whatever was typed into them, do not survive a change. The login is the
-  // same in every role, and shows before the role is known: what is being typed there stays.
+  // The role is the React key, so components and their input do not survive a role change. The login page is the same in every
+  // role and shows before the role is known, so its input is kept.
   const role = screen === 'login' ? screen : `${screen}/${dr?.mode ?? ''}`;
   return (
     <div key={owner === 'unsealed' ? owner : role} className="page">
-      {/* Nothing that was read or typed in one namespace lives on in another. */}
+      {/* Nothing that was read or typed in one namespace carries over to another. */}
       {screen === 'app' && owner !== 'unsealed' && namespace !== '' ? (
-        <Fault place={namespace}>
+        <ErrorBoundary place={namespace}>
           <NamespaceGate key={namespace}>{children}</NamespaceGate>
-        </Fault>
+        </ErrorBoundary>
       ) : (
         children
       )}
@@ -95,8 +95,8 @@ function Gate({ children }: { readonly children: ReactNode }) {
   );
 }
 
-/** Where the browser has to go: to a page of the screen, in a namespace in which the token works. */
-function useRedirect(screen: Screen, owner: Owner | undefined): string | undefined {
+/** Returns the URL to redirect to: a page of the current screen, in a namespace in which the token works. */
+function useRedirect(screen: Screen, owner: RouteScreen | undefined): string | undefined {
   const [path] = useLocation();
   const [search] = useSearchParams();
   const namespace = useNamespace();
@@ -112,7 +112,7 @@ function useRedirect(screen: Screen, owner: Owner | undefined): string | undefin
   return inNamespace(namespace === '' ? here : '/', home);
 }
 
-function useOwner(path: string): Owner | undefined {
+function useOwner(path: string): RouteScreen | undefined {
   const { parser } = useRouter();
   return ROUTES.find((route) => matchRoute(parser, route.path, path)[0])?.screen;
 }

@@ -1,8 +1,8 @@
-/** What can be done with a mount, read from the declarations of its type: lists of things, settings, a login. Pure. */
+/** Derives what can be done with a mount from its type's endpoint declarations: lists of items, settings, a login. Pure. */
 import type { Endpoint } from '@holdfast/api';
 import { fieldLabel } from './forms/labels.ts';
 
-/** Things of one kind that a mount has by name: users, roles, certificates. */
+/** One kind of named item in a mount, such as users, roles or certificates. */
 export type DeclaredList = {
   /** Its path, such as `role`. */
   readonly path: string;
@@ -20,7 +20,7 @@ export type Declared = {
   /** All settings of the whole mount, the configuration among them. */
   readonly settings: readonly Endpoint[];
   readonly login: Endpoint | undefined;
-  /** By its path. */
+  /** Finds an endpoint by its path. */
   readonly at: (path: string) => Endpoint | undefined;
 };
 
@@ -68,7 +68,7 @@ type Noun = {
   readonly many: string;
   /** It adds policies to logins that also work without it. */
   readonly isMapping?: true;
-  /** What deleting one does, where that is not the end of its logins. */
+  /** The effect of deleting one, if it is not simply that its logins stop working. */
   readonly deletion?: string;
 };
 
@@ -99,7 +99,7 @@ const NOUNS: Readonly<Record<string, Noun>> = {
   keys: { one: 'key', many: 'Keys' },
 };
 
-/** What the things of a list are called. */
+/** Returns the noun for the items of a list. */
 export function nounOf(path: string): Noun {
   return NOUNS[path] ?? { one: `entry of ${path}`, many: path };
 }

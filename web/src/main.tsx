@@ -9,7 +9,7 @@ import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';
 import { watchCluster } from './cluster/watch.ts';
 import { followHistory } from './leaving/history.ts';
-import { refetchStylesheet } from './patiently.ts';
+import { refetchStylesheet } from './load-with-retry.ts';
 import { fetchPages } from './routes.tsx';
 import { resumeSession } from './session/login.ts';
 import { joinTabs, watchTabs } from './session/sharing.ts';
@@ -20,7 +20,7 @@ const place = document.getElementById('root');
 if (place === null) throw new Error('index.html has no #root');
 followHistory();
 document.addEventListener('error', refetchStylesheet, true);
-// Meanwhile the server is asked what it is: most visitors have to log in next.
+// Meanwhile the server's state is being read. Most visitors have to log in next.
 fetchPages('connecting');
 createRoot(place).render(
   <StrictMode>
@@ -28,7 +28,7 @@ createRoot(place).render(
   </StrictMode>,
 );
 watchTabs();
-// Nothing is asked of the cluster before it is known whether somebody is logged in: the login would show for a moment.
+// The session is resumed before the cluster is polled, or the login page would flash.
 await resumeSession();
 await joinTabs();
 watchCluster();

@@ -5,15 +5,15 @@
 import type { Endpoint } from '@holdfast/api';
 import { BACKEND_TYPES, uniqueName } from '@holdfast/api/backend-types';
 import {
-  awsPlace,
-  databasePlace,
-  folderPlace,
-  ldapPlace,
-  pkiPlace,
-  sshPlace,
-  totpPlace,
-  transitPlace,
-} from './places.ts';
+  awsRoute,
+  databaseRoute,
+  folderRoute,
+  ldapRoute,
+  pkiRoute,
+  sshRoute,
+  totpRoute,
+  transitRoute,
+} from './route-paths.ts';
 
 type Values = Readonly<Record<string, string>>;
 
@@ -23,13 +23,13 @@ export type MountType = {
   readonly text?: string;
   /** Auth methods: what the login calls it. */
   readonly login?: string;
-  /** For people who log in, when the fields do not say enough. */
+  /** Help on the login page, when the fields do not say enough. */
   readonly loginHelp?: string;
   /** Turns what was typed into the request, where they differ. */
   readonly signLogin?: (typed: Values) => Promise<readonly [Endpoint, Values]>;
   /** Users are locked out after wrong credentials. */
   readonly lockout?: true;
-  /** There from the beginning, and cannot be disabled. */
+  /** Always mounted, and cannot be disabled. */
   readonly builtIn?: true;
   /** The declarations of its endpoints. */
   readonly declared?: () => Promise<object>;
@@ -44,37 +44,37 @@ const TYPES: Readonly<Record<string, Partial<MountType>>> = {
   kv: {
     text: 'Stores key-value secrets.',
     declared: () => import('@holdfast/api/endpoints/kv-v2'),
-    contents: folderPlace,
+    contents: folderRoute,
   },
   database: {
     text: 'Creates short-lived users and rotates passwords in PostgreSQL, MySQL and Redis.',
-    contents: databasePlace,
+    contents: databaseRoute,
   },
   ldap: {
     text: 'Rotates passwords, creates users and lends accounts in OpenLDAP or Active Directory.',
-    contents: ldapPlace,
+    contents: ldapRoute,
   },
   aws: {
     text: 'Issues IAM users and STS credentials, and rotates access keys.',
-    contents: awsPlace,
+    contents: awsRoute,
   },
   transit: {
     text: 'Encrypts, signs and authenticates data with keys that never leave the server.',
     declared: () => import('@holdfast/api/endpoints/transit-keys'),
-    contents: transitPlace,
+    contents: transitRoute,
   },
   ssh: {
     text: 'Issues SSH certificates and one-time passwords.',
-    contents: sshPlace,
+    contents: sshRoute,
   },
   totp: {
     text: 'Generates and validates time-based one-time passwords.',
-    contents: totpPlace,
+    contents: totpRoute,
   },
   pki: {
     text: 'Issues and revokes X.509 certificates, also for ACME clients.',
     declared: () => import('./pages/pki/settings.ts').then(({ SETTINGS }) => SETTINGS),
-    contents: pkiPlace,
+    contents: pkiRoute,
   },
   userpass: {
     text: 'Users log in with a username and password stored on this server.',
@@ -128,7 +128,7 @@ const TYPES: Readonly<Record<string, Partial<MountType>>> = {
     loginHelp: 'The browser prompts for a client certificate when it connects.',
     declared: () => import('@holdfast/api/endpoints/cert'),
   },
-  cubbyhole: { contents: folderPlace },
+  cubbyhole: { contents: folderRoute },
   system: { label: 'System', builtIn: true },
 };
 

@@ -30,7 +30,7 @@ export type NavigationEntry = {
   readonly icon: LucideIcon;
   /** Other words by which the search finds it. */
   readonly words?: string;
-  /** Also marked as the present place on pages below these. */
+  /** Also marked as current on pages below these. */
   readonly also?: readonly string[];
   /** Only for tokens that reach one of these; for all when absent. */
   readonly needs?: readonly Area[];

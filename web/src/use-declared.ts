@@ -1,8 +1,8 @@
 /** The declarations of a type, fetched when they are needed. */
 import { useEffect, useState } from 'react';
 import { type Declared, declaredBy } from './declared.ts';
+import { loadWithRetry } from './load-with-retry.ts';
 import { mountType } from './mount-types.ts';
-import { patiently } from './patiently.ts';
 
 /** Of a type that this interface does not know. */
 const NOTHING: Declared = declaredBy({});
@@ -17,7 +17,7 @@ export function useDeclared(type: string | undefined): {
     if (type === undefined) return;
     let left = false;
     const load = mountType(type).declared;
-    const reading = load === undefined ? Promise.resolve(NOTHING) : patiently(load).then(declaredBy);
+    const reading = load === undefined ? Promise.resolve(NOTHING) : loadWithRetry(load).then(declaredBy);
     reading.then(
       (declared) => !left && setFound({ type, declared }),
       (error: unknown) => !left && setFound({ type, error }),

@@ -6,7 +6,7 @@ import type { Browser, Locator } from 'playwright';
 import { Collector } from '../../../server/src/testing/collector.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROWS_PER_PAGE } from '../../src/components/filter.ts';
-import { fromUrl } from '../../src/places.ts';
+import { fromUrl } from '../../src/route-paths.ts';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';

@@ -4,5 +4,5 @@ import type { Json } from './call.ts';
 
 export const aclStore: Store<Json | undefined> = createStore<Json | undefined>(undefined);
 
-/** Stands for rules that are not known: everything is offered, and the server refuses what it must. */
+/** The ACL that is assumed while the rules are unknown: everything is offered, and the server enforces the real rules. */
 export const UNRESTRICTED: Json = { root: true };

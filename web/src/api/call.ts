@@ -11,15 +11,15 @@ import { ServerError } from './server-error.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
-export type Answer = {
+export type ApiResponse = {
   readonly status: number;
-  /** The `data` of an envelope, or the whole of an answer that has none; empty for 204. */
+  /** The `data` of the envelope, or the whole body if there is no envelope; empty for 204. */
   readonly data: Json;
   readonly auth: Json | undefined;
   readonly wrapInfo: Json | undefined;
-  /** What the server wants to be read although it did as asked. */
+  /** The warnings of a successful response. */
   readonly warnings: readonly string[];
-  /** The body as it came, for what a browser would change by reading it: numbers of many digits. */
+  /** The raw body, for values that parsing would change, such as large numbers. */
   readonly text: string;
 };
 
@@ -28,27 +28,27 @@ export type CallOptions = {
   readonly mount?: string;
   /** A token in place of the session's; `null` sends none, unless a hardened server needs one for its status. */
   readonly token?: string | null;
-  /** In place of the one that shows; '' is the root. */
+  /** Overrides the current namespace; '' is the root. */
   readonly namespace?: string | undefined;
-  /** Duration after which a wrapped answer expires (`X-Vault-Wrap-TTL`). */
+  /** The TTL of a wrapped response (`X-Vault-Wrap-TTL`). */
   readonly wrapTtl?: string;
   /** The whole body, for endpoints that store a document of the client's own; see `endpointRequest`. */
   readonly document?: Json | string;
   readonly signal?: AbortSignal;
-  /** For work that grows with the data: waits for as long as the server does. */
+  /** Disables the timeout, for work that grows with the data. */
   readonly patient?: true;
 };
 
-/** Longest wait for an answer: longer than the server's own limit of 90 s. */
-const ANSWER_MS_MAX = 100_000;
+/** The request timeout. It is longer than the server's own limit of 90 s. */
+const RESPONSE_MS_MAX = 100_000;
 
-/** Throws ServerError for every answer of 400 and above, and when none came. */
+/** Calls an endpoint. Throws ServerError for a status of 400 and above, and when there is no response. */
 export async function call(
   endpoint: Endpoint,
   operation: OperationName,
   values: FieldValues = {},
   options: CallOptions = {},
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const request = endpointRequest(endpoint, operation, values, options.mount, options.document);
   const token = !options.token && needsStatusToken(endpoint, operation) ? statusToken() : undefined;
   return callPath(request, {
@@ -59,9 +59,9 @@ export async function call(
 }
 
 /** As `call`, for a path that a user typed. */
-export async function callPath(request: HttpRequest, options: CallOptions = {}): Promise<Answer> {
+export async function callPath(request: HttpRequest, options: CallOptions = {}): Promise<ApiResponse> {
   const { status, headers, body } = await exchange(request, options, (response) => response.text());
-  const answer = parseAnswer(status, body);
+  const answer = parseResponse(status, body);
   return { ...answer, warnings: [...answer.warnings, ...parseWarnings(headers.get(WARNINGS_HEADER))] };
 }
 
@@ -94,7 +94,7 @@ async function exchange<T>(
   read: (response: Response) => Promise<T>,
 ): Promise<{ readonly status: number; readonly headers: Headers; readonly body: T }> {
   const token = options.token === undefined ? currentToken() : options.token;
-  const timeout = options.patient ? undefined : AbortSignal.timeout(ANSWER_MS_MAX);
+  const timeout = options.patient ? undefined : AbortSignal.timeout(RESPONSE_MS_MAX);
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
@@ -138,7 +138,7 @@ function parseRefusal(status: number, text: string): ServerError {
   return new ServerError(status, Array.isArray(errors) ? errors.map(String) : []);
 }
 
-function parseAnswer(status: number, text: string): Answer {
+function parseResponse(status: number, text: string): ApiResponse {
   const body = parseObject(text);
   const enveloped = 'request_id' in body || 'auth' in body || 'wrap_info' in body;
   return {

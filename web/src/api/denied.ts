@@ -1,9 +1,9 @@
-/** A refusal for want of rights, in a sentence: it is no fault, and the server's own words say no more. Pure. */
+/** Explains a permission-denied error in one sentence. It is not a fault, and the server's message adds nothing. Pure. */
 import { errorLines, ServerError } from './server-error.ts';
 
 const WORDS: ReadonlySet<string> = new Set(['permission denied', 'invalid token']);
 
-/** Which of `WORDS` are all that a refusal says. Undefined when it says something else, which is worth showing. */
+/** Returns the `WORDS` of an error that consists only of them. Undefined when it says anything else, which is worth showing. */
 function deniedWords(error: unknown): readonly string[] | undefined {
   if (!(error instanceof ServerError) || error.status !== 403) return undefined;
   const words = errorLines(error)
@@ -14,8 +14,8 @@ function deniedWords(error: unknown): readonly string[] | undefined {
 }
 
 /**
- * @param loggedIn with the token that was refused; else it was typed, and may be wrong.
- * @returns undefined for every other failure.
+ * Returns the sentence for a permission-denied error, and undefined for any other. `loggedIn` means that the session's token was
+ * refused; otherwise it was typed, and may be wrong.
  */
 export function deniedText(error: unknown, loggedIn: boolean): string | undefined {
   const words = deniedWords(error);
@@ -32,7 +32,7 @@ export function lackingText(path: string, ...missing: readonly string[]): string
   return `Your token lacks the capability ${missing.map((name) => `"${name}"`).join(' and ')} on ${path}.`;
 }
 
-/** Whether the policies of a token are all that stands in the way. */
+/** Whether the request failed only because of the token's policies. */
 export function isDenied(error: unknown): boolean {
   return deniedWords(error)?.includes('invalid token') === false;
 }

@@ -1,6 +1,6 @@
 /**
- * From a declared endpoint and the values of its fields to an HTTP request. Pure, so that every page and every
- * form speaks exactly the contract in `@holdfast/api`.
+ * Builds an HTTP request from a declared endpoint and its field values. Pure, so that every page and form follows exactly the
+ * contract in `@holdfast/api`.
  */
 import type { BackendName, Endpoint, Field, OperationName } from '@holdfast/api';
 
@@ -15,7 +15,7 @@ export type HttpRequest = {
   readonly contentType: string;
 };
 
-/** Where backends live that are mounted at one place only. */
+/** The paths of the backends that have a fixed mount. */
 const FIXED_MOUNT: Partial<Readonly<Record<BackendName, string>>> = {
   sys: 'sys/',
   token: 'auth/token/',
@@ -35,7 +35,7 @@ export function endpointPath(endpoint: Endpoint, values: FieldValues, mount?: st
     return rest === undefined ? encodeURIComponent(value) : encodePath(value);
   });
   const path = encodePath(place) + below;
-  // The browser would take them out of the address, and the request would reach another place.
+  // The browser would resolve dot segments, and the request would reach another path.
   if (path.split('/').some((segment) => segment === '.' || segment === '..')) {
     throw new Error('A path cannot contain a "." or ".." segment.');
   }
@@ -48,10 +48,9 @@ export function encodePath(path: string): string {
 }
 
 /**
- * Undefined is left out everywhere; an empty text is left out of queries only: in a body it means "none".
- *
- * @param document the whole body, for endpoints that store a document of the client's own (`freeForm`): its members
- *   may be called like fields. A string is JSON already.
+ * Builds the request. Undefined values are always omitted. An empty string is omitted only from queries, because in a body it
+ * means "none". `document` is the whole body, for endpoints that store the client's own document (`freeForm`), whose keys may
+ * clash with field names. A string is sent as JSON unchanged.
  */
 export function endpointRequest(
   endpoint: Endpoint,

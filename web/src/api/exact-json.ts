@@ -1,9 +1,9 @@
 /**
- * JSON (RFC 8259) that holds a user's values. `JSON.parse` rounds numbers, drops duplicate keys silently, and quotes the
- * text in its errors; `JSON.rawJSON` is missing in browsers that are still in use. Pure.
+ * Lossless JSON (RFC 8259) for a user's values. `JSON.parse` rounds numbers, drops duplicate keys silently, and quotes the text
+ * in its errors; `JSON.rawJSON` is missing in browsers that are still in use. Pure.
  */
 import { isObject } from '@holdfast/api/values';
-import type { Answer, Json } from './call.ts';
+import type { ApiResponse, Json } from './call.ts';
 import { LineError } from './line-error.ts';
 
 /** A number that JavaScript would print differently: above 2^53, `1.0`, `1e3`, `-0`. Only `jsonText` can write it. */
@@ -19,7 +19,7 @@ export function isJsonObject(value: unknown): value is Json {
   return isObject(value) && !(value instanceof ExactNumber);
 }
 
-/** Throws LineError that names the line of the first fault, and never a value. */
+/** Parses JSON losslessly. Throws LineError, which names the line of the first error and never a value. */
 export function parseJson(text: string): unknown {
   const scan = new Scan(text);
   const value = scan.value(0);
@@ -29,22 +29,22 @@ export function parseJson(text: string): unknown {
 }
 
 /** The `data` of a response, with every number as it is stored. */
-export function exactData({ text, data }: Answer): Json {
+export function exactData({ text, data }: ApiResponse): Json {
   const body = text.startsWith('{') ? parseJson(text) : undefined;
   return isJsonObject(body) && isJsonObject(body['data']) ? body['data'] : data;
 }
 
-/** As `JSON.stringify`, indented for people. */
+/** Like `JSON.stringify`, with indentation. */
 export function jsonText(value: unknown): string {
-  return written(value, '\n');
+  return serialize(value, '\n');
 }
 
 /** Without whitespace, for a request. */
 export function jsonBody(value: unknown): string {
-  return written(value, '');
+  return serialize(value, '');
 }
 
-/** Whatever the order of their fields. */
+/** Whether two values are equal, ignoring the order of fields. */
 export function sameJson(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, at) => sameJson(item, b[at]));
@@ -57,15 +57,15 @@ export function sameJson(a: unknown, b: unknown): boolean {
 }
 
 /** @param margin a line break with the current indentation; empty for none. */
-function written(value: unknown, margin: string): string {
+function serialize(value: unknown, margin: string): string {
   if (value instanceof ExactNumber) return value.digits;
   const inner = margin && `${margin}  `;
   const joined = (parts: readonly string[]): string =>
     parts.length === 0 ? '' : inner + parts.join(`,${inner}`) + margin;
-  if (Array.isArray(value)) return `[${joined(value.map((item) => written(item, inner)))}]`;
+  if (Array.isArray(value)) return `[${joined(value.map((item) => serialize(item, inner)))}]`;
   if (!isObject(value)) return JSON.stringify(value);
   const fields = Object.entries(value).filter(([, item]) => item !== undefined);
-  return `{${joined(fields.map(([key, item]) => `${JSON.stringify(key)}:${margin && ' '}${written(item, inner)}`))}}`;
+  return `{${joined(fields.map(([key, item]) => `${JSON.stringify(key)}:${margin && ' '}${serialize(item, inner)}`))}}`;
 }
 
 const BLANK = /[ \t\n\r]*/y;
@@ -75,7 +75,7 @@ const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 
-/** By what is at the place of the fault. */
+/** Hints for common mistakes, by the text at the position of the error. */
 const COMMON_FAULTS = [
   [/(?<=,\s*)[}\]]/y, 'Remove the comma before the closing bracket.'],
   [/\/[/*]|#/y, 'JSON has no comments.'],
@@ -86,7 +86,7 @@ const COMMON_FAULTS = [
   [/[\s\p{Cf}]/uy, 'It has an invisible character, such as a tab or a no-break space.'],
 ] as const;
 
-/** Deeper nesting is called wrong, as the stack of a browser is finite. */
+/** Deeper nesting is rejected, because a browser's stack is finite. */
 const DEPTH_MAX = 500;
 
 class Scan {
@@ -105,7 +105,7 @@ class Scan {
     return found;
   }
 
-  /** Whether `sign` comes next, behind blanks. */
+  /** Whether `sign` comes next, after any whitespace. */
   sign(sign: string): boolean {
     this.take(BLANK);
     if (this.text[this.at] !== sign) return false;

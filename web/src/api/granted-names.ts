@@ -1,8 +1,8 @@
-/** The roles, keys or other named things that a token's rules let it use. Pure. */
+/** The roles, keys or other named items that a token's rules let it use. Pure. */
 import type { Json } from './call.ts';
 import { ANY_REST, ANY_SEGMENT, capabilitiesOn, grantsBelow } from './reach.ts';
 
-/** Something to do with a name: a request to `path`, the name and `suffix`, with one of the capabilities `can`. */
+/** An operation on a named item: a request to `path`, the name and `suffix`, with one of the capabilities in `can`. */
 export type Use = {
   readonly label: string;
   readonly path: string;
@@ -20,7 +20,7 @@ export function usesOf<T extends Use>(acl: Json, uses: readonly T[], name: strin
   );
 }
 
-/** Sorted. Some may be patterns. Only `isNested` names contain slashes. */
+/** Returns the names that the rules grant, sorted. Some may be patterns. Only `isNested` names contain slashes. */
 export function grantedNames(acl: Json, uses: readonly Use[], isNested = false): readonly string[] {
   const names = uses.flatMap((use) =>
     [...grantsBelow(acl, use.path)]
@@ -35,7 +35,7 @@ export function isPattern(name: string): boolean {
   return name.includes(ANY_SEGMENT) || name.includes(ANY_REST);
 }
 
-/** As a policy writes it. */
+/** Formats a pattern as a policy writes it. */
 export function patternText(name: string): string {
   return name.replaceAll(ANY_SEGMENT, '+').replaceAll(ANY_REST, '*');
 }

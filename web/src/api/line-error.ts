@@ -1,4 +1,4 @@
-/** A fault in a text that a user entered. The message names the lines too, and never quotes them. */
+/** An error in a text that a user entered. The message names the lines too, and never quotes them. */
 export class LineError extends Error {
   /** From 1. */
   readonly lines: readonly number[];

@@ -1,11 +1,11 @@
 /**
- * One-time passwords for DR operation tokens, and decoding what they hide, in the browser. Both forms that Vault has
- * had: since 0.11.2 the bytes of two texts of one length; before, the 16 bytes of a UUID. Pure.
+ * Generates one-time passwords for DR operation tokens, and decodes the tokens, in the browser. It supports both of Vault's
+ * forms: since 0.11.2, the bytes of two strings of equal length; before, the 16 bytes of a UUID. Pure.
  */
 
 const BASE62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
-/** The largest multiple of 62 in a byte: bytes from here on are drawn again, or some letters would come more often. */
+/** The largest multiple of 62 in a byte. Larger bytes are drawn again, to avoid modulo bias. */
 const FAIR_BYTES = 248;
 
 /**
@@ -29,7 +29,7 @@ export function newOtp(length: number, random: (bytes: Uint8Array<ArrayBuffer>) 
   return otp;
 }
 
-/** The token. Throws Error with a sentence that holds neither value. */
+/** Decodes the token. Throws an Error whose message contains neither value. */
 export function decodeToken(encoded: string, otp: string): string {
   const hidden = bytesOf(encoded.trim());
   const pad = otp.trim();

@@ -1,29 +1,30 @@
 /**
- * What a token reaches, from all of its rules together. It only decides what is offered: the server also knows parameter
- * constraints and equivalent paths, and refuses what it must. `acl` is the `data` of sys/internal/ui/resultant-acl. Pure.
+ * Evaluates which API areas a token can reach, from all of its rules together. It only decides what the UI offers: the server
+ * also knows parameter constraints and equivalent paths, and enforces the rules. `acl` is the `data` of
+ * sys/internal/ui/resultant-acl. Pure.
  */
 import { matchesPath, moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
-import { list, object } from '../cluster/members.ts';
+import { list, object } from '../cluster/json-fields.ts';
 import type { Json } from './call.ts';
 
 /** An area of the API that a page is about: everything that begins with `path`. */
 export type Area = {
   readonly path: string;
-  /** Below it, but the business of another page. */
+  /** A path below it that belongs to another page. */
   readonly without?: string;
   /** Rules do not count where this matches what follows `path`. */
   readonly except?: RegExp;
-  /** Only rules that let a token make or change something count. */
+  /** Only rules that let a token create or change something count. */
   readonly change?: true;
   /** Only this capability on `path` itself counts. A path to list ends with a slash. */
   readonly can?: 'read' | 'list' | 'update';
   /** With `can` or `change`: the endpoint also requires `sudo`. */
   readonly sudo?: true;
-  /** It is of use only to a token that reaches this too. */
+  /** Another area that the token must reach as well. */
   readonly along?: Area;
 };
 
-/** What holds on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_REST`. */
+/** The capabilities on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_REST`. */
 export type Grant = { readonly path: string; readonly capabilities: readonly string[] };
 
 /** They stand for a rule's `+` and `*`. No policy spells them out, so only wildcards match them. */
@@ -44,16 +45,17 @@ export function listing(...paths: readonly string[]): readonly Area[] {
   return paths.map((path) => ({ path, can: 'list' }));
 }
 
-/** Creating an item in a folder. A rule on a part of an item, such as `keys/a/rotate`, creates none. */
+/** The area for creating an item in a folder. A rule on a part of an item, such as `keys/a/rotate`, creates none. */
 export function creating(path: string): Area {
   return { path, change: true, except: /\// };
 }
 
-/** Enabling a secrets engine or an auth method, whose path may have slashes. */
+/** The area for enabling a secrets engine or an auth method, whose path may have slashes. */
 export function mounting(table: 'mounts' | 'auth'): Area {
   return { path: `sys/${table}/`, change: true, except: /\/tune$/, ...(table === 'auth' && { sudo: true }) };
 }
 
+/** Whether the rules in `acl` give access to an area. */
 export function reaches(acl: Json, { path, without, except, change, can, sudo, along }: Area): boolean {
   if (along !== undefined && !reaches(acl, along)) return false;
   if (can !== undefined) {
@@ -71,7 +73,10 @@ export function reaches(acl: Json, { path, without, except, change, can, sudo, a
   return false;
 }
 
-/** Empty where the path is denied. A path with a final slash is decided as the server decides a LIST. */
+/**
+ * Returns the token's capabilities on `path`; empty if it is denied. A path with a final slash is decided as the server decides a
+ * LIST.
+ */
 export function capabilitiesOn(acl: Json, path: string): readonly string[] {
   const { exact, patterns } = rulesOf(acl);
   const bare = path.replace(/\/$/, '');

@@ -1,8 +1,8 @@
-/** Reads for the code that the Web UI shares with the CLI, where a failure is a gap and no error. */
+/** The read function for code that the Web UI shares with the CLI. A failed read yields undefined instead of an error. */
 import { isStatusPath, type Read } from '@holdfast/api/summary/collect';
 import { statusToken } from '../session/status-token.ts';
 import { callPath } from './call.ts';
-import { dataOf } from './use-answer.ts';
+import { dataOf } from './use-typed-read.ts';
 
 const STATUS_MS_MAX = 6_000;
 

@@ -1,19 +1,19 @@
-/** A refusal in the server's own words, or the fact that there was no answer. */
+/** The error of a failed request: the server's error response, or the lack of a response. */
 import { messageOf } from '@holdfast/api/values';
 export class ServerError extends Error {
-  /** HTTP status; 0 when no answer came. */
+  /** HTTP status; 0 when there was no response. */
   readonly status: number;
   /** The server's `errors`; never empty. */
   readonly errors: readonly string[];
   /** The `error` of an OAuth endpoint; `errors` then holds its description. */
   readonly oauthCode: string | undefined;
-  /** False when there was no answer, or one without a message, as from a load balancer. */
+  /** False when there was no response, or one without a message, as from a load balancer. */
   readonly hasText: boolean;
   /** What happened and what to do, from a page that knows more than the status and the text tell. */
   advice: string | undefined;
 
   constructor(status: number, errors: readonly string[], oauthCode?: string) {
-    const shown = errors.length > 0 ? errors : [withoutWords(status)];
+    const shown = errors.length > 0 ? errors : [defaultMessage(status)];
     super(shown.join('\n'));
     this.name = 'ServerError';
     this.status = status;
@@ -29,15 +29,15 @@ export class ServerError extends Error {
   }
 }
 
-/** After which a reading that got no answer is tried again, so that a page goes on when the server is back. */
+/** The delay before a read without a response is retried, so that a page recovers when the server is back. */
 export const RETRY_MS = 2_000;
 
 export function isUnanswered(error: unknown): boolean {
   return error instanceof ServerError && error.status === 0;
 }
 
-/** What to say when the server said nothing. */
-function withoutWords(status: number): string {
+/** The message for an error response that has none. */
+function defaultMessage(status: number): string {
   if (status === 0) return 'The server is not responding.';
   if (status === 404) return 'Not found (404).';
   return `The server returned status ${status} with no error message.`;

@@ -2,8 +2,8 @@ import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
 import { useOwnRights } from './use-own-rights.ts';
 
 /**
- * Whether the session's token may write to a path. True while it is not known: the server refuses what it must,
- * and a button that is off for a moment only confuses.
+ * Whether the session's token may write to a path. True while that is unknown: the server enforces the rules, and a briefly
+ * disabled button would only confuse.
  */
 export function useCapabilities(paths: readonly string[]): (path: string) => boolean {
   const { answer } = useOwnRights(sysCapabilitiesSelf, { paths }, { operation: 'update' });

@@ -1,7 +1,7 @@
 /** Names from a LIST, in batches, so that a folder of many thousands stays usable. */
 import type { Endpoint } from '@holdfast/api';
 import { useCallback, useEffect, useState } from 'react';
-import { object } from '../cluster/members.ts';
+import { object } from '../cluster/json-fields.ts';
 import { type CallOptions, call, type Json } from './call.ts';
 import type { FieldValues } from './endpoint-request.ts';
 import { isUnanswered, RETRY_MS, ServerError } from './server-error.ts';
@@ -29,7 +29,7 @@ type State = {
   readonly error: unknown;
 };
 
-/** What a tab holds at most: some tens of megabytes. */
+/** The most names that a tab holds: some tens of megabytes. */
 const NAMES_MAX = 1_000_000;
 
 /** A filter reads 100,000 names in ten requests. */
@@ -61,12 +61,12 @@ export function useNames(
     const abort = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     const size = after === '' ? pageSize : batchSize;
-    // One more than is kept tells whether there are more.
+    // Requesting one extra name shows whether there are more.
     const page = size === undefined ? {} : { limit: size + 1, ...(after !== '' && { after }) };
     call(endpoint, 'list', { ...values, ...page }, { ...callOptions, signal: abort.signal })
       .then(({ data }) => data)
       .catch((error: unknown): Json => {
-        // Nothing there is a 404.
+        // An empty list is a 404.
         if (error instanceof ServerError && error.status === 404) return {};
         throw error;
       })

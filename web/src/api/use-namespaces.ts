@@ -2,10 +2,10 @@ import { sysInternalUiNamespaces } from '@holdfast/api/endpoints/sys-internal';
 import { useMemo } from 'react';
 import { childOf, homeStore } from '../session/namespace.ts';
 import { useStore } from '../session/use-store.ts';
-import { type Reading, useRead } from './use-read.ts';
+import { type ReadResult, useRead } from './use-read.ts';
 
 /** The descendants of the token's namespace in which it has any capability: from the root, sorted. */
-export function useNamespaces(): Reading & { readonly names: readonly string[] } {
+export function useNamespaces(): ReadResult & { readonly names: readonly string[] } {
   const home = useStore(homeStore);
   const reading = useRead(sysInternalUiNamespaces, {}, { namespace: home });
   const keys = reading.answer?.data['keys'];

@@ -2,17 +2,17 @@ import type { Endpoint } from '@holdfast/api';
 import { homeStore, isWithin } from '../session/namespace.ts';
 import { useNamespace, useStore } from '../session/use-store.ts';
 import type { FieldValues } from './endpoint-request.ts';
-import { type Reading, type ReadOptions, useRead } from './use-read.ts';
+import { type ReadOptions, type ReadResult, useRead } from './use-read.ts';
 
 /**
- * Asks what the token may do in the namespace that shows. The default policy allows the question only in the token's own
+ * Reads the token's capabilities in the current namespace. The default policy allows this request only in the token's own
  * namespace, so it is sent there, and names the descendant.
  */
 export function useOwnRights(
   endpoint: Endpoint,
   values: FieldValues = {},
   options: ReadOptions = {},
-): Reading {
+): ReadResult {
   const shown = useNamespace();
   const home = useStore(homeStore);
   return useRead(

@@ -1,13 +1,13 @@
 /** Reading from an endpoint while a page is open. */
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { useCallback, useEffect, useRef, useState } from 'react';
-import { type Answer, type CallOptions, call } from './call.ts';
+import { type ApiResponse, type CallOptions, call } from './call.ts';
 import type { FieldValues } from './endpoint-request.ts';
 import { isUnanswered, RETRY_MS } from './server-error.ts';
 
-export type Reading = {
-  /** The last answer; kept while a newer one is fetched. */
-  readonly answer: Answer | undefined;
+export type ReadResult = {
+  /** The last response; kept while a newer one is fetched. */
+  readonly answer: ApiResponse | undefined;
   readonly error: unknown;
   readonly loading: boolean;
   /** Reads again, for example after a change. */
@@ -15,7 +15,7 @@ export type Reading = {
 };
 
 export type ReadOptions = Omit<CallOptions, 'signal'> & {
-  /** Ms after which it is read again; once when absent. */
+  /** The polling interval in ms; it is read once when absent. */
   readonly everyMs?: number;
   /** `list` in place of `read`. */
   readonly operation?: Extract<OperationName, 'read' | 'list' | 'update'>;
@@ -23,13 +23,13 @@ export type ReadOptions = Omit<CallOptions, 'signal'> & {
   readonly when?: boolean;
 };
 
-/** `values` and `options` are compared by their content. */
-export function useRead(endpoint: Endpoint, values: FieldValues = {}, options: ReadOptions = {}): Reading {
+/** Reads an endpoint, and again when `values` or `options` change. They are compared by content. */
+export function useRead(endpoint: Endpoint, values: FieldValues = {}, options: ReadOptions = {}): ReadResult {
   const { everyMs, operation = 'read', when = true, ...callOptions } = options;
   const key = JSON.stringify([endpoint.backend, endpoint.path, operation, values, callOptions]);
   const latest = useRef({ endpoint, values, operation, callOptions });
   latest.current = { endpoint, values, operation, callOptions };
-  const [state, setState] = useState<{ key: string; answer?: Answer; error?: unknown }>({ key });
+  const [state, setState] = useState<{ key: string; answer?: ApiResponse; error?: unknown }>({ key });
   const [round, setRound] = useState(0);
   const again = useCallback(() => setRound((number) => number + 1), []);
   // biome-ignore lint/correctness/useExhaustiveDependencies: `round` asks for a further reading

@@ -1,12 +1,12 @@
-/** Asks for the parts of a search one after the other, and shows each as it comes. */
+/** Requests the pages of a search one after another, and shows each as it arrives. */
 import { sysSearch } from '@holdfast/api/endpoints/sys-search';
 import { useEffect, useState } from 'react';
-import { list, object, text } from '../cluster/members.ts';
+import { list, object, text } from '../cluster/json-fields.ts';
 import { call } from './call.ts';
 
 export type Match = { readonly mount: string; readonly path: string };
 
-export type Searching = {
+export type SearchState = {
   readonly matches: readonly Match[];
   /** `full`: the page has as many as it shows, and there may be more. */
   readonly state: 'idle' | 'searching' | 'done' | 'full';
@@ -15,8 +15,8 @@ export type Searching = {
 
 const MATCHES_MAX = 500;
 
-export function useSearch(query: string, path: string, limit = MATCHES_MAX): Searching {
-  const [found, setFound] = useState<Searching>({ matches: [], state: 'idle' });
+export function useSearch(query: string, path: string, limit = MATCHES_MAX): SearchState {
+  const [found, setFound] = useState<SearchState>({ matches: [], state: 'idle' });
   useEffect(() => {
     setFound({ matches: [], state: query === '' ? 'idle' : 'searching' });
     if (query === '') return;

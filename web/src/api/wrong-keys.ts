@@ -1,4 +1,4 @@
-/** Whether the server has refused a key as none of its own. The pages ask it to say so at once. Pure. */
+/** Detects that the server has rejected a key share as not its own. The pages ask it to do so immediately. Pure. */
 import { errorLines, ServerError } from './server-error.ts';
 
 export function isWrongKey(error: unknown): boolean {

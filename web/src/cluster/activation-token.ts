@@ -1,13 +1,13 @@
-/** What can be read in a secondary activation token: a JWT whose signature only the primary knows. Pure. */
+/** Reads the claims of a secondary activation token, a JWT whose signature only the primary can verify. Pure. */
 
 export type ActivationClaims = {
   /** API address of the primary; empty when it has none. */
   readonly address: string;
-  /** Ms since 1970 when it ends; undefined when it does not say. */
+  /** The expiry in ms since 1970; undefined when the token has none. */
   readonly expires: number | undefined;
 };
 
-/** Undefined for tokens that are no JWT (made for a public key, or mistyped). */
+/** Undefined for a token that is not a JWT (encrypted for a public key, or mistyped). */
 export function readActivationToken(token: string): ActivationClaims | undefined {
   const parts = token.trim().split('.');
   if (parts.length !== 3) return undefined;
@@ -24,7 +24,7 @@ export function readActivationToken(token: string): ActivationClaims | undefined
   }
 }
 
-/** Tokens for a public key are complete in themselves: the secondary never calls the API of the primary. */
+/** Tokens for a public key are self-contained: the secondary never calls the primary's API. */
 export function tokenCarriesAddress(token: string): boolean {
   const claims = readActivationToken(token);
   return claims === undefined || claims.address !== '';

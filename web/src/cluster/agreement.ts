@@ -1,13 +1,13 @@
-/** Whether two sites are proven to hold the same: at the same log index the roots of their indexes are equal. Pure. */
+/** Whether two clusters are verified to hold the same data: their Merkle roots match at the same WAL index. Pure. */
 import type { DrStatus, SecondaryRow } from './facts.ts';
-import type { Words } from './words.ts';
+import type { StatusLabel } from './labels.ts';
 
-export function secondaryAgreement(dr: DrStatus): Words {
-  const isHeard = dr.connectionState === 'ready' && dr.lagUnknownSince === undefined;
-  return agreement(dr, dr.primaryMerkleRoot, dr.announcedIndex, isHeard);
+export function secondaryAgreement(dr: DrStatus): StatusLabel {
+  const isConnected = dr.connectionState === 'ready' && dr.lagUnknownSince === undefined;
+  return agreement(dr, dr.primaryMerkleRoot, dr.announcedIndex, isConnected);
 }
 
-export function rowAgreement(dr: DrStatus, row: SecondaryRow): Words {
+export function rowAgreement(dr: DrStatus, row: SecondaryRow): StatusLabel {
   return agreement(
     dr,
     row.merkleRoot,
@@ -16,14 +16,14 @@ export function rowAgreement(dr: DrStatus, row: SecondaryRow): Words {
   );
 }
 
-/** What was true when the other side was last heard may not be any more. */
-function agreement(dr: DrStatus, root: string, index: number | undefined, isHeard: boolean): Words {
+/** The last comparison may be outdated if the other cluster is not connected now. */
+function agreement(dr: DrStatus, root: string, index: number | undefined, isConnected: boolean): StatusLabel {
   if (root === '' || index === undefined) return { text: 'Not compared yet', tone: 'neutral' };
   if (dr.merkleRoot === root)
-    return isHeard
+    return isConnected
       ? { text: 'Equal', tone: 'success' }
       : { text: 'Equal at the last contact', tone: 'neutral' };
   if (dr.lastWal === index) return { text: 'Different', tone: 'danger' };
-  // While WAL entries are on their way, the roots belong to different moments.
-  return isHeard ? { text: 'Writes in flight', tone: 'info' } : { text: 'Unknown', tone: 'neutral' };
+  // While WAL entries are in flight, the Merkle roots belong to different indexes.
+  return isConnected ? { text: 'Writes in flight', tone: 'info' } : { text: 'Unknown', tone: 'neutral' };
 }

@@ -1,21 +1,21 @@
-/** What this secondary knows of the cluster that serves: alive, silent, or gone from its post. Pure. */
+/** What this secondary knows about its primary: alive, unreachable, or no longer the primary. Pure. */
 import type { DrStatus } from './facts.ts';
 
-/** A primary says something every second. A link may stand for a while when nobody is at its other end any more. */
+/** A primary sends a heartbeat every second. A connection may stay open for a while after its peer has died. */
 const SILENT_SECONDS = 5;
 
 export type Contact =
-  /** It was heard a moment ago, over a link that stands. */
+  /** The last contact was moments ago, over an open connection. */
   | { readonly kind: 'alive'; readonly secondsAgo: number }
   /** `time` is RFC 3339. */
   | { readonly kind: 'silent'; readonly time: string; readonly secondsAgo: number }
-  /** It answers, and does not count this cluster among its secondaries any more. */
+  /** It responds, but no longer counts this cluster among its secondaries. */
   | { readonly kind: 'revoked' }
-  /** This cluster has not heard it since it was started. */
+  /** This cluster has had no contact with it since it started. */
   | { readonly kind: 'never' }
-  /** It was demoted or sealed in good order. */
+  /** It was demoted or sealed cleanly. */
   | { readonly kind: 'demoted' }
-  /** Another cluster took the place of this one, or of its primary. */
+  /** Another cluster has replaced this one, or its primary. */
   | { readonly kind: 'replaced' }
   /** This cluster was given no primary. */
   | { readonly kind: 'none' };
@@ -25,16 +25,16 @@ export function contactOf(dr: DrStatus, now: number): Contact {
   if (dr.role === 'replaced') return { kind: 'replaced' };
   if (dr.role === 'idle') return { kind: 'none' };
   // The source of a warm standby may serve while updates have stopped.
-  const isHeard = dr.source?.serves ?? dr.connectionState === 'ready';
-  if (!isHeard && (dr.linkRefusal === 'revoked' || dr.linkRefusal === 'replaced'))
+  const isReachable = dr.source?.serves ?? dr.connectionState === 'ready';
+  if (!isReachable && (dr.linkRefusal === 'revoked' || dr.linkRefusal === 'replaced'))
     return { kind: dr.linkRefusal };
-  if (!isHeard && dr.primarySealed) return { kind: 'demoted' };
+  if (!isReachable && dr.primarySealed) return { kind: 'demoted' };
   const time = dr.lastContact;
   const secondsAgo =
     dr.secondsSinceContact ??
     (time === undefined ? Number.NaN : Math.max(0, (now - Date.parse(time)) / 1000));
   if (time === undefined || Number.isNaN(secondsAgo)) return { kind: 'never' };
-  return isHeard && secondsAgo < SILENT_SECONDS
+  return isReachable && secondsAgo < SILENT_SECONDS
     ? { kind: 'alive', secondsAgo }
     : { kind: 'silent', time, secondsAgo };
 }

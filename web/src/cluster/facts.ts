@@ -1,4 +1,4 @@
-/** What the server tells anybody about itself, as the pages read it: parsed at the edge, trusted inside. */
+/** The server's unauthenticated status responses, as the pages use them. They are parsed here, and trusted everywhere else. */
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
@@ -19,13 +19,13 @@ import {
 import type { LostWrites } from '@holdfast/api/failover';
 import type { SourceStatus } from '@holdfast/api/warm-standby';
 import type { Json } from '../api/call.ts';
-import { list, number, object, text, type Unchecked } from './members.ts';
+import { list, number, object, text, type Unchecked } from './json-fields.ts';
 import { type Situation, situationOf } from './situation.ts';
 
 export type Command = {
   readonly command: string;
   readonly allowed: boolean;
-  /** Refused as it is, and possible with `force`. */
+  /** Refused, but allowed with `force`. */
   readonly forcible: boolean;
   readonly reason: string;
 };
@@ -43,7 +43,7 @@ export type SecondaryRow = {
   readonly lagRecords: number | undefined;
   /** RFC 3339, while it is silent. */
   readonly lagUnknownSince: string | undefined;
-  /** Root of its index at the last heartbeat, and the log index that belongs to it. */
+  /** Its Merkle root at the last heartbeat, and the WAL index that belongs to it. */
   readonly merkleRoot: string;
   readonly merkleRootIndex: number | undefined;
   readonly silentSeconds: number;
@@ -71,22 +71,22 @@ export type Promotion = {
   readonly lastIndex: number;
   /** Undefined: the old primary had announced nothing, so nobody knows. */
   readonly knownLostRecords: number | undefined;
-  /** Writes that only the old primary had, as it says itself. Undefined until it follows this cluster. */
+  /** The number of writes that only the former primary had, by its own report. Undefined until it rejoins. */
   readonly strandedRecords: number | undefined;
-  /** How many of them it keeps still. An earlier release does not tell. */
+  /** How many of them it still keeps. An earlier release does not report this. */
   readonly strandedKept: number | undefined;
   /** Of a warm standby: its last snapshot, and whether the source was written to after it. */
   readonly sourceSummary?: string;
 };
 
-/** Why a former primary serves nobody. */
+/** Why a former primary serves no clients. */
 export type Fence = {
   readonly reason: string;
   /** It was restored from a snapshot, and its original still serves. */
   readonly isCopy: boolean;
   /** RFC 3339. */
   readonly time: string;
-  /** Of the primary that replaced it. */
+  /** The epoch of the primary that replaced it. */
   readonly epoch: number | undefined;
 };
 
@@ -111,7 +111,7 @@ type DrFacts = {
   readonly lastDurableWal: number | undefined;
   readonly announcedIndex: number | undefined;
   readonly merkleRoot: string;
-  /** On a secondary: the root that the primary announced last. */
+  /** On a secondary: the Merkle root that the primary announced last. */
   readonly primaryMerkleRoot: string;
   readonly lagRecords: number | undefined;
   /** RFC 3339, while the primary is silent. */
@@ -142,7 +142,7 @@ type DrFacts = {
 };
 
 export type SyncProgress = {
-  /** Keys in place, of those found to differ; both 0 while the sides are still compared. */
+  /** The keys synchronized so far, out of those found to differ. Both are 0 while the comparison runs. */
   readonly done: number;
   readonly total: number;
   readonly round: number;
@@ -163,7 +163,7 @@ export type Seal = {
   readonly progress: number;
   readonly failedRounds: number;
   readonly clusterName: string;
-  /** Empty while it is sealed, as the name. */
+  /** Empty while it is sealed, like the name. */
   readonly clusterId: string;
   readonly version: string;
   readonly storage: string;
@@ -196,7 +196,7 @@ export type Health = {
 };
 
 export function parseSeal(json: Json): Seal {
-  // Without a seal stanza only the last two tell that the data has an auto seal.
+  // Without a seal stanza, only the last two fields show that the data has an auto seal.
   const isAuto = ['recovery_seal', 'seal_state', 'unsealed_with_recovery_keys'].some((name) => json[name]);
   return {
     initialized: json['initialized'] === true,
@@ -240,7 +240,7 @@ export function parseHealth(json: Json): Health {
   };
 }
 
-/** @param json the `dr` member of sys/replication/status. */
+/** @param json the `dr` field of sys/replication/status. */
 export function parseDr(json: Unchecked<StatusFields>): DrStatus {
   const mode = DR_MODES.find((known) => known === json.mode) ?? 'unsupported';
   const progress = object(json.merkle_sync_progress);
@@ -350,7 +350,7 @@ function parseFence(fence: Unchecked<FencedStatus> | undefined): Fence | undefin
   };
 }
 
-/** Servers that do not tell a role leave only the mode to go by. */
+/** Derives the role from the mode, for servers that report none. */
 function roleOf(mode: DrMode): DrRole {
   return mode === 'unsupported' ? 'disabled' : mode;
 }

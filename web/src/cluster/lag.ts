@@ -17,8 +17,8 @@ export type LagHistory = ReadonlyMap<string, readonly LagSample[]>;
 export const LAG_WINDOW_MS: number = 5 * 60_000;
 
 /**
- * The samples of the last minutes with those of now. A moment without an answer, or without one of the secondaries,
- * leaves a gap in the line and forgets nothing; another role begins anew.
+ * Adds the current samples to the history of the last minutes. A missed response or a missing secondary leaves a gap and discards
+ * nothing; a role change resets the history.
  */
 export function addLag(history: LagHistory, dr: DrStatus | undefined, at: number): LagHistory {
   const now = new Map(lagNow(dr));
@@ -43,7 +43,7 @@ const UNKNOWN: Omit<LagSample, 'at'> = { records: undefined, seconds: undefined 
 function lagNow(dr: DrStatus | undefined): readonly (readonly [string, Omit<LagSample, 'at'>])[] {
   if (dr === undefined) return [];
   if (dr.mode === 'secondary') {
-    // What the primary has written since it was last heard is not known: the server tells the last count.
+    // The primary's writes since the last contact are unknown: the server reports the last count.
     const records = dr.connectionState === 'ready' ? dr.lagRecords : undefined;
     return [[OWN_LAG, { records, seconds: dr.lagSeconds }]];
   }
@@ -54,8 +54,8 @@ function lagNow(dr: DrStatus | undefined): readonly (readonly [string, Omit<LagS
 }
 
 /**
- * Points of a line in a square of 100 by 100, newest at the right. Samples without an amount break the line, so
- * the answer is a list of lines.
+ * Returns the points of a chart in a 100 by 100 square, newest at the right. A sample without a value breaks the line, so the
+ * result is a list of lines.
  */
 export function lagLines(
   samples: readonly LagSample[],
@@ -77,7 +77,7 @@ export function lagLines(
   return lines.filter((line) => line.length > 0).map((line) => line.join(' '));
 }
 
-/** A small lag must not look like a mountain. */
+/** The smallest axis maximum, so that a small lag does not look large. */
 const TOP_MIN = 10;
 
 /** A round number at or above the largest amount, for the axis. */

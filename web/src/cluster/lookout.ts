@@ -1,13 +1,13 @@
 /**
- * Who serves, once the server of this page is dead. The page itself may connect to that server alone. So while the server
- * lives, the page starts a worker whose policy names the peers, and starts it anew when they change.
+ * Finds the serving cluster when this page's server is down. The page's content security policy allows connections only to that
+ * server. So while the server is up, the page starts a worker whose policy names the peers, and restarts it when they change.
  */
 import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
 import { servingUrl, whoServes } from '@holdfast/api/who-serves';
 import { useEffect, useState } from 'react';
-import { useAnswer } from '../api/use-answer.ts';
-import { list, number, object } from './members.ts';
+import { useTypedRead } from '../api/use-typed-read.ts';
+import { list, number, object } from './json-fields.ts';
 import { otherClusters } from './names.ts';
 import { useCluster } from './use-cluster.ts';
 
@@ -16,7 +16,7 @@ declare const trustedTypes: { createPolicy(name: string, rules: ScriptPolicy): S
 
 const SCRIPT = '/ui/lookout.js';
 const PEERS_MS = 30_000;
-const ASK_MS = 2_000;
+const PROBE_MS = 2_000;
 const STATES: readonly ObservedCluster['state'][] = [
   'serving',
   'standby',
@@ -25,8 +25,11 @@ const STATES: readonly ObservedCluster['state'][] = [
   'out-of-service',
 ];
 
-/** Undefined until the peers were asked. Unless `always`, they are asked only while the server does not answer. */
-export function useLookout(always = false): WhoServes | undefined {
+/**
+ * Returns the peers' states as this browser observes them; undefined until they were queried. Unless `always` is set, they are
+ * queried only while the server does not respond.
+ */
+export function usePeerProbe(always = false): WhoServes | undefined {
   const rests = useCluster().reachable && !always;
   const peers = usePeers();
   const urls = peers
@@ -46,7 +49,7 @@ export function useLookout(always = false): WhoServes | undefined {
     worker.onmessage = ({ data }) => {
       setAnswers(list(data));
       clearTimeout(timer);
-      timer = setTimeout(ask, ASK_MS);
+      timer = setTimeout(ask, PROBE_MS);
     };
     return () => {
       worker.onmessage = null;
@@ -54,11 +57,11 @@ export function useLookout(always = false): WhoServes | undefined {
       setAnswers(undefined);
     };
   }, [rests, worker, urls]);
-  return answers && whoServes(peers.map((peer, at) => sighted(peer, answers[at])));
+  return answers && whoServes(peers.map((peer, at) => observed(peer, answers[at])));
 }
 
 /** Adds what this browser has seen of the clusters that the server cannot reach. */
-export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): WhoServes {
+export function withOwnObservations(who: WhoServes, own: WhoServes | undefined): WhoServes {
   const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
   const seen = (cluster: ObservedCluster) =>
     (cluster.state === 'unreachable' &&
@@ -67,11 +70,11 @@ export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): Wh
   return { ...who, clusters: who.clusters.map(seen) };
 }
 
-/** As the server named them last. */
+/** The peers as the server last reported them. */
 function usePeers(): readonly ObservedCluster[] {
   const { dr, screen, reachable } = useCluster();
   const when = reachable && (screen === 'sealed' || dr?.mode === 'primary' || dr?.mode === 'secondary');
-  const { data, again } = useAnswer<WhoServes>(
+  const { data, again } = useTypedRead<WhoServes>(
     sysReplicationDrServing,
     {},
     { token: null, everyMs: PEERS_MS, when },
@@ -95,7 +98,7 @@ function startWorker(): Worker | undefined {
   }
 }
 
-function sighted(peer: ObservedCluster, answer: unknown): ObservedCluster {
+function observed(peer: ObservedCluster, answer: unknown): ObservedCluster {
   const { state, epoch } = object(answer) ?? {};
   return {
     ...peer,

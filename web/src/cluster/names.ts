@@ -1,16 +1,16 @@
-/** What people call a cluster: the name that one of them chose, or else where it is. Pure. */
+/** Display names of clusters: the configured name, or else the address. Pure. */
 import { authorityOf } from '@holdfast/api/doctor/report';
 import type { Cluster } from '@holdfast/api/failover';
 import type { DrStatus, Seal } from './facts.ts';
 import type { Serving } from './situation.ts';
 
-/** Made by the server when the configuration has no `cluster_name`; it tells nobody which cluster it is. */
+/** The name that the server generates without a `cluster_name`. It does not help users to identify the cluster. */
 const GENERATED = /^(?:vault-cluster-[0-9a-f]{8})?$/;
 
 export type ThisCluster = {
-  /** For sentences. */
+  /** For use in sentences. */
   readonly label: string;
-  /** To be typed before its role changes. */
+  /** What the user must type to confirm a role change. */
   readonly word: string;
   readonly isNamed: boolean;
   readonly id: string;
@@ -32,12 +32,12 @@ export function thisCluster(seal: Seal | undefined, origin: string): ThisCluster
   };
 }
 
-/** A name that can be typed into a line as it is. */
+/** Whether a name can be typed into a single-line input. */
 function isTypable(name: string): boolean {
   return /^[!-~]+(?: [!-~]+)*$/.test(name) && name.length <= 60;
 }
 
-/** Another cluster, within a sentence: its name, or else its part (`the primary`) with its address or ID. */
+/** Names another cluster within a sentence: by its name, or else by its role (`the primary`) with its address or ID. */
 export function servingLabel(serving: Serving | undefined, part: string): string {
   if (serving === undefined) return part;
   if (!GENERATED.test(serving.name)) return serving.name;
@@ -46,17 +46,17 @@ export function servingLabel(serving: Serving | undefined, part: string): string
   return part;
 }
 
-/** The same without its address, for where that was told already. */
+/** The same without its address, for where that was already given. */
 export function shortLabel(serving: Serving | undefined, part: string): string {
   return serving === undefined || GENERATED.test(serving.name) ? part : serving.name;
 }
 
-/** At the start of a sentence: a name stays as it was chosen. */
+/** Formats a label for the start of a sentence. A configured name keeps its case. */
 export function atStart(label: string): string {
   return /^(?:the|its) /.test(label) ? label.charAt(0).toUpperCase() + label.slice(1) : label;
 }
 
-/** A cluster in an answer of the server. */
+/** Names a cluster from a server response. */
 export function clusterLabel({
   cluster_name: name,
   api_address: address,
@@ -66,7 +66,7 @@ export function clusterLabel({
 
 export type OtherCluster = { readonly label: string; readonly apiAddress: string };
 
-/** The other clusters of the set that this one knew last, for a time when it does not answer itself. */
+/** The other clusters of the replication set as last known, for when this one does not respond. */
 export function otherClusters(dr: DrStatus | undefined): readonly OtherCluster[] {
   if (dr === undefined) return [];
   if (dr.mode === 'primary' && dr.role !== 'fenced') {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { joinedAsSecondary, performanceIn, performanceRole, secondaryTrouble } from './performance.ts';
+import { joinedAsSecondary, performanceIn, performanceRole, secondaryProblem } from './performance.ts';
 
 const status = (performance: object) => performanceIn({ performance });
 const secondary = (change: object = {}) =>
@@ -31,7 +31,7 @@ test('a secondary that is cut off tells the age of its data, or that it is unkno
   const text = (lag_seconds: number | null) => {
     const given = secondary({ connection_state: 'connecting', lag_seconds });
     assert.ok(given?.mode === 'secondary');
-    return secondaryTrouble(given)?.text ?? '';
+    return secondaryProblem(given)?.text ?? '';
   };
   assert.match(text(124.2), /^The shared data is up to 2 min 5 s old\./);
   assert.match(text(null), /is unknown\./);

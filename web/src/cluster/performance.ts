@@ -2,8 +2,8 @@
 import type { PerformanceSecondaryStatus, PerformanceStatus } from '@holdfast/api/performance-status';
 import type { Json } from '../api/call.ts';
 import { durationText } from '../components/time.ts';
-import { object } from './members.ts';
-import type { Words } from './words.ts';
+import { object } from './json-fields.ts';
+import type { StatusLabel } from './labels.ts';
 
 export type EnabledPerformance = Exclude<PerformanceStatus, { readonly mode: 'disabled' }>;
 
@@ -13,7 +13,7 @@ export function performanceIn(status: Json | undefined): PerformanceStatus | und
   return object(status?.['performance']) as PerformanceStatus | undefined;
 }
 
-/** Joining a set replaces the cluster's tokens. A demoted or fenced primary keeps them. */
+/** Whether the cluster has just joined a replication set, which replaces its tokens. A demoted or fenced primary keeps them. */
 export function joinedAsSecondary(
   before: PerformanceStatus | undefined,
   now: PerformanceStatus | undefined,
@@ -23,16 +23,16 @@ export function joinedAsSecondary(
 
 export function performanceRole(status: PerformanceStatus | undefined): string | undefined {
   if (status?.mode === 'primary') return `Performance primary${status.state === 'running' ? '' : ', idle'}`;
-  if (status?.mode === 'secondary') return secondaryTrouble(status)?.role.text ?? 'Performance secondary';
+  if (status?.mode === 'secondary') return secondaryProblem(status)?.role.text ?? 'Performance secondary';
   return status?.mode === 'bootstrapping' ? 'Becoming a performance secondary' : undefined;
 }
 
-export type Trouble = { readonly role: Words; readonly title: string; readonly text: string };
+export type SecondaryProblem = { readonly role: StatusLabel; readonly title: string; readonly text: string };
 
 const NO_SHARED_WRITES = 'Shared writes are refused. Reads, tokens, leases and local mounts keep working.';
 
 /** Why the clients of a secondary do not get its full service; undefined when they do. */
-export function secondaryTrouble(status: PerformanceSecondaryStatus): Trouble | undefined {
+export function secondaryProblem(status: PerformanceSecondaryStatus): SecondaryProblem | undefined {
   if (status.fenced !== null) {
     return {
       role: { text: 'Fenced performance primary', tone: 'danger' },

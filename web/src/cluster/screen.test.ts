@@ -6,7 +6,7 @@ import {
   endsSession,
   type Facts,
   HOME,
-  type Owner,
+  type RouteScreen,
   redirectFor,
   type Screen,
   safeNext,
@@ -61,7 +61,7 @@ test('after login the visitor is where they wanted to be', () => {
 });
 
 /** Where a browser that opened `link` stands after the cluster has gone through `screens`. */
-function arrival(link: string, owner: Owner, ...screens: readonly Screen[]): string {
+function arrival(link: string, owner: RouteScreen, ...screens: readonly Screen[]): string {
   let here = link;
   for (const screen of screens) {
     for (let steps = 0; ; steps++) {

@@ -1,6 +1,6 @@
 /**
- * Which part of the interface fits what the cluster is. The order is Vault's: initialise, unseal, DR secondary, log
- * in, everything else. Pure, and tested for all pairs.
+ * Chooses the screen that matches the cluster's state. The order is Vault's: initialise, unseal, DR secondary, log in, everything
+ * else. Pure, and tested for all pairs.
  */
 import { isBatchToken } from '../session/secrets.ts';
 import type { DrStatus, Seal } from './facts.ts';
@@ -17,19 +17,19 @@ export type Screen =
   | 'app';
 
 /** The screen that a route belongs to. Pages of `unsealed` need no login, and outlive a change of role. */
-export type Owner = Screen | 'unsealed';
+export type RouteScreen = Screen | 'unsealed';
 
 export type Facts = {
-  /** Undefined before the first answer. */
+  /** Undefined before the first response. */
   readonly seal: Seal | undefined;
-  /** Undefined while it is not told: sealed, or switched off. */
+  /** Undefined while the server does not report it: sealed, or disabled. */
   readonly dr: DrStatus | undefined;
   /** Defined while the listener hides the status from this page. */
   readonly locked?: Locked | undefined;
 };
 
 export type Locked = {
-  /** As far as sys/health tells. */
+  /** As far as sys/health shows it. */
   readonly role: 'primary' | 'secondary' | 'fenced' | 'other';
   /** A token was sent. */
   readonly isRefused: boolean;
@@ -49,7 +49,7 @@ export function needsStatus(path: string): boolean {
   return /^\/(?:dr|dr-secondary|fenced)(?:\/|$)/.test(path) && path !== '/dr/key';
 }
 
-/** Where a screen begins. */
+/** The home page of each screen. */
 export const HOME: Readonly<Record<Screen, string>> = {
   connecting: '/',
   uninitialized: '/init',
@@ -61,13 +61,13 @@ export const HOME: Readonly<Record<Screen, string>> = {
 };
 
 /**
- * Where the browser has to go instead of `path` (with its query), whose route belongs to `owner` (undefined: no such
- * route, which the app answers with a page of its own). Undefined: it may stay. A link that cannot open yet waits in `next`
- * for the unseal, the promotion and the login.
+ * Returns the URL to redirect to from `path` (with its query), or undefined to stay. `owner` is the screen of its route;
+ * undefined means no such route, for which the app has its own page. A link that cannot open yet waits in `next` for the unseal,
+ * the promotion and the login.
  */
 export function redirectFor(
   screen: Screen,
-  owner: Owner | undefined,
+  owner: RouteScreen | undefined,
   path: string,
   next: string | undefined,
 ): string | undefined {
@@ -84,7 +84,7 @@ export function redirectFor(
   return waits && path !== '/' ? `${HOME[screen]}?next=${encodeURIComponent(path)}` : HOME[screen];
 }
 
-/** Only a path of our own, with its query: no other host can be named in a link. */
+/** Accepts only a local path with its query, so that a link cannot name another host. */
 export function safeNext(next: string | undefined): string | undefined {
   return next !== undefined && /^\/(?![/\\])[\w./%~@:+\u0080-\uffff-]*(?:\?[\w./%~@:+=&-]*)?$/.test(next)
     ? next
@@ -92,8 +92,8 @@ export function safeNext(next: string | undefined): string | undefined {
 }
 
 /**
- * Whether the step from one screen to another ends the session: the token of a secondary's former life is
- * unknown there, and a sealed cluster must be entered anew. A cluster that cannot be reached changes nothing.
+ * Whether a change to this screen ends the session: a token from before the cluster became a secondary is unknown there, and a
+ * sealed cluster needs a new login. An unreachable cluster changes nothing.
  */
 export function endsSession(to: Screen): boolean {
   return to === 'uninitialized' || to === 'sealed' || to === 'dr-secondary';

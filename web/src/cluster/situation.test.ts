@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import type { Json } from '../api/call.ts';
 import { contactOf } from './contact.ts';
 import { parseDr } from './facts.ts';
+import { roleText } from './labels.ts';
 import { otherClusters, servingLabel, thisCluster } from './names.ts';
-import { roleText } from './words.ts';
 
 const NOW = Date.parse('2026-12-17T03:12:48Z');
 const HEARD = '2026-12-17T03:12:08Z';

@@ -6,18 +6,18 @@ import type {
   StatusFields,
 } from '@holdfast/api/dr-status';
 import type { Check } from '@holdfast/api/failover';
-import { list, number, object, text, type Unchecked } from './members.ts';
+import { list, number, object, text, type Unchecked } from './json-fields.ts';
 
 export type Serving = {
   readonly isThis: boolean;
-  /** Empty when unknown, as the ID and the addresses. */
+  /** Empty when unknown, like the ID and the addresses. */
   readonly name: string;
   readonly id: string;
   readonly apiAddress: string;
   readonly clusterAddress: string;
   /** RFC 3339: when it was promoted. */
   readonly since: string | undefined;
-  /** This cluster does not hear it now. */
+  /** This cluster has no contact with it now. */
   readonly isSilent: boolean;
 };
 
@@ -31,11 +31,11 @@ export type IfPromoted = {
 };
 
 export type Situation = {
-  /** Undefined: no cluster serves, or nobody here knows of it. */
+  /** Undefined when no cluster serves, or this one knows of none. */
   readonly serving: Serving | undefined;
-  /** Of a primary. */
+  /** Only on a primary. */
   readonly protection: ProtectionStatus | undefined;
-  /** Of a secondary. */
+  /** Only on a secondary. */
   readonly ifPromoted: IfPromoted | undefined;
   readonly checks: readonly Check[];
 };

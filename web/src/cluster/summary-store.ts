@@ -3,7 +3,7 @@ import type { Summary } from '@holdfast/api/summary/summarize';
 import { useLayoutEffect } from 'react';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
-import type { Words } from './words.ts';
+import type { StatusLabel } from './labels.ts';
 
 /** Undefined before the first round, and while the server does not respond. */
 export const summaryStore: Store<Summary | undefined> = createStore<Summary | undefined>(undefined);
@@ -11,7 +11,7 @@ export const summaryStore: Store<Summary | undefined> = createStore<Summary | un
 /** Whether the open page displays the summary. It is then collected more often, and no banner repeats it. */
 export const summaryShownStore: Store<boolean> = createStore(false);
 
-const HEALTH: Readonly<Record<Summary['health'], Words>> = {
+const HEALTH: Readonly<Record<Summary['health'], StatusLabel>> = {
   ok: { text: 'OK', tone: 'success' },
   unknown: { text: 'Unknown', tone: 'neutral' },
   warning: { text: 'Warning', tone: 'warning' },
@@ -38,7 +38,7 @@ export function useShownSummary(): Summary | undefined {
 }
 
 /** A browser sends no token to another site, so a healthy pair always has unchecked parts. That alone is no problem. */
-export function healthOf({ health, serving, problems }: Summary): Words {
+export function healthOf({ health, serving, problems }: Summary): StatusLabel {
   return HEALTH[serving !== null && problems.length === 0 ? 'ok' : health];
 }
 

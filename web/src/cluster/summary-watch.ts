@@ -8,7 +8,7 @@ import { useEffect, useRef } from 'react';
 import { readerUntil } from '../api/reader.ts';
 import { currentToken } from '../session/session.ts';
 import { useStore } from '../session/use-store.ts';
-import { settlingStore } from './settling.ts';
+import { recoveryChangesStore } from './recovery-changes.ts';
 import { summaryShownStore, summaryStore } from './summary-store.ts';
 import { useCluster } from './use-cluster.ts';
 
@@ -24,7 +24,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
   const sightings = useRef(seen);
   sightings.current = seen;
   const situation = JSON.stringify([
-    useStore(settlingStore),
+    useStore(recoveryChangesStore),
     dr?.role,
     dr?.connectionState === 'ready',
     dr?.lostWrites,
@@ -68,7 +68,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
   return null;
 }
 
-/** An idle page must not fill the audit log. */
+/** Caches audited reads, because an idle page must not fill the audit log. */
 function auditedOnce(read: Read): Read {
   const answers = new Map<string, Promise<unknown>>();
   return async <T>(path: string, query?: Readonly<Record<string, string>>) => {
@@ -80,7 +80,7 @@ function auditedOnce(read: Read): Read {
   };
 }
 
-/** Its status code is part of the response, and no refusal. */
+/** Reads sys/health, whose status code is part of the result and not an error. */
 async function ownHealth(): Promise<NodeHealth> {
   try {
     const signal = AbortSignal.timeout(HEALTH_MS_MAX);

@@ -2,10 +2,10 @@ import { clockText } from '../components/time.ts';
 import { serverNow } from '../session/server-clock.ts';
 import { useStore } from '../session/use-store.ts';
 import { type ThisCluster, thisCluster } from './names.ts';
-import { unknownSince } from './patience.ts';
+import { unknownSince } from './poll-timing.ts';
 import { type Awaited, awaitedStore, type Cluster, clusterStore } from './watch.ts';
 
-/** The cluster as it was a moment ago; renders again with every round. */
+/** Returns the cluster's latest state, and re-renders after every poll. */
 export function useCluster(): Cluster {
   return useStore(clusterStore);
 }
@@ -26,19 +26,19 @@ export function useAwaited(): Awaited | undefined {
 
 /** Why the server does not allow `command` now, in its words; undefined when it does. */
 export function useWhyNot(command: string): string | undefined {
-  const { whyNot, needsForce } = useOrder(command);
+  const { whyNot, needsForce } = useCommandAvailability(command);
   return whyNot ?? needsForce;
 }
 
-export type Order = {
+export type CommandAvailability = {
   /** Why it is refused, also with `force`. */
   readonly whyNot: string | undefined;
   /** Why it needs `force`; undefined when it does not. */
   readonly needsForce: string | undefined;
 };
 
-/** Whether the server does `command` now: as it is, only with `force`, or not at all. */
-export function useOrder(command: string): Order {
+/** Whether the server allows `command` now: as it is, only with `force`, or not at all. */
+export function useCommandAvailability(command: string): CommandAvailability {
   const { dr } = useCluster();
   const entry = dr?.commands.find((row) => row.command === command);
   if (entry === undefined || entry.allowed) return { whyNot: undefined, needsForce: undefined };

@@ -1,8 +1,8 @@
 import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import type { WhoServes } from '@holdfast/api/failover';
-import { useAnswer } from '../api/use-answer.ts';
+import { useTypedRead } from '../api/use-typed-read.ts';
 
-/** The server asks every cluster that it remembers, also while it is sealed. */
+/** Reads which cluster serves. The server queries every cluster that it remembers, even while it is sealed. */
 export function useWhoServes() {
-  return useAnswer<WhoServes>(sysReplicationDrServing, {}, { token: null, everyMs: 3_000 });
+  return useTypedRead<WhoServes>(sysReplicationDrServing, {}, { token: null, everyMs: 3_000 });
 }

@@ -1,6 +1,6 @@
 /**
- * Asks the server every moment what it is, so that pages follow every change of role by themselves. The three
- * answers need a token only on a hardened listener. A step to another screen forgets what must not outlive it.
+ * Polls the server's state, so that pages follow every role change automatically. The three endpoints need a token only on a
+ * hardened listener. A change of screen clears the state that must not outlive it.
  */
 
 import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
@@ -8,7 +8,7 @@ import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { STATUS_CLOSED } from '@holdfast/api/who-serves';
-import { type Answer, call, type Json } from '../api/call.ts';
+import { type ApiResponse, call, type Json } from '../api/call.ts';
 import { isUnanswered, ServerError } from '../api/server-error.ts';
 import { resumeCeremony } from '../session/ceremony.ts';
 import { loginWithToken } from '../session/login.ts';
@@ -27,18 +27,18 @@ import {
   pendingRestore,
   type Seal,
 } from './facts.ts';
+import { RESTORED } from './labels.ts';
 import { addLag, type LagHistory } from './lag.ts';
-import { nextPatience, PATIENCE_MS_MIN, pauseMs } from './patience.ts';
 import { joinedAsSecondary, performanceIn } from './performance.ts';
+import { nextTimeout, pauseMs, TIMEOUT_MS_MIN } from './poll-timing.ts';
 import { carriedToken, endsSession, type Locked, type Screen, screenFor } from './screen.ts';
-import { RESTORED } from './words.ts';
 
 export type Cluster = {
   readonly seal: Seal | undefined;
   readonly health: Health | undefined;
   readonly dr: DrStatus | undefined;
   readonly performance?: PerformanceStatus | undefined;
-  /** The last round got an answer. */
+  /** The last poll got a response. */
   readonly reachable: boolean;
   /** Whether the status of replication is switched off for this listener (`disabled path`). */
   readonly redacted: boolean;
@@ -46,13 +46,13 @@ export type Cluster = {
   readonly locked?: Locked | undefined;
   readonly lag: LagHistory;
   readonly screen: Screen;
-  /** Ms since the page was opened, of the last answer. */
+  /** The time of the last response, in ms since the page was opened. */
   readonly at: number;
-  /** The same of the last status of replication, while the server answers and gives none. */
+  /** The time of the last replication status, while the server responds without one. */
   readonly statusLostAt?: number | undefined;
 };
 
-/** A promised change of the cluster that has not shown yet. */
+/** A requested change of the cluster that has not appeared yet. */
 export type Awaited = {
   readonly text: string;
   readonly reached: (cluster: Cluster) => boolean;
@@ -71,18 +71,18 @@ export const clusterStore: Store<Cluster> = createStore<Cluster>({
 
 export const awaitedStore: Store<Awaited | undefined> = createStore<Awaited | undefined>(undefined);
 
-/** Warnings about the last change, such as writes that are missing: shown until somebody has read them. */
-export const saidStore: Store<readonly string[]> = createStore<readonly string[]>([]);
+/** Warnings about the last change, such as missing writes. They are shown until the user dismisses them. */
+export const warningsStore: Store<readonly string[]> = createStore<readonly string[]>([]);
 
-/** For the next answer. */
-let patienceMs = PATIENCE_MS_MIN;
+/** The timeout of the next poll. */
+let timeoutMs = TIMEOUT_MS_MIN;
 
 type Outcome = { readonly json?: Json; readonly status?: number; readonly error?: ServerError };
 
 /** A listener with a chroot has no replication status, and would audit each refusal. */
 const UNASKED: Outcome = {};
 
-/** Only its status code tells a fenced primary from one that serves. */
+/** Only its status code distinguishes a fenced primary from one that serves. */
 const FENCED_STATUS = 203;
 
 const ALL_OK = {
@@ -94,7 +94,7 @@ const ALL_OK = {
   fencedcode: FENCED_STATUS,
 } as const;
 
-/** Begins to watch; the answer ends it. */
+/** Starts polling, and returns a function that stops it. */
 export function watchCluster(): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let ended = false;
@@ -109,14 +109,14 @@ export function watchCluster(): () => void {
     }
   };
   const now = (): void => void tick();
-  // A page that comes back to the front shows the truth at once.
+  // A tab that becomes visible again is refreshed at once.
   document.addEventListener('visibilitychange', now);
   const onToken = (): void => {
     if (hardenedStore.get()) queueMicrotask(now);
   };
   const unsubscribe = [
     awaitedStore.subscribe(now),
-    sessionStore.subscribe(settle),
+    sessionStore.subscribe(updateScreen),
     sessionStore.subscribe(onToken),
     secretsStore.subscribe(onToken),
   ];
@@ -129,20 +129,20 @@ export function watchCluster(): () => void {
   };
 }
 
-/** Whether a change was ordered, or the server is away and may come back as something else. */
+/** Whether a change was requested, or the server is down and may return in another role. */
 function isAwaiting(): boolean {
   return awaitedStore.get() !== undefined || !clusterStore.get().reachable;
 }
 
-/** Numbers of the newest round that was begun, and of the newest whose answers are in the stores. */
+/** The numbers of the newest poll that was started, and of the newest whose results are in the stores. */
 let asked = 0;
 let shown = 0;
 
-/** One round of questions; resolves when the stores hold the answers. */
+/** Polls once, and resolves when the stores hold the results. */
 export async function refresh(): Promise<void> {
   asked += 1;
   const mine = asked;
-  const waitedMs = patienceMs;
+  const waitedMs = timeoutMs;
   const begun = performance.now();
   const options = { token: null, namespace: '', signal: AbortSignal.timeout(waitedMs) };
   const sent = Date.now();
@@ -158,13 +158,14 @@ export async function refresh(): Promise<void> {
     if (!hasSentToken && statusToken() !== undefined) return refresh();
   }
   const told = health.json === undefined ? undefined : parseHealth(health.json);
-  // Without its status a standby would pass for a cluster with a login, and lead the visitor away from the link they opened.
+  // Without its status, a DR secondary would look like a cluster with a login, and redirect the user away from the link they
+  // opened.
   const isUnsure =
     isUnanswered(replication.error) &&
     clusterStore.get().dr === undefined &&
     (told === undefined || told.drMode === 'secondary');
-  patienceMs = nextPatience(waitedMs, performance.now() - begun, seal.json !== undefined && !isUnsure);
-  // Rounds overlap: what an older one heard is not news any more.
+  timeoutMs = nextTimeout(waitedMs, performance.now() - begun, seal.json !== undefined && !isUnsure);
+  // Polls overlap, and the results of an older one are stale.
   if (mine < shown) return;
   shown = mine;
   const before = clusterStore.get();
@@ -213,7 +214,7 @@ function drOf(status: Json | undefined): DrStatus | undefined {
   return typeof dr === 'object' && dr !== null ? parseDr({ ...dr }) : undefined;
 }
 
-async function ask(question: () => Promise<Answer>): Promise<Outcome> {
+async function ask(question: () => Promise<ApiResponse>): Promise<Outcome> {
   try {
     const { data, status } = await question();
     return { json: data, status };
@@ -222,11 +223,11 @@ async function ask(question: () => Promise<Answer>): Promise<Outcome> {
   }
 }
 
-/** Puts new facts in place, with what follows from them. */
+/** Stores the new state, and applies its consequences. */
 function publish(next: Cluster): void {
   const before = clusterStore.get();
   const screen = screenFor(next, sessionStore.get().session !== undefined);
-  // A cluster that joins a set loses its own tokens.
+  // A cluster that joins a replication set loses its own tokens.
   const login = before.dr?.mode === 'primary' && isBatchToken(currentToken()) ? currentToken() : undefined;
   const token = carriedToken(before.screen, screen, secretsStore.get()['operation-token'] ?? login);
   const held = secretsStore.get()['operation-token'] ?? secretsStore.get()['status-token'];
@@ -241,7 +242,7 @@ function publish(next: Cluster): void {
   clusterStore.set({ ...next, screen });
   if (joinedAsSecondary(before.performance, next.performance)) forgetSession('role');
   if (pendingRestore(before.seal) && next.seal?.restore === undefined && !next.seal?.sealed)
-    saidStore.set([RESTORED]);
+    warningsStore.set([RESTORED]);
   const awaited = awaitedStore.get();
   if (awaited?.reached(clusterStore.get())) awaitedStore.set(undefined);
 }
@@ -255,19 +256,18 @@ function roleChanged(before: Cluster, next: Cluster): boolean {
 }
 
 /** After login and logout the screen follows without waiting for the next round. */
-function settle(): void {
-  if (sessionStore.get().ended === 'logout') saidStore.set([]);
+function updateScreen(): void {
+  if (sessionStore.get().ended === 'logout') warningsStore.set([]);
   const cluster = clusterStore.get();
   clusterStore.set({ ...cluster, screen: screenFor(cluster, sessionStore.get().session !== undefined) });
 }
 
 /**
- * Says on every page what is being waited for, and looks more often, until `reached`.
- *
- * @param answer to the order. Its first warning says no more than that it was taken; the others outlive the change.
+ * Shows on every page what is being awaited, and polls faster, until `reached`. The first warning of `response` only says that
+ * the command was accepted; the others stay visible after the change.
  */
-export function awaitChange(text: string, reached: Awaited['reached'], answer?: Answer): void {
-  saidStore.set(answer?.warnings.slice(1) ?? []);
+export function awaitChange(text: string, reached: Awaited['reached'], response?: ApiResponse): void {
+  warningsStore.set(response?.warnings.slice(1) ?? []);
   awaitedStore.set({ text, reached });
 }
 

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 
-/** An action with a sentence on what it does, in a list of such. */
+/** One row in a list of actions, with a sentence on what it does. */
 export function ActionRow({
   title,
   text,

@@ -3,7 +3,10 @@ import { aclStore } from '../api/acl-store.ts';
 import { useStore } from '../session/use-store.ts';
 import { Loading } from './page.tsx';
 
-/** For what consults the token's rules only once, such as a redirect or the first value of a field. It stays when they are read again. */
+/**
+ * Renders its children once the token's rules are loaded, for those that consult them only once, such as a redirect or a field's
+ * initial value. They stay mounted when the rules are reloaded.
+ */
 export function AfterAcl({ children }: { readonly children: ReactNode }) {
   const isKnown = useStore(aclStore) !== undefined;
   const [wasKnown, setWasKnown] = useState(isKnown);

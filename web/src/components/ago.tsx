@@ -1,7 +1,7 @@
 import { agoText, utcText } from './time.ts';
 import { useNow } from './use-now.ts';
 
-/** How long ago, counting on. An empty time is `never`. */
+/** Shows a relative time that keeps updating. An empty time shows `never`. */
 export function Ago({ time, never = 'Never' }: { readonly time: string | null; readonly never?: string }) {
   const now = useNow();
   if (time === null || time === '') return never;

@@ -11,7 +11,7 @@ export type ButtonProps = Omit<
   'className' | 'style' | 'disabled'
 > & {
   readonly kind?: ButtonKind;
-  /** Something is under way: it shows and further clicks do nothing. */
+  /** Shows that an action is in progress, and ignores further clicks. */
   readonly busy?: boolean;
   /** Why it cannot be used now, in the server's words where there are any. It can still be reached by keyboard. */
   readonly why?: string | undefined;
@@ -42,7 +42,7 @@ export function Button(props: ButtonProps) {
     </button>
   );
   if (!('why' in props)) return button;
-  // A reason that comes or goes leaves the button in its place: with the focus, and under the hand that presses it.
+  // The button stays mounted when a reason appears or disappears, so it keeps the focus and does not move under the pointer.
   return (
     <span className={why === undefined ? 'button-place' : 'button-with-reason'}>
       {button}
@@ -55,7 +55,7 @@ export function Button(props: ButtonProps) {
   );
 }
 
-/** A link that looks like a button; the place it leads to is a route of `routes.tsx`. */
+/** A link that looks like a button. It leads to a route of `routes.tsx`. */
 export function ButtonLink({
   to,
   kind = 'secondary',
@@ -64,7 +64,7 @@ export function ButtonLink({
 }: {
   readonly to: string;
   readonly kind?: ButtonKind;
-  /** What one goes there to do: a token that can do none of it gets no button. */
+  /** The access that the target page needs. A token that has none of it gets no button. */
   readonly needs?: Area | readonly Area[];
   readonly children: ReactNode;
 }) {

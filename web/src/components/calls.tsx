@@ -1,4 +1,4 @@
-/** What an application or a script runs, by CLI or by HTTP. */
+/** Shows a request as a CLI command or an HTTP call, for applications and scripts. */
 import { useState } from 'react';
 import { useNamespace } from '../session/use-store.ts';
 import type { CallText, Target } from './call-text.ts';
@@ -7,7 +7,7 @@ import { Segments } from './segments.tsx';
 
 const WAYS = ['CLI', 'cURL'] as const;
 
-/** This server, in the namespace that shows. */
+/** This server, in the current namespace. */
 export function useTarget(): Target {
   return { origin: location.origin, namespace: useNamespace() };
 }

@@ -1,30 +1,27 @@
-/** The clipboard, which everything on this machine shares: secrets do not stay there. */
+/** Copies to the clipboard, which every program on this machine shares, and clears secrets from it later. */
 import { noteCopied } from '../session/secrets.ts';
 
-/** A copied secret is taken off the clipboard again after this, as far as the browser lets us. */
+/** A copied secret is cleared from the clipboard after this time, if the browser allows it. */
 const CLIPBOARD_MS = 60_000;
 
-/** The browser's. */
-export type Board = { readText(): Promise<string>; writeText(text: string): Promise<void> };
+/** The part of the browser's Clipboard API that is used. */
+export type ClipboardAccess = { readText(): Promise<string>; writeText(text: string): Promise<void> };
 
-/** Counts what was copied here: only the last of it can still be there. */
+/** Counts the copies made here. Only the last one can still be on the clipboard. */
 let copies = 0;
 
-export async function copyTo(board: Board, text: string, secret: boolean): Promise<void> {
+export async function copyTo(clipboard: ClipboardAccess, text: string, secret: boolean): Promise<void> {
   copies += 1;
   const mine = copies;
-  await board.writeText(text);
+  await clipboard.writeText(text);
   if (!secret) return;
   noteCopied(text);
-  setTimeout(() => void forgetCopied(board, text, mine), CLIPBOARD_MS);
+  setTimeout(() => void forgetCopied(clipboard, text, mine), CLIPBOARD_MS);
 }
 
-/**
- * Empties the clipboard when it still holds `text`, or when we may not look; never what was copied after it, be it the
- * same text again.
- */
-async function forgetCopied(board: Board, text: string, mine: number): Promise<void> {
+/** Clears the clipboard if it still holds `text`, or cannot be read. It never clears a later copy, even of the same text. */
+async function forgetCopied(clipboard: ClipboardAccess, text: string, mine: number): Promise<void> {
   if (mine !== copies) return;
-  const held = await board.readText().catch(() => text);
-  if (held === text && mine === copies) await board.writeText('').catch(() => undefined);
+  const held = await clipboard.readText().catch(() => text);
+  if (held === text && mine === copies) await clipboard.writeText('').catch(() => undefined);
 }

@@ -1,4 +1,4 @@
-/** What a person has to type before something goes that cannot be brought back. */
+/** The word that a user must type to confirm an irreversible deletion. */
 
 /** The name itself, or a plain word when the name cannot be typed into a line as it is. */
 export function confirmWord(name: string): string {

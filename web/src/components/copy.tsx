@@ -5,7 +5,7 @@ import { useGuard } from '../leaving/use-guard.ts';
 import { copiedStore, isCopied, noteCopied } from '../session/secrets.ts';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
-import { browserBoard } from './browser-board.ts';
+import { browserClipboard } from './browser-clipboard.ts';
 import { Button, type ButtonKind } from './button.tsx';
 import { copyTo } from './clipboard.ts';
 import { Segments } from './segments.tsx';
@@ -20,7 +20,7 @@ export function CopyButton({
 }: {
   readonly text: string;
   readonly label: ReactNode;
-  /** Said when it is done: "OTP copied!". */
+  /** The confirmation message, such as "OTP copied!". */
   readonly copied: string;
   readonly secret?: boolean;
   readonly kind?: ButtonKind;
@@ -34,7 +34,7 @@ export function CopyButton({
   }, [said]);
   const copy = async (): Promise<void> => {
     try {
-      await copyTo(browserBoard(), text, secret);
+      await copyTo(browserClipboard(), text, secret);
       setSaid(copied);
       onCopied?.();
     } catch {
@@ -54,9 +54,8 @@ export function CopyButton({
 }
 
 /**
- * Asks before a secret is left that is on the screen once and was not copied yet, alone or in a command.
- *
- * @param name with its article, for the question; undefined: there is nothing to lose (any more).
+ * Asks for confirmation before the user leaves a secret that is shown once and was not copied yet, alone or in a command. `name`
+ * includes its article, for the prompt; undefined means that there is nothing to lose.
  */
 export function useShownOnce(secret: string, name: string | undefined): void {
   const copied = isCopied(useStore(copiedStore), secret);
@@ -67,7 +66,7 @@ export function useShownOnce(secret: string, name: string | undefined): void {
   );
 }
 
-/** Marking it and copying it by the keyboard is copying, too. */
+/** Selecting the secret and copying it with the keyboard counts as copying. */
 function noteMarked(secret: string): void {
   if (document.getSelection()?.toString().includes(secret)) noteCopied(secret);
 }
@@ -116,7 +115,7 @@ export function SecretValue({
 
 type Program = 'holdfast' | 'vault';
 
-/** Which command line people use is asked once, not on every page. */
+/** The user's choice of CLI, shared by all pages. */
 const programStore: Store<Program> = createStore<Program>('holdfast');
 
 /**
@@ -159,7 +158,7 @@ export function CommandBox({
   );
 }
 
-/** Gives the user a text file. */
+/** Downloads `text` as a file. */
 export function downloadText(name: string, text: string): void {
   downloadFile(name, new Blob([text], { type: 'text/plain' }));
 }

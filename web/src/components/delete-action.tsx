@@ -3,7 +3,7 @@ import { ActionRow } from './action-row.tsx';
 import { confirmWord } from './confirm-word.ts';
 import { ActionButton } from './dialog.tsx';
 
-/** The row by which what a page is about goes for good, once its name is typed. */
+/** The action row that permanently deletes the page's item, after the user has typed its name. */
 export function DeleteAction({
   what,
   name,
@@ -18,7 +18,7 @@ export function DeleteAction({
   readonly text: string;
   readonly why: string | undefined;
   readonly act: () => Promise<void>;
-  /** What follows from it. */
+  /** The consequences of the deletion. */
   readonly children: ReactNode;
 }) {
   return (

@@ -34,18 +34,18 @@ export type ConfirmProps = {
   readonly title: string;
   /** What will happen, as sentences and fields. */
   readonly children: ReactNode;
-  /** The word on the button that does it. */
+  /** The label of the confirm button. */
   readonly confirm: string;
-  /** The word on the button that does not. */
+  /** The label of the cancel button. */
   readonly cancel?: string;
   /** What has to be typed before the button works; for what cannot be undone. */
   readonly typed?: string;
-  /** What has to be ticked as well: a consequence for somebody else. */
+  /** A checkbox that must be ticked as well, for a consequence that affects others. */
   readonly agree?: string | undefined;
   readonly danger?: boolean;
   /** Why it cannot be done yet, for example a field that is empty. */
   readonly why?: string | undefined;
-  /** Does it. The dialog closes when this resolves and shows the refusal when it throws. */
+  /** Performs the action. The dialog closes when this resolves, and shows the error when it throws. */
   readonly act: () => Promise<void>;
 };
 
@@ -64,7 +64,7 @@ export function ConfirmDialog({
   act,
 }: ConfirmProps & { readonly open: boolean; readonly onClose: () => void }) {
   const [text, setText] = useState('');
-  /** The very words: others, of a cluster that has changed meanwhile, are agreed to anew. */
+  /** The exact text that was agreed to. If the cluster changes and the text with it, the user must agree again. */
   const [agreed, setAgreed] = useState<string>();
   const { busy, failure, send, forgetFailure } = useSending();
   const missing = typed !== undefined && text.trim() !== typed ? `Type "${typed}" to confirm.` : undefined;
@@ -82,7 +82,7 @@ export function ConfirmDialog({
   };
   const submit = async (event: FormEvent): Promise<void> => {
     event.preventDefault();
-    // React hands events of a dialog on to the form around its button, which would be sent as well.
+    // React propagates a dialog's events to the form around its button, which would be submitted too.
     event.stopPropagation();
     if (off !== undefined || !(await send(act))) return;
     clear();

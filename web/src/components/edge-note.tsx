@@ -1,10 +1,10 @@
-/** Says that a value begins or ends with something that nobody sees, and takes it off when asked. */
+/** Warns that a value begins or ends with whitespace or an invisible character, and offers to remove it. */
 import { type ReactNode, useState } from 'react';
 import { blankEdge } from './pasted.ts';
 
 /**
- * Gives what to call in place of `onChange`, and the note to show below the input. Only what comes at once (stored,
- * pasted, or filled in by the browser) is looked at: between two typed words there is a moment with a blank at the end.
+ * Returns a replacement for `onChange`, and the note to show below the input. Only values that arrive whole (stored, pasted, or
+ * autofilled) are checked, because typing leaves a trailing blank between two words.
  */
 export function useEdgeNote(
   value: string,

@@ -90,7 +90,7 @@ export function TextField({
   );
 }
 
-/** Masked until the eye is pressed; never offered to the browser's memory unless `autoComplete` says so. */
+/** A masked input with a reveal button. The browser never offers to save it unless `autoComplete` says so. */
 export function SecretField({
   label,
   help,
@@ -131,7 +131,7 @@ export function SecretField({
   );
 }
 
-/** For a token, a key or a one-time password: what a mail or a terminal put around it is taken off at once. */
+/** An input for a token, a key or a one-time password. It strips what a mail or a terminal put around the value. */
 export function TokenField({ onChange, ...rest }: Parameters<typeof SecretField>[0]) {
   return <SecretField {...rest} onChange={(text) => onChange(tokenText(text))} />;
 }
@@ -222,7 +222,7 @@ export function CheckboxField({
   );
 }
 
-/** One of few, each with a sentence. */
+/** A choice among a few options, each with a description. */
 export function RadioCards({
   label,
   value,
@@ -263,7 +263,7 @@ function shownHelp(label: string, help: ReactNode): ReactNode {
   return typeof help === 'string' ? helpBeyond(label, help) : help;
 }
 
-/** `exactOptionalPropertyTypes` wants absent members absent. */
+/** `exactOptionalPropertyTypes` requires undefined properties to be omitted. */
 function given(props: {
   label: string;
   help: ReactNode | undefined;

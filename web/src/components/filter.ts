@@ -1,13 +1,13 @@
 /** Finding a name among many, and cutting a list into pages. Pure. */
 import { numberText } from './time.ts';
 
-/** A list that is seen at one glance needs no filter. */
+/** Shorter lists get no filter. */
 export const FILTER_FROM = 20;
 
 /** About one screen. Some lists send a request for each row that shows. */
 export const ROWS_PER_PAGE = 25;
 
-/** Whether every word of the filter stands in the text, wherever and in whichever case. */
+/** Whether every word of the filter occurs anywhere in the text, ignoring case. */
 export function matches(text: string, filter: string): boolean {
   return matcher(filter)(text);
 }
@@ -35,7 +35,7 @@ export function parsePage(text: string | null): number {
 /** The rows of a page, from `start` to before `end`. */
 export type PageRange = { readonly page: number; readonly start: number; readonly end: number };
 
-/** A page behind the end stands for the last one. */
+/** A page number past the end means the last page. */
 export function pageRange(wanted: number, total: number, size = ROWS_PER_PAGE): PageRange {
   const page = Math.max(1, Math.min(wanted, Math.ceil(total / size)));
   return { page, start: (page - 1) * size, end: Math.min(total, page * size) };

@@ -7,7 +7,7 @@ import { countText, FILTER_FROM, matcher, pageRange, parsePage, ROWS_PER_PAGE } 
 import { Loading } from './page.tsx';
 import { Pager } from './pager.tsx';
 
-/** Browsers allow few changes of the address in a time. */
+/** Browsers limit the rate of URL changes. */
 const ADDRESS_MS = 400;
 
 export function Filtered<T>({
@@ -23,9 +23,9 @@ export function Filtered<T>({
   /** What is listed. */
   readonly label: string;
   readonly items: readonly T[];
-  /** What of an item the filter looks at. */
+  /** The text of an item that the filter matches. */
   readonly text: (item: T) => string;
-  /** Whether the list goes on at the server. */
+  /** Whether the server has more items. */
   readonly more?: boolean;
   /** Absent when no more can be read. */
   readonly readMore?: (() => void) | undefined;
@@ -56,7 +56,7 @@ export function Filtered<T>({
   useEffect(() => {
     if (isReading) readMore?.();
   }, [isReading, items.length]);
-  /** A person who comes back to the list finds it as it was. */
+  /** Saves the filter and page in the URL, so that a user who returns finds the list as it was. */
   const note = (): void => {
     const state = Object.entries({ [`${scope}filter`]: filter, [`${scope}page`]: page > 1 ? `${page}` : '' });
     if (state.every(([name, value]) => value === (search.get(name) ?? ''))) return;
@@ -78,7 +78,7 @@ export function Filtered<T>({
   }, [filter, page]);
   if (items.length <= FILTER_FROM && !more && !isFiltering) return children(items);
 
-  /** From the box into the list and back, by the arrows. */
+  /** The arrow keys move the focus between the filter box and the list. */
   const step = (event: KeyboardEvent): void => {
     const box = frame.current?.querySelector('input');
     const links = [...(frame.current?.querySelectorAll<HTMLElement>('li a, tbody a') ?? [])];

@@ -1,11 +1,11 @@
-/** A form with its button: sends once, and shows what was refused. */
+/** A form with its submit button. It sends once, and shows any error. */
 import type { FormEvent, ReactNode } from 'react';
 import { Button } from './button.tsx';
 import { ErrorNotice } from './page.tsx';
 import { useSending } from './use-sending.ts';
 
 export type FormProps = {
-  /** The word on the button. */
+  /** The label of the submit button. */
   readonly submit: string;
   readonly danger?: boolean;
   /** The page's primary action is elsewhere. */
@@ -14,7 +14,7 @@ export type FormProps = {
   readonly isPinned?: boolean;
   /** Why it cannot be sent. */
   readonly why?: string | undefined;
-  /** Does it; what it throws is shown. */
+  /** Performs the action. An error that it throws is shown. */
   readonly act: () => Promise<void>;
   readonly failed?: string;
   /** Beside the button, for example a link that leads back. */

@@ -11,7 +11,7 @@ type Props = {
   readonly children: ReactNode;
 };
 
-/** The name of a listed item. It is plain text for a token that may list the item but not read it. */
+/** A link to a listed item. It is plain text for a token that may list the item but not read it. */
 export function ItemLink({ href, reads, ...shown }: Props) {
   return reaches(useAcl(), { path: reads, can: 'read' }) ? (
     <Link href={href} {...shown} />

@@ -1,7 +1,7 @@
 import { isWrongKey } from '../api/wrong-keys.ts';
 import { ErrorNotice, Notice } from './page.tsx';
 
-/** Why the key that was entered here does not count. */
+/** Explains why the entered key share was rejected. */
 export function KeyRefusal({ error }: { readonly error: unknown }) {
   if (!isWrongKey(error)) return <ErrorNotice error={error} title="The key was not accepted" />;
   return (
@@ -14,7 +14,7 @@ export function KeyRefusal({ error }: { readonly error: unknown }) {
   );
 }
 
-/** For everybody who watches a ceremony. The CLI and the API count a wrong key until there are enough to combine. */
+/** Shows the failed rounds of a key ceremony. The CLI and the API count a wrong key until there are enough to combine. */
 export function FailedRounds({
   failedRounds,
   missing,

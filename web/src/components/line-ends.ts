@@ -1,6 +1,6 @@
 /** A text area turns CRLF and CR into LF. These apply its edits to the real value, which keeps them. Pure. */
 
-/** What a text area makes of `value`. */
+/** Returns `value` as a text area shows it. */
 export function withLf(value: string): string {
   return value.replace(/\r\n?/g, '\n');
 }

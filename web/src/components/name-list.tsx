@@ -1,4 +1,4 @@
-/** Names that lead somewhere: folders, secrets, users, policies. */
+/** Lists of linked names: folders, secrets, users, policies. */
 import './daily.css';
 import { FileText, Folder, type LucideIcon } from 'lucide-react';
 import type { ComponentProps, ReactNode } from 'react';
@@ -23,9 +23,9 @@ export function NameList({
 }: ListProps & {
   /** Undefined for a name that the token cannot open. */
   readonly to: (name: string) => string | undefined;
-  /** Of the names that are not folders. */
+  /** The icon of the names that are not folders. */
   readonly icon?: LucideIcon;
-  /** What is said beside a name. */
+  /** The text beside a name. */
   readonly kind?: (name: string) => ReactNode;
 }) {
   return (
@@ -67,7 +67,7 @@ export function NamePages({
   text = (name) => name,
   children,
 }: ListProps & {
-  /** What the filter looks at. */
+  /** The text that the filter matches. */
   readonly text?: (name: string) => string;
   readonly children: (names: readonly string[]) => ReactNode;
 }) {

@@ -1,4 +1,4 @@
-/** For a token that may use things that it may not list. */
+/** A form that opens an item by name, for a token that may use items but not list them. */
 import { type FormEvent, useState } from 'react';
 import { useGo } from '../leaving/use-go.ts';
 import { Button } from './button.tsx';

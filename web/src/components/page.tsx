@@ -1,4 +1,4 @@
-/** What every page is made of, so that pages look alike. */
+/** The shared building blocks of pages. */
 
 import type { RunbookSection } from '@holdfast/api/manual';
 import { type ReactNode, useEffect, useId, useLayoutEffect, useRef } from 'react';
@@ -13,7 +13,7 @@ import { ManualLink } from './manual-link.tsx';
 import { showTitle } from './title.ts';
 import type { Tone } from './tone.ts';
 
-/** It is left out for a token that does not reach what it `needs`. */
+/** A breadcrumb. It is omitted for a token that does not reach what it `needs`. */
 export type Crumb = { readonly to: string; readonly label: string; readonly needs?: Area };
 
 /** The top of a page: its only h1, which also names the browser's tab. */
@@ -80,7 +80,7 @@ export function useOpenTab(tabs: readonly Tab[]): string | undefined {
   return tabs.find((tab) => isOpen(tab, tabs, path))?.label;
 }
 
-/** Tabs are links: each is a route of its own. Menus lead to the first; a token that has no use for it is sent on. */
+/** Tabs are links, each with its own route. Menus lead to the first; a token without access to it is redirected to another. */
 export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: readonly Tab[] }) {
   const [path, go] = useLocation();
   const acl = useAcl();
@@ -165,7 +165,7 @@ export function ErrorNotice({
 }: {
   readonly error: unknown;
   readonly title?: string;
-  /** What it means here that rights are missing. */
+  /** What a permission-denied error means on this page. */
   readonly denied?: string | undefined;
 }) {
   if (error === undefined || error === null) return null;
@@ -201,7 +201,7 @@ export function ErrorNotice({
   );
 }
 
-/** What the server wants to be read. `done`: it is the word on something that was begun as ordered. */
+/** Shows the server's warnings. With `done`, they report on an operation that was started successfully. */
 export function Warnings({
   lines,
   done = false,
@@ -221,7 +221,7 @@ export function Warnings({
   );
 }
 
-/** An empty page that says what would be here and how it gets here. */
+/** An empty state that says what would be here and how to create it. */
 export function Empty({
   title,
   children,
@@ -240,7 +240,7 @@ export function Empty({
   );
 }
 
-/** Holds the place of what is coming; it shows only when that takes longer than a moment. */
+/** A loading placeholder. It appears only after a short delay. */
 export function Loading({ what }: { readonly what: string }) {
   return (
     <div className="loading" role="status">
@@ -282,7 +282,7 @@ export function Table({
   readonly children: ReactNode;
 }) {
   const table = useRef<HTMLTableElement>(null);
-  // On a phone each cell stands alone and says which column it is of (narrow.css).
+  // On a phone each cell is shown on its own, labelled with its column (narrow.css).
   useLayoutEffect(() => {
     for (const row of table.current?.tBodies[0]?.rows ?? []) {
       for (const [at, cell] of [...row.cells].entries()) cell.dataset['column'] = columns[at] ?? '';
@@ -307,7 +307,7 @@ export function Table({
   );
 }
 
-/** @param total 0 when it is not known: then it only shows that something moves. */
+/** A progress bar. A `total` of 0 means unknown, and makes it indeterminate. */
 export function Progress({
   label,
   done,

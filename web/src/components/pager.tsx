@@ -20,7 +20,7 @@ export function Pager({
   readonly label: string;
   readonly range: PageRange;
   readonly total: number;
-  /** Whether the list goes on at the server. */
+  /** Whether the server has more items. */
   readonly more?: boolean;
   readonly onPage: (page: number) => void;
 }) {

@@ -11,9 +11,9 @@ export type Pair = {
 
 export type PairErrors = Readonly<Record<number, string>>;
 
-/** Rows for the members of an object, and one empty row when there are none. */
-export function pairsOf(members: Readonly<Record<string, string>>): readonly Pair[] {
-  const entries = Object.entries(members);
+/** Returns the rows for the fields of an object, and one empty row when there are none. */
+export function pairsOf(fields: Readonly<Record<string, string>>): readonly Pair[] {
+  const entries = Object.entries(fields);
   return (entries.length > 0 ? entries : [['', '']]).map(([key = '', value = ''], id) => ({
     id,
     key,
@@ -25,7 +25,7 @@ export function withNewPair(pairs: readonly Pair[]): readonly Pair[] {
   return [...pairs, { id: 1 + Math.max(-1, ...pairs.map((pair) => pair.id)), key: '', value: '' }];
 }
 
-/** What is wrong, by row; rows that are empty altogether do not count. */
+/** Returns the errors by row. Completely empty rows are ignored. */
 export function checkPairs(pairs: readonly Pair[]): PairErrors {
   const errors: Record<number, string> = {};
   const seen = new Set<string>();
@@ -38,17 +38,17 @@ export function checkPairs(pairs: readonly Pair[]): PairErrors {
   return errors;
 }
 
-/** The object that the rows stand for. Call only for what `checkPairs` found nothing wrong with. */
-export function membersOf(pairs: readonly Pair[]): Readonly<Record<string, string>> {
+/** Returns the object that the rows represent. Call it only when `checkPairs` has found no error. */
+export function objectOfPairs(pairs: readonly Pair[]): Readonly<Record<string, string>> {
   return Object.fromEntries(pairs.filter((pair) => pair.key !== '').map(({ key, value }) => [key, value]));
 }
 
-/** Whether the rows say the same; empty ones say nothing. */
+/** Whether two lists of rows are equal, ignoring empty rows. */
 export function samePairs(a: readonly Pair[], b: readonly Pair[]): boolean {
-  return said(a) === said(b);
+  return contentOf(a) === contentOf(b);
 }
 
-function said(pairs: readonly Pair[]): string {
+function contentOf(pairs: readonly Pair[]): string {
   const filled = pairs.filter(({ key, value }) => key !== '' || value !== '');
   return JSON.stringify(filled.map(({ key, value, isJson = false }) => [key, value, isJson]));
 }

@@ -1,8 +1,8 @@
-/** Values as people paste them: out of a mail, a chat, a terminal, a password manager. Pure. */
+/** Cleans values that users paste from a mail, a chat, a terminal or a password manager. Pure. */
 
 /**
- * Blanks of every kind, characters that nobody sees, and the mark at the lines of a quoted mail. An input of one line
- * makes a blank of every line end before anybody can look at it.
+ * Whitespace of every kind, invisible characters, and the `>` of a quoted mail. A single-line input turns every line break into a
+ * space before the code sees it.
  */
 const BLANKS = /[\s>\u00ad\u200b-\u200d\u2060\ufeff]+/gu;
 
@@ -13,8 +13,8 @@ const AROUND_START = /^["'`“”„‘’«»<([{]+/u;
 const AROUND_END = /["'`“”‘’«»>)\]},;]+$/u;
 
 /**
- * A token, key share or one-time password without what came along with it. None of them holds a blank, and none begins or
- * ends with a quote, so nothing that belongs to it is lost.
+ * Extracts a token, key share or one-time password from pasted text. None of them contains whitespace or begins or ends with a
+ * quote, so nothing of the value is lost.
  */
 export function tokenText(text: string): string {
   const line = text.replace(BLANKS, ' ').trim();
@@ -22,14 +22,14 @@ export function tokenText(text: string): string {
 }
 
 export type Edge = {
-  /** What is there, after "This value". */
+  /** The description, worded to follow "This value". */
   readonly text: string;
   readonly without: string;
 };
 
 /**
- * A blank or a line end around a value that may hold one, such as a password: it is rarely meant, and never seen. A text
- * of several lines ends with a line end as a rule.
+ * Detects a blank or a line break around a value that may contain one, such as a password: it is invisible and rarely intended. A
+ * multi-line text normally ends with a line break.
  */
 export function blankEdge(value: string): Edge | undefined {
   const without = value.trim();

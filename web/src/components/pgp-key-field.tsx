@@ -3,7 +3,7 @@ import { messageOf } from '@holdfast/api/values';
 import { useId, useState } from 'react';
 import { TextArea } from './field.tsx';
 
-/** An OpenPGP public key, pasted or from a file; `value` is what stands in the text field. */
+/** An OpenPGP public key, pasted or from a file; `value` is the content of the text field. */
 export function PgpKeyField({
   label,
   value,

@@ -1,4 +1,4 @@
-/** A table in which a person ticks rows. A long one shows a page at a time. */
+/** A table with selectable rows. A long one is paginated. */
 import { type ReactNode, useState } from 'react';
 import { CheckboxField } from './field.tsx';
 import { pageRange } from './filter.ts';
@@ -8,7 +8,7 @@ import { Pager } from './pager.tsx';
 export type PickRow = {
   readonly key: string;
   readonly label: string;
-  /** The `td` elements behind the first. */
+  /** The `td` elements after the first. */
   readonly cells: ReactNode;
   /** There is nothing to do for it. */
   readonly isSettled?: boolean;

@@ -105,7 +105,7 @@ function LegendEntry({
   readonly toggle: () => void;
 }) {
   const labels = [...new Set(group.marks.map(({ label }) => label))];
-  // Where not all fit, the gravest are named.
+  // If not all labels fit, the most severe are shown.
   const gravest = [...new Set(byLevel(group).map(({ label }) => label))].slice(0, LABELS_MAX);
   const more = labels.length - gravest.length;
   return (

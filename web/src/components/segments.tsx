@@ -1,4 +1,4 @@
-/** One of a few views of the same thing. */
+/** A segmented control that switches between a few views. */
 export function Segments<T extends string>({
   value,
   options,

@@ -1,4 +1,4 @@
-/** Times and amounts as people read them. Pure. */
+/** Formats times and amounts for display. Pure. */
 import { utc, utcOf } from '@holdfast/api/time';
 
 /** `125` → `2 min 5 s`; fractions of a second below ten seconds. */
@@ -51,7 +51,7 @@ export function listText(names: readonly string[]): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
-/** `2026-03-01 03:12:08 UTC`, as the server and the CLI write every instant. What is no time stays as it is. */
+/** `2026-03-01 03:12:08 UTC`, as the server and the CLI write every instant. Any other text is returned unchanged. */
 export function utcText(time: string): string {
   return utcOf(time);
 }
@@ -62,7 +62,7 @@ export function msText(ms: number): string {
 
 const UNIT_SECONDS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
 
-/** Of a duration as the API takes and gives it: seconds, or a text such as `72h0m0s`. */
+/** Parses a duration of the API into seconds. It is a number of seconds, or a text such as `72h0m0s`. */
 export function secondsOf(duration: string): number | undefined {
   if (!/^(?:\d+|(?:\d+(?:\.\d+)?[smhd])+)$/.test(duration)) return undefined;
   const parts = [...duration.matchAll(/([\d.]+)(\D?)/g)];

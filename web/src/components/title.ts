@@ -1,4 +1,4 @@
-/** The title of the open page: in the browser's tab, and said by screen readers when another page is there. */
+/** The title of the current page. It is shown in the browser's tab, and announced by screen readers after navigation. */
 import { createStore, type Store } from '../session/store.ts';
 
 export const titleStore: Store<string> = createStore('');

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
-/** To the Web UI of another cluster. Its address comes from that cluster: only web addresses become links. */
+/** A link to the Web UI of another cluster. The address comes from that cluster, so only web addresses become links. */
 export function UiLink({
   address,
   page = '',
@@ -24,7 +24,7 @@ export function UiLink({
 
 export type StepPage = { readonly label: string; readonly address: string; readonly path: string };
 
-/** To the page of a next step. An empty `address` is this cluster. */
+/** A link to the page of a next step. An empty `address` means this cluster. */
 export function StepLink({ page, className }: { readonly page: StepPage; readonly className?: string }) {
   return page.address === '' ? (
     <Link href={`/${page.path}`} className={className ?? ''}>

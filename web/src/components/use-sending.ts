@@ -1,4 +1,4 @@
-/** Sending what a person ordered: once at a time, and what went wrong. */
+/** The state of a user's action: it runs one at a time, and keeps the last error. */
 import { useRef, useState } from 'react';
 import { whileSending } from '../leaving/guards.ts';
 
@@ -6,7 +6,7 @@ export type Sending = {
   readonly busy: boolean;
   /** What the last attempt threw. */
   readonly failure: unknown;
-  /** Runs `act` unless something is under way already; true when it went well. */
+  /** Runs `act` unless an action is already in progress. True when it succeeded. */
   readonly send: (act: () => Promise<void>) => Promise<boolean>;
   readonly forgetFailure: () => void;
 };

@@ -1,19 +1,19 @@
 /** A form over a declared endpoint that has fields of the page's own, or asks the server something before it is sent. */
 import type { ReactNode } from 'react';
-import type { Answer } from '../api/call.ts';
+import type { ApiResponse } from '../api/call.ts';
 import { Form } from '../components/form.tsx';
-import { type FieldWords, FormFields } from './form-fields.tsx';
+import { type FieldLayout, FormFields } from './form-fields.tsx';
 import type { EndpointFormState } from './use-endpoint-form.ts';
 
-export type CheckedFormProps = FieldWords & {
-  /** The word on the button. */
+export type CheckedFormProps = FieldLayout & {
+  /** The label of the submit button. */
   readonly submit: string;
   readonly danger?: boolean;
   /** Why it cannot be sent, besides what is typed. */
   readonly why?: string | undefined;
   /** Throws when it must not be sent. */
   readonly before?: () => Promise<void>;
-  readonly onDone: (answer: Answer) => void;
+  readonly onDone: (answer: ApiResponse) => void;
   /** Beside the button, for example a link that leads back. */
   readonly cancel?: ReactNode;
   /** Fields above those of the endpoint. */

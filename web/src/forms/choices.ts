@@ -1,4 +1,4 @@
-/** Typed names against those that exist: what is missing, and what to suggest. Pure. */
+/** Compares typed names with the existing ones, to report missing names and suggest completions. Pure. */
 import type { Reference, Source } from './references.ts';
 
 /** `id` names it too, where it has both. */

@@ -6,14 +6,14 @@ import type { FieldGroup } from './groups.ts';
 import { referenceOf } from './references.ts';
 import type { EndpointFormState } from './use-endpoint-form.ts';
 
-/** By the names of fields. */
-export type FieldWords = {
+/** How a page labels and arranges the fields, by field name. */
+export type FieldLayout = {
   readonly labels?: Readonly<Record<string, string>>;
   readonly help?: Readonly<Record<string, string>>;
   readonly required?: readonly string[];
   /** Fields that are folded away under "More options". */
   readonly more?: readonly string[];
-  /** Fields that stand together under a title, below the others. */
+  /** Fields that are grouped under a title, below the others. */
   readonly groups?: readonly FieldGroup[];
   /** Fields that the page shows in a way of its own. */
   readonly elsewhere?: readonly string[];
@@ -28,7 +28,7 @@ export function FormFields({
   more = [],
   groups = [],
   elsewhere = [],
-}: FieldWords & { readonly form: EndpointFormState }) {
+}: FieldLayout & { readonly form: EndpointFormState }) {
   const frame = useRef<HTMLDivElement>(null);
   const wrong = Object.keys(form.errors).length > 0;
   // biome-ignore lint/correctness/useExhaustiveDependencies: only sending moves the focus, typing does not
@@ -59,7 +59,7 @@ export function FormFields({
     { title: 'More options', folded: true, names: names.filter((name) => more.includes(name)) },
   ];
   const grouped = new Set(all.flatMap((group) => group.names));
-  // Long forms stand in columns where there is room for them.
+  // Long forms use columns where there is enough space.
   const frameClass = groups.length > 0 ? 'fields' : 'stack';
   return (
     <div className="stack" ref={frame}>

@@ -1,11 +1,8 @@
-/**
- * How a long form is laid out: fields that belong together stand together, by their names, so that a field that is
- * declared tomorrow finds its place. Pure.
- */
+/** A group of related fields in a long form. Fields are grouped by name patterns, so a newly declared field finds its group. Pure. */
 export type FieldGroup = {
   readonly title: string;
   readonly names: readonly string[];
-  /** Behind a line that opens it. */
+  /** Collapsed at first. */
   readonly folded: boolean;
 };
 
@@ -44,10 +41,10 @@ const GROUPS: readonly { readonly title: string; readonly fits: RegExp; readonly
   },
 ];
 
-/** A group of one would be a title for nothing, unless it is folded away. */
+/** A group of one field gets no title, unless it is collapsed. */
 const GROUP_MIN = 2;
 
-/** Those that are in none stand above all groups. */
+/** Groups the field names. Those in no group are shown above all groups. */
 export function groupsOf(names: readonly string[]): readonly FieldGroup[] {
   const found = GROUPS.map(({ title, folded = false }, at) => ({
     title,

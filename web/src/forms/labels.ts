@@ -1,9 +1,6 @@
 import type { Field } from '@holdfast/api';
 
-/**
- * What a field is called on the screen. The names people know from Vault's interface where there are such, else the
- * field's own name in words.
- */
+/** The labels of fields: those of Vault's UI where it has one, and otherwise the field's name in words. */
 const LABELS: Readonly<Record<string, string>> = {
   ca_cert: 'CA certificate (PEM)',
   binddn: 'Bind DN',

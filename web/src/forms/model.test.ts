@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declare } from '@holdfast/api';
-import { checkTyped, formFields, initialTyped, takenText, typedValues } from './model.ts';
+import { cleanInput, formFields, initialInput, validateInput, valuesToSend } from './model.ts';
 
 const endpoint = declare({
   backend: 'sys',
@@ -25,9 +25,9 @@ const endpoint = declare({
   operations: {},
 });
 const fields = formFields(endpoint);
-const initial = initialTyped(fields);
+const initial = initialInput(fields);
 const send = (typed: Record<string, string | boolean>) =>
-  typedValues(fields, { ...initial, ...typed }, initial);
+  valuesToSend(fields, { ...initial, ...typed }, initial);
 
 test('deprecated fields and those of the path are not shown; named ones are, in that order', () => {
   const names = fields.map((entry) => entry.name);
@@ -68,16 +68,16 @@ test('texts become what the declaration says', () => {
 });
 
 test('a pasted token loses its blanks, a password keeps them', () => {
-  assert.equal(takenText('token', ' "hvs.\nx"\n'), 'hvs.x');
-  assert.equal(takenText('password', ' two words '), ' two words ');
+  assert.equal(cleanInput('token', ' "hvs.\nx"\n'), 'hvs.x');
+  assert.equal(cleanInput('password', ' two words '), ' two words ');
   const sent = send({ password: ' two words ' });
   assert.equal(sent['password'], ' two words ');
 });
 
 test('what had a value and was emptied is sent as empty', () => {
-  const given = initialTyped(fields, { policies: ['a'], title: 'x', meta: { k: 'v' }, ttl: 90 });
+  const given = initialInput(fields, { policies: ['a'], title: 'x', meta: { k: 'v' }, ttl: 90 });
   assert.deepEqual([given['policies'], given['meta'], given['ttl']], ['a', 'k=v', '90s']);
-  const values = typedValues(fields, { ...given, policies: '', title: '' }, given);
+  const values = valuesToSend(fields, { ...given, policies: '', title: '' }, given);
   assert.deepEqual(values['policies'], []);
   assert.equal(values['title'], '');
 });
@@ -90,17 +90,19 @@ test('durations stand in the largest unit that leaves no rest', () => {
     [2_764_800, '768h'],
     [0, '0'],
   ] as const) {
-    assert.equal(initialTyped(fields, { ttl: seconds })['ttl'], shown);
+    assert.equal(initialInput(fields, { ttl: seconds })['ttl'], shown);
   }
 });
 
 test('what is wrong is said at its field', () => {
-  const wrong = checkTyped(fields, { ...initial, count: '1.5', ttl: 'soon', meta: 'nothing', data: '[1]' }, [
-    'token',
-  ]);
+  const wrong = validateInput(
+    fields,
+    { ...initial, count: '1.5', ttl: 'soon', meta: 'nothing', data: '[1]' },
+    ['token'],
+  );
   assert.deepEqual(Object.keys(wrong).sort(), ['count', 'data', 'meta', 'title', 'token', 'ttl']);
   const right = { ...initial, title: 't', count: '-3', ttl: '1h30m', meta: 'a=', data: '{}', token: 'x' };
-  assert.deepEqual(checkTyped(fields, right, ['token']), {});
+  assert.deepEqual(validateInput(fields, right, ['token']), {});
 });
 
 test('keys and certificates in a list keep their lines', () => {
@@ -120,18 +122,18 @@ test('a field of any kind holds JSON, and nothing while it is empty', () => {
       operations: {},
     }),
   );
-  const given = initialTyped(any, { pairs: [{ url: 'a' }] });
+  const given = initialInput(any, { pairs: [{ url: 'a' }] });
   assert.deepEqual(JSON.parse(String(given['pairs'])), [{ url: 'a' }]);
-  assert.deepEqual(typedValues(any, { pairs: '[1]' }, given), { pairs: [1] });
-  assert.deepEqual(initialTyped(any, { pairs: [] }), { pairs: '' });
-  assert.deepEqual(Object.keys(checkTyped(any, { pairs: '[1' })), ['pairs']);
+  assert.deepEqual(valuesToSend(any, { pairs: '[1]' }, given), { pairs: [1] });
+  assert.deepEqual(initialInput(any, { pairs: [] }), { pairs: '' });
+  assert.deepEqual(Object.keys(validateInput(any, { pairs: '[1' })), ['pairs']);
 });
 
 test('stored pairs that do not fit into lines are sent back unchanged', () => {
   for (const meta of [{ a: 'b\nc=d' }, { a: 'b ' }, { 'a=b': 'c' }, { a: 'b\rc' }]) {
-    const stored = initialTyped(fields, { title: 'x', meta });
-    assert.deepEqual(checkTyped(fields, stored), {});
-    assert.deepEqual(typedValues(fields, stored, stored)['meta'], meta);
+    const stored = initialInput(fields, { title: 'x', meta });
+    assert.deepEqual(validateInput(fields, stored), {});
+    assert.deepEqual(valuesToSend(fields, stored, stored)['meta'], meta);
   }
-  assert.match(checkTyped(fields, { meta: '{"a": "b=c"' })['meta'] ?? '', /JSON object/);
+  assert.match(validateInput(fields, { meta: '{"a": "b=c"' })['meta'] ?? '', /JSON object/);
 });

@@ -1,6 +1,6 @@
 /**
- * A form as data, derived from an endpoint's declaration: which fields it has, what a person typed, what is
- * wrong with it and what is sent. Pure.
+ * The model of a form, derived from an endpoint's declaration: its fields, the user's input, the validation errors, and the
+ * values to send. Pure.
  */
 
 import type { Endpoint, Field } from '@holdfast/api';
@@ -10,8 +10,8 @@ import { namesIn } from './choices.ts';
 
 export type FormField = { readonly name: string; readonly field: Field };
 
-/** What stands in the inputs: text, or a tick. */
-export type Typed = Readonly<Record<string, string | boolean>>;
+/** The content of the inputs: text, or a checkbox state. */
+export type FormInput = Readonly<Record<string, string | boolean>>;
 
 export type FieldErrors = Readonly<Record<string, string>>;
 
@@ -32,11 +32,11 @@ export function formFields(endpoint: Endpoint, names?: readonly string[]): reado
     .map(([name, field]) => ({ name, field }));
 }
 
-/** What the inputs show at first: `given` where there is something, else the default of the declaration. */
-export function initialTyped(
+/** Returns the initial input: the value in `given` if there is one, and otherwise the declared default. */
+export function initialInput(
   fields: readonly FormField[],
   given: Readonly<Record<string, unknown>> = {},
-): Typed {
+): FormInput {
   return Object.fromEntries(
     fields.map(({ name, field }) => {
       const value = given[name] ?? field.default;
@@ -49,7 +49,7 @@ function shownValue(value: unknown, field: Field): string {
   if (value === undefined || value === null) return '';
   // Left empty, it would come back as the default.
   if (value === 0 && Number.parseInt(String(field.default), 10) > 0) return '0';
-  // 0 is how declarations and answers say "nothing given" for numbers.
+  // For numbers, declarations and responses use 0 for "unset".
   if (value === 0 && field.type === 'int') return '';
   if ((value === 0 || value === '0s') && field.type === 'duration') return '';
   // One text cannot show where such entries end.
@@ -67,7 +67,7 @@ function shownValue(value: unknown, field: Field): string {
   return String(value);
 }
 
-/** `3600` as `1h`: in the largest unit that leaves no rest. */
+/** Formats `3600` as `1h`, in the largest unit that leaves no remainder. */
 export function shownDuration(seconds: number): string {
   if (seconds % 3_600 === 0) return `${seconds / 3_600}h`;
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
@@ -76,15 +76,18 @@ export function shownDuration(seconds: number): string {
 /** The halves of a key pair are PEM or lines of SSH, which hold blanks. */
 const TOKEN = /(?:^|(?<!^public|^private)_)(?:token|key|otp|nonce|jwt|secret_id)$/;
 
-/** What a field holds after something was typed or pasted into it: a token or key without what came along with it. */
-export function takenText(name: string, text: string): string {
+/** Cleans typed or pasted input: a token or key is stripped of surrounding text. */
+export function cleanInput(name: string, text: string): string {
   return TOKEN.test(name) && !text.includes('-----BEGIN ') ? tokenText(text) : text;
 }
 
-/** What is wrong, by field; empty when the form can be sent. `required` adds to what the declaration demands. */
-export function checkTyped(
+/**
+ * Validates the input, and returns the errors by field; empty when the form can be sent. `required` adds to the declaration's
+ * required fields.
+ */
+export function validateInput(
   fields: readonly FormField[],
-  typed: Typed,
+  typed: FormInput,
   required: readonly string[] = [],
 ): FieldErrors {
   const errors: Record<string, string> = {};
@@ -151,13 +154,13 @@ function lines(text: string): readonly string[] {
 }
 
 /**
- * The values to send. Untouched fields are left out, so the server's defaults hold; a field that had a value and
- * was emptied is sent empty. Call only for what `checkTyped` found nothing wrong with.
+ * Returns the values to send. Untouched fields are omitted, so the server's defaults apply; a field that was emptied is sent
+ * empty. Call it only when `validateInput` has found no error.
  */
-export function typedValues(
+export function valuesToSend(
   fields: readonly FormField[],
-  typed: Typed,
-  initial: Typed,
+  typed: FormInput,
+  initial: FormInput,
 ): Readonly<Record<string, unknown>> {
   const values: Record<string, unknown> = {};
   for (const { name, field } of fields) {

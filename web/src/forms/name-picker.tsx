@@ -1,4 +1,4 @@
-/** A field for the names of things that exist. Any name can be typed: one that is not there gets a warning, no refusal. */
+/** A field for the names of existing items. Any name can be typed: an unknown one gets a warning, not an error. */
 import { Plus, TriangleAlert } from 'lucide-react';
 import { type ClipboardEvent, useId } from 'react';
 import { type FieldProps, TextField } from '../components/field.tsx';

@@ -1,9 +1,9 @@
 /** Which fields name other things, such as policies and roles: where those are listed, and where their pages are. Pure. */
 import type { Endpoint, Field } from '@holdfast/api';
-import { databasePlace, entryPlace, pkiPlace, policyPlace, segmentInUrl } from '../places.ts';
+import { databaseRoute, entryRoute, pkiRoute, policyRoute, segmentInUrl } from '../route-paths.ts';
 
 export type Source = {
-  /** On demand: every form would otherwise carry the declarations of every engine. */
+  /** Loaded on demand, or every form would bundle the declarations of every engine. */
   readonly list: () => Promise<Endpoint>;
   readonly place?: (name: string) => string;
 };
@@ -32,7 +32,7 @@ const issuers = () => import('@holdfast/api/endpoints/pki-issuers');
 
 export const POLICIES: Reference = {
   noun: 'policy',
-  sources: [{ list: async () => (await policies()).sysPoliciesAcl, place: policyPlace }],
+  sources: [{ list: async () => (await policies()).sysPoliciesAcl, place: policyRoute }],
   builtIn: ['root'],
   unoffered: ['root'],
   isCaseless: true,
@@ -106,12 +106,12 @@ function databaseSource(
 ): Source {
   return {
     list: async () => (await database())[list],
-    place: (name) => `${databasePlace(mount, tab)}/show/${segmentInUrl(name)}`,
+    place: (name) => `${databaseRoute(mount, tab)}/show/${segmentInUrl(name)}`,
   };
 }
 
 function pkiIssuers(mount: string): Reference {
-  const place = (name: string) => pkiPlace(mount, 'issuer', name);
+  const place = (name: string) => pkiRoute(mount, 'issuer', name);
   return {
     noun: 'issuer',
     builtIn: ['default'],
@@ -124,14 +124,14 @@ function pkiRoles(mount: string): Reference {
   return {
     noun: 'role',
     hasGlobs: true,
-    sources: [{ list, place: (name) => pkiPlace(mount, 'role', name) }],
+    sources: [{ list, place: (name) => pkiRoute(mount, 'role', name) }],
   };
 }
 
 /** AppRole, JWT, Kubernetes and AWS all list their roles at `role`. */
 function loginRoles(mount: string): Reference {
   const list = async () => (await import('@holdfast/api/endpoints/jwt')).jwtRoles;
-  const place = (name: string) => entryPlace(mount.replace(/^auth\//, ''), 'role', name);
+  const place = (name: string) => entryRoute(mount.replace(/^auth\//, ''), 'role', name);
   return { noun: 'role', isCaseless: true, sources: [{ list, place }] };
 }
 

@@ -1,13 +1,13 @@
-/** Which field of a form a refusal is about, where the server names it. Pure. */
+/** Maps a server error to the form field that it names. Pure. */
 import { ServerError } from '../api/server-error.ts';
 import type { FieldErrors, FormField } from './model.ts';
 
-/** Refusals of what was typed; others are about the caller or the cluster, whatever words they use. */
+/** The statuses of input errors. Others concern the caller or the cluster, whatever their message says. */
 const ABOUT_INPUT: ReadonlySet<number> = new Set([400, 422]);
 
 /**
- * The lines of the refusal by the field they name: `missing id`, `"ttl" is no duration`. A line that names several
- * belongs to the longest name, as `token` stands in `token_policies`. Empty when no field is named.
+ * The lines of the refusal by the field they name: `missing id`, `"ttl" is no duration`. A line that names several belongs to the
+ * longest name, as `token` occurs in `token_policies`. Empty when no field is named.
  */
 export function serverFieldErrors(failure: unknown, fields: readonly FormField[]): FieldErrors {
   if (!(failure instanceof ServerError) || !ABOUT_INPUT.has(failure.status)) return {};
@@ -20,7 +20,7 @@ export function serverFieldErrors(failure: unknown, fields: readonly FormField[]
   return errors;
 }
 
-/** Short common words name a field only in quotes: `id` and `type` stand in many sentences. */
+/** Short common words name a field only in quotes: `id` and `type` occur in many sentences. */
 function namesField(line: string, name: string): boolean {
   const quoted = [`"${name}"`, `'${name}'`, `\`${name}\``].some((word) => line.includes(word));
   if (quoted) return true;

@@ -6,9 +6,9 @@ import { useSearchParams } from 'wouter';
 import type { Json } from '../api/call.ts';
 import { Button } from '../components/button.tsx';
 import { Card, Notice, Warnings } from '../components/page.tsx';
-import { ask, askBefore, UNSAVED } from '../leaving/guards.ts';
-import { useSettled } from '../leaving/use-settled.ts';
-import { ChangesScope } from '../leaving/use-typed.ts';
+import { ask, confirmBeforeLeaving, UNSAVED } from '../leaving/guards.ts';
+import { ChangesScope } from '../leaving/use-draft.ts';
+import { useLatestWhenSaved } from '../leaving/use-latest-when-saved.ts';
 import { type SummaryProps, SummaryRows } from './summary-rows.tsx';
 
 type Saved = { readonly warnings: readonly string[] };
@@ -70,7 +70,7 @@ export function SummaryCard(props: Props) {
     },
   };
   const button = (
-    <Button data-edit onClick={() => (open === undefined ? edit() : askBefore(edit))}>
+    <Button data-edit onClick={() => (open === undefined ? edit() : confirmBeforeLeaving(edit))}>
       <Pencil />
       Edit
     </Button>
@@ -105,7 +105,7 @@ function SettledForm({
   readonly editing: Editing;
   readonly form: FormOf;
 }) {
-  const settled = useSettled(data) ?? data;
+  const settled = useLatestWhenSaved(data) ?? data;
   return <Fragment key={JSON.stringify(settled)}>{form(editing, settled)}</Fragment>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the server has stored, as values to read. Only declared fields are shown, and never a sensitive one, whatever the
- * answer holds. Pure.
+ * Formats stored settings for display. Only declared fields are shown, and never a sensitive one, whatever the response contains.
+ * Pure.
  */
 import type { Field } from '@holdfast/api';
 import { durationText, numberText, secondsOf } from '../components/time.ts';
@@ -20,7 +20,7 @@ export type Setting = FormField & {
 const ALWAYS =
   /^(?:(?:token_|allowed_)?policies|(?:token_|default_|secret_id_)?ttl|(?:token_)?max_ttl|allowed_(?:domains|roles)|issuer_ref|(?:key|credential)_type|bind_secret_id|rate|interval)$/;
 
-/** Policies decide what a login is worth, so they lead. */
+/** Policies determine what a login can do, so they come first. */
 const FIRST = /^(?:name|(?:token_)?policies)$/;
 
 export function settingsOf(

@@ -1,11 +1,11 @@
-/** The things that a field may name. */
+/** Lists the existing items that a field may name. */
 import { useEffect, useState } from 'react';
 import { call } from '../api/call.ts';
 import { ServerError } from '../api/server-error.ts';
 import type { Choice } from './choices.ts';
 import type { Reference, Source } from './references.ts';
 
-/** A mount that is being typed is not asked at every key. */
+/** The debounce delay while a mount path is being typed. */
 const PAUSE_MS = 300;
 
 /** Undefined while they are not known, as for a token that may not list them: then no name counts as missing. */

@@ -1,18 +1,18 @@
-/** The state of a form over a declared endpoint: what is typed, what is wrong, what the server said. */
+/** The state of a form over a declared endpoint: the input, the validation errors, and the server's response. */
 
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { useState } from 'react';
-import { type Answer, type CallOptions, call } from '../api/call.ts';
-import { useTyped } from '../leaving/use-typed.ts';
+import { type ApiResponse, type CallOptions, call } from '../api/call.ts';
+import { useDraft } from '../leaving/use-draft.ts';
 import {
-  checkTyped,
+  cleanInput,
   type FieldErrors,
   type FormField,
+  type FormInput,
   formFields,
-  initialTyped,
-  type Typed,
-  takenText,
-  typedValues,
+  initialInput,
+  validateInput,
+  valuesToSend,
 } from './model.ts';
 import type { Origin } from './references.ts';
 import { serverFieldErrors } from './server-fields.ts';
@@ -22,13 +22,13 @@ export type FormSetup = {
   readonly operation: OperationName;
   /** Which fields, in this order; all that are not deprecated nor in the path when absent. */
   readonly fields?: readonly string[];
-  /** What stands in the fields at first, for example what the server has now. */
+  /** The initial values of the fields, such as the stored settings. */
   readonly initial?: Readonly<Record<string, unknown>>;
   /** Sent besides what was typed: path parameters and the like. */
   readonly values?: Readonly<Record<string, unknown>>;
   /** Needed although the declaration does not say so. */
   readonly required?: readonly string[];
-  /** Makes the request of the values, where the form has other fields than the API. */
+  /** Converts the values into the request, where the form has other fields than the API. */
   readonly shape?: (values: Readonly<Record<string, unknown>>) => Readonly<Record<string, unknown>>;
   readonly options?: CallOptions;
   /** Sends the request in place of `call`. */
@@ -38,19 +38,19 @@ export type FormSetup = {
 export type EndpointFormState = {
   readonly origin: Origin;
   readonly fields: readonly FormField[];
-  readonly typed: Typed;
+  readonly typed: FormInput;
   readonly errors: FieldErrors;
   /** How often it was sent, or would have been. */
   readonly attempts: number;
   type(name: string, value: string | boolean): void;
-  /** Throws what is wrong, or what the server refused. */
-  send(): Promise<Answer>;
+  /** Sends the form. Throws the validation error or the server's error. */
+  send(): Promise<ApiResponse>;
 };
 
 export function useEndpointForm(setup: FormSetup): EndpointFormState {
   const fields = formFields(setup.endpoint, setup.fields);
-  const [initial, setInitial] = useState(() => initialTyped(fields, setup.initial));
-  const typed = useTyped(`${setup.endpoint.backend} ${setup.fields?.join() ?? setup.endpoint.path}`, initial);
+  const [initial, setInitial] = useState(() => initialInput(fields, setup.initial));
+  const typed = useDraft(`${setup.endpoint.backend} ${setup.fields?.join() ?? setup.endpoint.path}`, initial);
   const [errors, setErrors] = useState<FieldErrors>({});
   const [attempts, setAttempts] = useState(0);
   return {
@@ -60,16 +60,16 @@ export function useEndpointForm(setup: FormSetup): EndpointFormState {
     errors,
     attempts,
     type(name, value) {
-      const taken = typeof value === 'string' ? takenText(name, value) : value;
+      const taken = typeof value === 'string' ? cleanInput(name, value) : value;
       typed.set((before) => ({ ...before, [name]: taken }));
       setErrors(({ [name]: _, ...others }) => others);
     },
     async send() {
-      const wrong = checkTyped(fields, typed.value, setup.required);
+      const wrong = validateInput(fields, typed.value, setup.required);
       setErrors(wrong);
       setAttempts((count) => count + 1);
       if (Object.keys(wrong).length > 0) throw new Error('Please correct the marked fields.');
-      const values = { ...typedValues(fields, typed.value, initial), ...setup.values };
+      const values = { ...valuesToSend(fields, typed.value, initial), ...setup.values };
       try {
         const answer = await (setup.sender ?? call)(
           setup.endpoint,
@@ -78,7 +78,7 @@ export function useEndpointForm(setup: FormSetup): EndpointFormState {
           setup.options,
         );
         typed.saved();
-        // From now on this is what the server has: who changes a field back changes it.
+        // These are now the stored values, so changing a field back counts as a change.
         setInitial(typed.value);
         return answer;
       } catch (failure) {

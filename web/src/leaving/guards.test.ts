@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { askBefore, guard, isGuarded, leavingStore, UNSAVED, whileSending } from './guards.ts';
+import { confirmBeforeLeaving, guard, isGuarded, leavingStore, UNSAVED, whileSending } from './guards.ts';
 
 const ONCE = { title: 'Leave without the token?', text: 'It is not shown again.' };
 
@@ -8,7 +8,7 @@ afterEach(() => leavingStore.set(undefined));
 
 test('with nothing to lose a step is taken at once', () => {
   let gone = 0;
-  askBefore(() => (gone += 1));
+  confirmBeforeLeaving(() => (gone += 1));
   assert.equal(gone, 1);
   assert.equal(leavingStore.get(), undefined);
 });
@@ -17,7 +17,7 @@ test('a step waits while something would be lost, and the question names what', 
   const release = guard(ONCE);
   const also = guard(UNSAVED);
   let gone = 0;
-  askBefore(() => (gone += 1));
+  confirmBeforeLeaving(() => (gone += 1));
   assert.equal(gone, 0);
   assert.equal(leavingStore.get()?.title, ONCE.title);
   leavingStore.get()?.go();
@@ -32,7 +32,7 @@ test('a step waits while something would be lost, and the question names what', 
 test('what follows from sending is no loss, also when it fails', async () => {
   const release = guard(UNSAVED);
   let gone = 0;
-  await whileSending(async () => askBefore(() => (gone += 1)));
+  await whileSending(async () => confirmBeforeLeaving(() => (gone += 1)));
   assert.equal(gone, 1);
   await assert.rejects(
     whileSending(async () => {

@@ -1,7 +1,7 @@
-/** What would be lost by leaving the page, and the question that is asked before. */
+/** Navigation guards: they track what would be lost by leaving the page, and ask for confirmation first. */
 import { createStore, type Store } from '../session/store.ts';
 
-/** The question. */
+/** The text of the confirmation prompt. */
 export type Loss = { readonly title: string; readonly text: string };
 
 export const UNSAVED: Loss = {
@@ -9,13 +9,13 @@ export const UNSAVED: Loss = {
   text: 'Your changes on this page will be lost.',
 };
 
-/** A step that waits for the user's word. */
+/** A navigation that awaits the user's confirmation. */
 export type Leaving = Loss & { readonly go: () => void };
 
 /** What would be lost now; the first one is asked about. */
 const losses = new Map<symbol, Loss>();
 
-/** Whether something is being sent: what follows from that is the app's own step and no loss. */
+/** The number of requests being sent. A navigation that follows from one is the app's own, and is not guarded. */
 let sending = 0;
 
 const waiting: (() => void)[] = [];
@@ -34,8 +34,8 @@ export function isGuarded(): boolean {
   return losses.size > 0 && sending === 0;
 }
 
-/** Does `go` at once when nothing is lost by it, else once the user agreed. */
-export function askBefore(go: () => void): void {
+/** Calls `go` at once if nothing would be lost, and otherwise after the user confirms. */
+export function confirmBeforeLeaving(go: () => void): void {
   const [loss] = losses.values();
   if (loss === undefined || !isGuarded()) go();
   else ask(loss, go);
@@ -46,7 +46,7 @@ export function ask(loss: Loss, go: () => void): void {
   leavingStore.set({ ...loss, go });
 }
 
-/** Steps that `act` takes, such as to the page of what was created, are not asked about. */
+/** Runs `act` with the guards suspended, so that its navigations, such as to the page of a new item, need no confirmation. */
 export async function whileSending<T>(act: () => Promise<T>): Promise<T> {
   sending += 1;
   try {
@@ -57,20 +57,23 @@ export async function whileSending<T>(act: () => Promise<T>): Promise<T> {
   }
 }
 
-/** At once, or when all that is being sent has ended. */
+/** Runs `step` now, or once all requests have ended. */
 export function afterSending(step: () => void): void {
   if (sending === 0) step();
   else waiting.push(step);
 }
 
-/** Until the answer is called, pages are left only after the question, and the browser asks before it closes the tab. */
+/**
+ * Guards the page until the returned function is called: leaving it needs confirmation, and the browser asks before it closes the
+ * tab.
+ */
 export function guard(loss: Loss): () => void {
   const mine = Symbol('loss');
   losses.set(mine, loss);
   guardedStore.set(true);
   return () => {
     losses.delete(mine);
-    // A logout while the question stands answers it: the next login does not ask again.
+    // A logout dismisses an open prompt, so the next login does not show it again.
     if (losses.size === 0) leavingStore.set(undefined);
   };
 }

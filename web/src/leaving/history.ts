@@ -1,17 +1,17 @@
 /**
- * Where the browser stands, for the router. The browser cannot be asked to wait before it goes back, so a step back
- * from something unsaved is undone at once, and done again when the user agreed. Until then the page that shows does
- * not follow the address: it is what was last accepted.
+ * The browser location for the router, with navigation guards. The browser cannot be made to wait before it goes back, so a back
+ * step from an unsaved page is undone at once, and repeated when the user confirms. Until then the last accepted route stays on
+ * screen, whatever the URL says.
  */
 import { addressOf, inNamespace, namespaceOfQuery, namespaceStore } from '../session/namespace.ts';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
-import { afterSending, askBefore, isGuarded } from './guards.ts';
+import { afterSending, confirmBeforeLeaving, isGuarded } from './guards.ts';
 
-export type Place = { readonly path: string; readonly search: string };
+export type Route = { readonly path: string; readonly search: string };
 
-/** Of the page that shows. */
-const placeStore: Store<Place> = createStore<Place>({ path: '/', search: '' });
+/** The route of the current page. */
+const routeStore: Store<Route> = createStore<Route>({ path: '/', search: '' });
 
 /** Entries of the tab's history are numbered, so that it is known how far a step went. */
 let position = 0;
@@ -19,19 +19,19 @@ let position = 0;
 /** Number of the entry that the user agreed to go to; a step to any other one is asked about. */
 let agreed: number | undefined;
 
-/** Begins to follow the browser. Once, before anything is rendered. */
+/** Starts tracking the browser's history. Call it once, before anything is rendered. */
 export function followHistory(): void {
   position = numberOf(history.state) ?? 0;
   history.replaceState({ at: position }, '');
   show();
-  // Before all others that listen, as they must not hear of a step that is undone.
+  // This listener runs first, because the others must not see a step that is undone.
   window.addEventListener('popstate', stepped, true);
 }
 
 function stepped(event: PopStateEvent): void {
   const to = numberOf(event.state);
   if (to === undefined) {
-    // A link to a part of the page made an entry.
+    // A fragment link has added an entry.
     position += 1;
     history.replaceState({ at: position }, '');
     return;
@@ -46,14 +46,14 @@ function stepped(event: PopStateEvent): void {
   } else {
     event.stopImmediatePropagation();
     history.go(-step);
-    askBefore(() => {
+    confirmBeforeLeaving(() => {
       agreed = to;
       history.go(step);
     });
   }
 }
 
-/** What the app does by itself, after logout or a change of role, replaces the address and is never held. */
+/** The app's own navigations, after a logout or a role change, replace the URL and are never guarded. */
 function navigate(to: string, options: { readonly replace?: boolean } = {}): void {
   const go = (push: boolean): void => {
     if (push) position += 1;
@@ -62,7 +62,7 @@ function navigate(to: string, options: { readonly replace?: boolean } = {}): voi
     show();
   };
   if (options.replace === true) go(false);
-  else askBefore(() => go(true));
+  else confirmBeforeLeaving(() => go(true));
 }
 
 function numberOf(state: unknown): number | undefined {
@@ -75,7 +75,7 @@ function show(): void {
   const follow = (): void => {
     namespaceStore.set(namespaceOfQuery(location.search));
     // Pages write their query back, and must not bring along a namespace that was left meanwhile.
-    placeStore.set({ path: location.pathname, search: addressOf(inNamespace(location.search, ''), '') });
+    routeStore.set({ path: location.pathname, search: addressOf(inNamespace(location.search, ''), '') });
   };
   if (namespaceOfQuery(location.search) === namespaceStore.get()) follow();
   else afterSending(follow);
@@ -83,12 +83,12 @@ function show(): void {
 
 /** For the router's `hook`. */
 export function usePath(): [string, typeof navigate] {
-  return [useStore(placeStore).path, navigate];
+  return [useStore(routeStore).path, navigate];
 }
 
 /** For the router's `searchHook`. */
 export function useQuery(): string {
-  return useStore(placeStore).search;
+  return useStore(routeStore).search;
 }
 
 /** For the router's `hrefs`: a link that is copied or opened in a new tab keeps the namespace. */
@@ -96,7 +96,7 @@ export function hrefOf(to: string): string {
   return addressOf(to, namespaceStore.get());
 }
 
-/** The path of the page that shows, with its namespace. */
+/** The path of the current page, with its namespace. */
 export function currentPath(): string {
-  return hrefOf(placeStore.get().path);
+  return hrefOf(routeStore.get().path);
 }

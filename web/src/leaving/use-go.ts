@@ -4,8 +4,8 @@ import { useNamespace } from '../session/use-store.ts';
 import { currentPath, usePath } from './history.ts';
 
 /**
- * Leads on from the page that shows. Does nothing once the person went elsewhere: what was ordered here and ends later
- * moves nobody.
+ * Returns a function that navigates from the current page. It does nothing once the user has left, so an action that finishes
+ * later redirects nobody.
  */
 export function useGo(): (to: string) => void {
   const [, navigate] = useLocation();

@@ -1,4 +1,4 @@
-/** Which of the things that the browser knows fit what was typed, best first. Pure. */
+/** Ranks the items that the browser knows against the search text, best first. Pure. */
 
 export type Named = {
   readonly label: string;

@@ -5,7 +5,7 @@ import { Dialog } from '@base-ui/react/dialog';
 import { Search, X } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
-import type { Searching } from '../api/use-search.ts';
+import type { SearchState } from '../api/use-search.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { ErrorNotice } from '../components/page.tsx';
 import { countedText } from '../components/time.ts';
@@ -65,7 +65,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
   );
 }
 
-function statusText(count: number, { state }: Searching): string {
+function statusText(count: number, { state }: SearchState): string {
   if (state === 'searching') return 'Searching secret names…';
   if (count === 0)
     return 'No results among the pages, and the mounts, policies and secrets that your token can list.';

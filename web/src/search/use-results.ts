@@ -8,8 +8,8 @@ import { isPattern } from '../api/granted-names.ts';
 import { reaches } from '../api/reach.ts';
 import { useAcl } from '../api/use-acl.ts';
 import { useRead } from '../api/use-read.ts';
-import { type Searching, useSearch } from '../api/use-search.ts';
-import { list } from '../cluster/members.ts';
+import { type SearchState, useSearch } from '../api/use-search.ts';
+import { list } from '../cluster/json-fields.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { NAVIGATION, REPLICATION } from '../navigation.ts';
 import { grantedItems } from '../pages/overview/granted-items.ts';
@@ -19,7 +19,7 @@ import { entranceOf } from '../pages/secrets/collections.ts';
 import { mayOpenMatch } from '../pages/secrets/granted-paths.ts';
 import { isBuiltIn, mayOpenMethod, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
 import { TASKS } from '../pages/tasks/catalog.ts';
-import { authMountPlace, mountPlace, policyPlace, secretPlace } from '../places.ts';
+import { authMountRoute, mountRoute, policyRoute, secretRoute } from '../route-paths.ts';
 import { useStore } from '../session/use-store.ts';
 import { useOffered } from '../shell/use-offered.ts';
 import { type Named, ranked } from './ranking.ts';
@@ -37,7 +37,7 @@ const TYPING_MS = 150;
 
 export function useResults(typed: string): {
   readonly results: readonly Result[];
-  readonly secrets: Searching;
+  readonly secrets: SearchState;
 } {
   const isLoggedIn = useCluster().screen === 'app';
   const acl = useAcl();
@@ -48,13 +48,14 @@ export function useResults(typed: string): {
     return () => clearTimeout(timer);
   }, [query]);
   const answered = useSearch(isLoggedIn ? asked : '', '', SECRETS_MAX);
-  const secrets: Searching = asked === query || !isLoggedIn ? answered : { matches: [], state: 'searching' };
+  const secrets: SearchState =
+    asked === query || !isLoggedIn ? answered : { matches: [], state: 'searching' };
   const known = ranked([...usePages(), ...useMounts(isLoggedIn), ...usePolicies(isLoggedIn)], query);
   // Secrets come last, so that their arrival does not move what Enter would open.
   const found = secrets.matches
     .filter((match) => mayOpenMatch(acl, match))
     .map(({ mount, path }) => ({
-      to: secretPlace(mount, path),
+      to: secretRoute(mount, path),
       label: mount + path,
       icon: FileKey,
       kind: 'Secret',
@@ -112,7 +113,7 @@ function useMounts(when: boolean): readonly Result[] {
   const of = (table: string) => parseMounts(answer?.data[table]).filter(({ type }) => !isBuiltIn(type));
   return [
     ...of('secret').map((mount) => ({
-      to: entranceOf(acl, mount) ?? mountPlace(mount.path),
+      to: entranceOf(acl, mount) ?? mountRoute(mount.path),
       label: mount.path,
       words: `${mount.type} ${mount.description}`,
       icon: Database,
@@ -125,7 +126,7 @@ function useMounts(when: boolean): readonly Result[] {
     ...of('auth')
       .filter((mount) => mayOpenMethod(acl, mount))
       .map((mount) => ({
-        to: authMountPlace(mount.path),
+        to: authMountRoute(mount.path),
         label: mount.path,
         words: `auth/${mount.path} ${mount.type} ${mount.description}`,
         icon: LogIn,
@@ -141,5 +142,5 @@ function usePolicies(isLoggedIn: boolean): readonly Result[] {
   return list(answer?.data['keys'])
     .map(String)
     .filter((name) => name !== 'root')
-    .map((name) => ({ to: policyPlace(name), label: name, words: 'policy', icon: FileText, kind: 'Policy' }));
+    .map((name) => ({ to: policyRoute(name), label: name, words: 'policy', icon: FileText, kind: 'Policy' }));
 }

@@ -6,13 +6,13 @@ import { type SecretName, secretsStore } from './secrets.ts';
 
 type Secrets = ReturnType<typeof secretsStore.get>;
 
-const KEPT = 'holdfast-ceremony';
+const STORAGE_KEY = 'holdfast-ceremony';
 const NAMES: readonly SecretName[] = ['otp', 'otp-nonce', 'pgp-fingerprint', 'encoded-token'];
 
 let isResumed = false;
 
-/** Pure. */
-export function keptOf(secrets: Secrets): Secrets {
+/** Selects the secrets that may be stored. Pure. */
+export function storableSecrets(secrets: Secrets): Secrets {
   const { otp, 'otp-nonce': nonce, 'encoded-token': encoded, 'operation-token': token } = secrets;
   const hasToken = Boolean(token) || (otp !== undefined && encoded !== undefined);
   if (hasToken || (nonce ?? encoded) === undefined) return {};
@@ -32,15 +32,15 @@ export function resumeCeremony(isPossible: boolean): void {
 
 function stored(): Secrets {
   try {
-    return keptOf(JSON.parse(sessionStorage.getItem(KEPT) ?? '{}'));
+    return storableSecrets(JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? '{}'));
   } catch {
-    // What cannot be read is no ceremony.
+    // Unreadable data counts as no ceremony.
     return {};
   }
 }
 
 function store(): void {
-  const kept = keptOf(secretsStore.get());
-  if (Object.keys(kept).length === 0) globalThis.sessionStorage?.removeItem(KEPT);
-  else globalThis.sessionStorage?.setItem(KEPT, JSON.stringify(kept));
+  const kept = storableSecrets(secretsStore.get());
+  if (Object.keys(kept).length === 0) globalThis.sessionStorage?.removeItem(STORAGE_KEY);
+  else globalThis.sessionStorage?.setItem(STORAGE_KEY, JSON.stringify(kept));
 }

@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { forgetDraft, keptDraft, keptStore, noteDraft, returned, returnedStore } from './drafts.ts';
+import {
+  forgetDraft,
+  markRestored,
+  noteDraft,
+  restoredPageStore,
+  savedDraft,
+  savedDraftsStore,
+} from './drafts.ts';
 import { identityOf } from './login.ts';
 import { beginSession, forgetSession, type Session } from './session.ts';
 
@@ -44,16 +51,16 @@ test('what was typed when the session expired is there after the same person has
   pageIsGone();
   // Other calls learn of it a moment later.
   forgetSession('expired');
-  assert.equal(keptStore.get()?.displayName, 'ann');
+  assert.equal(savedDraftsStore.get()?.displayName, 'ann');
   beginSession(session('ann'), false);
-  assert.equal(keptDraft(PLACE, 'path')?.value, 'app/db');
-  assert.deepEqual(keptDraft(PLACE, 'secret')?.value, { base: 3 }, 'with what belongs to it');
-  assert.equal(keptDraft('/ui/policies/create', 'path'), undefined, 'on its own page only');
-  returned(PLACE, 'secret');
-  assert.equal(returnedStore.get(), undefined, 'that was nothing new');
-  returned(PLACE, 'path');
-  assert.equal(returnedStore.get(), PLACE);
-  assert.equal(keptStore.get(), undefined, 'it is kept once');
+  assert.equal(savedDraft(PLACE, 'path')?.value, 'app/db');
+  assert.deepEqual(savedDraft(PLACE, 'secret')?.value, { base: 3 }, 'with what belongs to it');
+  assert.equal(savedDraft('/ui/policies/create', 'path'), undefined, 'on its own page only');
+  markRestored(PLACE, 'secret');
+  assert.equal(restoredPageStore.get(), undefined, 'that was nothing new');
+  markRestored(PLACE, 'path');
+  assert.equal(restoredPageStore.get(), PLACE);
+  assert.equal(savedDraftsStore.get(), undefined, 'it is kept once');
 });
 
 test('somebody else finds nothing, nor does the same person afterwards', () => {
@@ -61,21 +68,21 @@ test('somebody else finds nothing, nor does the same person afterwards', () => {
   forgetSession('expired');
   pageIsGone();
   beginSession(session('bob'), false);
-  assert.equal(keptStore.get(), undefined);
+  assert.equal(savedDraftsStore.get(), undefined);
   beginSession(session('ann'), false);
-  assert.equal(keptDraft(PLACE, 'path'), undefined);
+  assert.equal(savedDraft(PLACE, 'path'), undefined);
 });
 
 for (const ended of ['logout', 'sealed', 'role'] as const) {
   test(`nothing is kept when the session ends by ${ended}, also when it had expired before`, () => {
     typing();
     forgetSession(ended);
-    assert.equal(keptStore.get(), undefined);
+    assert.equal(savedDraftsStore.get(), undefined);
     typing();
     forgetSession('expired');
-    assert.notEqual(keptStore.get(), undefined);
+    assert.notEqual(savedDraftsStore.get(), undefined);
     forgetSession(ended);
-    assert.equal(keptStore.get(), undefined);
+    assert.equal(savedDraftsStore.get(), undefined);
   });
 }
 
@@ -83,7 +90,7 @@ test('a page on which nothing was changed leaves nothing', () => {
   beginSession(session('ann'), false);
   noteDraft(SECRET, { place: PLACE, name: 'secret', value: { base: 3 }, changed: false });
   forgetSession('expired');
-  assert.equal(keptStore.get(), undefined);
+  assert.equal(savedDraftsStore.get(), undefined);
 });
 
 test('a person is known by the entity, or by the login; a nameless token only by itself', () => {

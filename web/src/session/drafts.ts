@@ -1,6 +1,6 @@
 /**
- * What is typed and not yet saved when a session expires. It is kept, in memory only, for the same person who logs in
- * again; anybody else's login, a logout, a seal and a change of role forget it.
+ * Keeps unsaved input when a session expires. It is held in memory only, and restored if the same user logs in again. Another
+ * user's login, a logout, a seal and a role change discard it.
  */
 import { createStore, type Store } from './store.ts';
 
@@ -14,22 +14,24 @@ export type Draft = {
   readonly changed: boolean;
 };
 
-type Kept = {
+type SavedDrafts = {
   /** Who typed it; see `Session`. */
   readonly identity: string;
   readonly displayName: string;
   readonly drafts: readonly Draft[];
 };
 
-/** What is on the page now. */
+/** The drafts on the current page. */
 const open = new Map<symbol, Draft>();
 
-export const keptStore: Store<Kept | undefined> = createStore<Kept | undefined>(undefined);
+export const savedDraftsStore: Store<SavedDrafts | undefined> = createStore<SavedDrafts | undefined>(
+  undefined,
+);
 
-/** The page on which something is again. */
-export const returnedStore: Store<string | undefined> = createStore<string | undefined>(undefined);
+/** The path of the page on which a draft was restored. */
+export const restoredPageStore: Store<string | undefined> = createStore<string | undefined>(undefined);
 
-/** Says what is typed somewhere now; with the same `owner` again after every change. */
+/** Records a form's current input. Call it with the same `owner` after every change. */
 export function noteDraft(owner: symbol, draft: Draft): void {
   open.set(owner, draft);
 }
@@ -38,34 +40,34 @@ export function forgetDraft(owner: symbol): void {
   open.delete(owner);
 }
 
-/** The session of this person has expired: what they typed waits for them. */
-export function keepDrafts(person: { readonly identity: string; readonly displayName: string }): void {
+/** Saves the drafts of a user whose session has expired. */
+export function saveDrafts(person: { readonly identity: string; readonly displayName: string }): void {
   const drafts = [...open.values()];
   const { identity, displayName } = person;
-  keptStore.set(drafts.some((draft) => draft.changed) ? { identity, displayName, drafts } : undefined);
+  savedDraftsStore.set(drafts.some((draft) => draft.changed) ? { identity, displayName, drafts } : undefined);
 }
 
-/** Somebody logged in. */
-export function welcome(identity: string): void {
-  if (keptStore.get()?.identity !== identity) dropDrafts();
+/** Called after a login. The saved drafts are kept only for the same user. */
+export function claimDrafts(identity: string): void {
+  if (savedDraftsStore.get()?.identity !== identity) dropDrafts();
 }
 
 export function dropDrafts(): void {
-  keptStore.set(undefined);
-  returnedStore.set(undefined);
+  savedDraftsStore.set(undefined);
+  restoredPageStore.set(undefined);
 }
 
-/** What was typed there before the session expired; undefined when nothing was. Asked while pages render: changes nothing. */
-export function keptDraft(place: string, name: string): Draft | undefined {
-  return keptStore.get()?.drafts.find((draft) => draft.place === place && draft.name === name);
+/** Returns the draft saved before the session expired, if any. It is called during rendering, so it changes nothing. */
+export function savedDraft(place: string, name: string): Draft | undefined {
+  return savedDraftsStore.get()?.drafts.find((draft) => draft.place === place && draft.name === name);
 }
 
-/** It is on the page again. */
-export function returned(place: string, name: string): void {
-  const kept = keptStore.get();
+/** Marks a saved draft as restored to its page. */
+export function markRestored(place: string, name: string): void {
+  const kept = savedDraftsStore.get();
   if (kept === undefined) return;
   const drafts = kept.drafts.filter((draft) => draft.place !== place || draft.name !== name);
   if (drafts.length === kept.drafts.length) return;
-  if (keptDraft(place, name)?.changed === true) returnedStore.set(place);
-  keptStore.set(drafts.length === 0 ? undefined : { ...kept, drafts });
+  if (savedDraft(place, name)?.changed === true) restoredPageStore.set(place);
+  savedDraftsStore.set(drafts.length === 0 ? undefined : { ...kept, drafts });
 }

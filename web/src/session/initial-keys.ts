@@ -1,5 +1,8 @@
-/** What initialisation answered: shown until the user says that it is saved, whatever the cluster does meanwhile. */
-import { keysPower } from '../cluster/words.ts';
+/**
+ * The keys that initialisation returned. They are shown until the user confirms that they are saved, whatever the cluster does
+ * meanwhile.
+ */
+import { keysPower } from '../cluster/labels.ts';
 import { createStore, type Store } from './store.ts';
 
 export type InitialKeys = {
@@ -17,7 +20,7 @@ export const initialKeysStore: Store<InitialKeys | undefined> = createStore<Init
   undefined,
 );
 
-/** Whether they are being made: the cluster has keys a moment before this page does, and the page waits for them. */
+/** Whether initialisation is in progress. The cluster has keys a moment before this page does, and the page waits for them. */
 export const initialisingStore: Store<boolean> = createStore(false);
 
 /** The names tell the files of two clusters apart. */
@@ -27,7 +30,7 @@ export function keysFileName(cluster: string): string {
   return name === '' ? 'holdfast-keys.txt' : `holdfast-keys-${name}.txt`;
 }
 
-/** Leaves room for the rest of a file name, which has 255 bytes at most. */
+/** Leaves space for the rest of a file name, which has at most 255 bytes. */
 const CLUSTER_CHARS_MAX = 100;
 
 /** The beginning of a sentence. */

@@ -1,5 +1,5 @@
-/** How the last login here went, so that the next one begins there: the method and its place, no name and no secret. */
-const KEPT = 'holdfast-login';
+/** Stores the last login's method and mount, so that the next login starts there. No name or secret is stored. */
+const STORAGE_KEY = 'holdfast-login';
 
 export type LastLogin = {
   /** Of the auth method. */
@@ -9,12 +9,12 @@ export type LastLogin = {
 };
 
 export function lastLogin(): LastLogin | undefined {
-  const [, type, mount] = /^(\S+) (.*)$/.exec(globalThis.localStorage?.getItem(KEPT) ?? '') ?? [];
+  const [, type, mount] = /^(\S+) (.*)$/.exec(globalThis.localStorage?.getItem(STORAGE_KEY) ?? '') ?? [];
   return type === undefined || mount === undefined ? undefined : { type, mount };
 }
 
-/** Where the server lists no method, a login begins with the token anyway, so that leaves nothing here. */
-export function keepLogin({ type, mount }: LastLogin, hasListed: boolean): void {
-  if (type === 'token' && !hasListed) globalThis.localStorage?.removeItem(KEPT);
-  else globalThis.localStorage?.setItem(KEPT, `${type} ${mount}`);
+/** Saves the login. If the server lists no method, a token login is the default anyway, and is not saved. */
+export function saveLastLogin({ type, mount }: LastLogin, hasListed: boolean): void {
+  if (type === 'token' && !hasListed) globalThis.localStorage?.removeItem(STORAGE_KEY);
+  else globalThis.localStorage?.setItem(STORAGE_KEY, `${type} ${mount}`);
 }

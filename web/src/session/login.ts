@@ -1,30 +1,30 @@
-/** Beginning, prolonging and ending a session. */
+/** Starting, renewing and ending a session. */
 
 import type { Endpoint } from '@holdfast/api';
 import { tokenLookupSelf, tokenRenewSelf, tokenRevokeSelf } from '@holdfast/api/endpoints/auth-token';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import type { MfaRequirement } from '@holdfast/api/mfa';
-import { type Answer, call, type Json } from '../api/call.ts';
+import { type ApiResponse, call, type Json } from '../api/call.ts';
 import { isDenied } from '../api/denied.ts';
 import { ServerError } from '../api/server-error.ts';
-import { list, object } from '../cluster/members.ts';
+import { list, object } from '../cluster/json-fields.ts';
 import { chrootStore, isWithin, learnChroot, namespaceStore, parseNamespace } from './namespace.ts';
 import {
   beginSession,
   forgetSession,
-  keptToken,
   type Session,
   sessionStore,
+  storedToken,
   updateSession,
 } from './session.ts';
 
 /** A token, or what a second factor must add to get one. */
 export type LoginOutcome = string | MfaRequirement;
 
-/** The server finds the namespace of a token by itself, and the one that shows may be gone. */
+/** The server finds a token's namespace by itself, and the current one may have been deleted. */
 const OF_TOKEN = { namespace: '' } as const;
 
-/** Asks the server what the token is; throws ServerError when it is not valid. */
+/** Looks the token up and starts a session. Throws ServerError when it is not valid. */
 export async function loginWithToken(token: string, keep: boolean): Promise<void> {
   beginSession(await lookUp(token), keep);
 }
@@ -41,9 +41,9 @@ export async function loginAt(
   return outcomeOf(await call(endpoint, 'update', values, { mount, token: null }));
 }
 
-export function outcomeOf({ auth, status }: Answer): LoginOutcome {
+export function outcomeOf({ auth, status }: ApiResponse): LoginOutcome {
   const { client_token: token, mfa_requirement: requirement } = auth ?? {};
-  // The server's own answer has this shape.
+  // The server's own response has this shape.
   if (requirement) return requirement as MfaRequirement;
   if (typeof token !== 'string')
     throw new ServerError(status, []).withAdvice(
@@ -54,7 +54,7 @@ export function outcomeOf({ auth, status }: Answer): LoginOutcome {
 
 /** After a reload: the token that the user asked to keep, when it is still valid. */
 export async function resumeSession(): Promise<void> {
-  const token = keptToken();
+  const token = storedToken();
   if (token === undefined) return;
   try {
     beginSession(await lookUp(token), true);
@@ -101,7 +101,10 @@ function sessionOf(token: string, data: Json): Session {
   };
 }
 
-/** The entity, or else the login and the name it gave; a token that was made, whatever its name, by itself only. */
+/**
+ * Identifies the user of a token: by the entity, or else by the login path and name. A token that was created directly is
+ * identified only by itself, whatever its name.
+ */
 export function identityOf(data: Json, token: string): string {
   const { entity_id: entity, path, display_name: name } = data;
   // The administrator of a namespace can choose the IDs of its entities.
@@ -112,7 +115,7 @@ export function identityOf(data: Json, token: string): string {
   return `${where}login ${String(path)} ${String(name)}`;
 }
 
-export async function renewSession(): Promise<Answer> {
+export async function renewSession(): Promise<ApiResponse> {
   const answer = await call(tokenRenewSelf, 'update', {}, OF_TOKEN);
   const { session } = sessionStore.get();
   if (session !== undefined) {
@@ -127,7 +130,7 @@ export function logOut(): void {
   forgetSession('logout');
 }
 
-/** Ends the token with everything that was made with it, then forgets it here. */
+/** Revokes the token and everything created with it, then forgets it here. */
 export async function revokeSession(): Promise<void> {
   await call(tokenRevokeSelf, 'update', {}, OF_TOKEN);
   forgetSession('logout');

@@ -30,7 +30,7 @@ export function noteNamespaceChange(): void {
   namespacesChanged.set(namespacesChanged.get() + 1);
 }
 
-/** As a person or the server writes it. */
+/** Parses a namespace as a user or the server writes it. */
 export function parseNamespace(text: string): string {
   const names = text
     .toWellFormed()
@@ -68,7 +68,7 @@ export function inNamespace(to: string, namespace: string): string {
   return withParameter(to, () => namespace, true);
 }
 
-/** The address that a link stands for while `current` shows. */
+/** Resolves a link to its URL while `current` is the current namespace. */
 export function addressOf(to: string, current: string): string {
   return withParameter(to, (named) => named ?? current, false);
 }

@@ -1,7 +1,7 @@
 /**
- * Logging in at an OpenID Connect issuer. Another window goes there, and what the issuer sends it back with comes here by
- * a channel of this origin: this page keeps what was being typed, and the window is cut off from its opener by the
- * headers of both sides.
+ * Logs in at an OpenID Connect issuer. A second window goes to the issuer, and passes the callback parameters to this page over a
+ * same-origin channel. This page so keeps its unsaved input, and the headers of both sides cut the window off from its opener
+ * anyway.
  */
 
 import { jwtOidcAuthUrl, jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
@@ -11,11 +11,11 @@ import { ServerError } from '../api/server-error.ts';
 import { type LoginOutcome, outcomeOf } from './login.ts';
 import { addressOf, namespaceHeader, namespaceStore } from './namespace.ts';
 
-/** The server's page for posted answers speaks on it, too. */
+/** The server's page for posted responses uses this channel too. */
 const CHANNEL = 'oidc-callback';
 
-/** What the issuer sent the browser back with. */
-export type Returned = {
+/** The parameters of the issuer's callback. */
+export type OidcCallbackParams = {
   readonly source: 'oidc-callback';
   readonly state: string;
   readonly code: string;
@@ -28,10 +28,10 @@ export function oidcRedirectUri(mount: string): string {
   return `${location.origin}/ui/vault/auth/${encodePath(mount.replace(/\/+$/, ''))}/oidc/callback`;
 }
 
-export type Begun = { readonly url: string; readonly state: string; readonly nonce: string };
+export type PendingOidcLogin = { readonly url: string; readonly state: string; readonly nonce: string };
 
 /** @param mount with `auth/` and its slash. */
-export async function beginOidc(mount: string, role: string, signal: AbortSignal): Promise<Begun> {
+export async function beginOidc(mount: string, role: string, signal: AbortSignal): Promise<PendingOidcLogin> {
   const nonce = [...crypto.getRandomValues(new Uint8Array(16))]
     .map((byte) => byte.toString(16).padStart(2, '0'))
     .join('');
@@ -55,12 +55,12 @@ export async function beginOidc(mount: string, role: string, signal: AbortSignal
   return { url: address, state: new URL(address).searchParams.get('state') ?? '', nonce };
 }
 
-/** Resolves with what the issuer says to the login that has this state; rejects when it is given up. */
-export function awaitReturn(state: string, signal: AbortSignal): Promise<Returned> {
+/** Resolves with the callback of the login that has this state. Rejects when it is aborted. */
+export function awaitCallback(state: string, signal: AbortSignal): Promise<OidcCallbackParams> {
   const channel = new BroadcastChannel(CHANNEL);
-  return new Promise<Returned>((resolve, reject) => {
+  return new Promise<OidcCallbackParams>((resolve, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-    channel.addEventListener('message', ({ data }: MessageEvent<Returned | Taken>) => {
+    channel.addEventListener('message', ({ data }: MessageEvent<OidcCallbackParams | Taken>) => {
       if (data.source !== 'oidc-callback' || data.state !== state) return;
       channel.postMessage({ source: 'oidc-taken', state } satisfies Taken);
       resolve(data);
@@ -70,10 +70,10 @@ export function awaitReturn(state: string, signal: AbortSignal): Promise<Returne
 
 type Taken = { readonly source: 'oidc-taken'; readonly state: string };
 
-/** Hands the answer to the page that began the login. `taken` is called when it is there. */
-export function handBack(returned: Returned, taken: () => void): () => void {
+/** Passes the callback to the page that began the login. `taken` is called when that page has received it. */
+export function deliverCallback(returned: OidcCallbackParams, taken: () => void): () => void {
   const channel = new BroadcastChannel(CHANNEL);
-  channel.addEventListener('message', ({ data }: MessageEvent<Returned | Taken>) => {
+  channel.addEventListener('message', ({ data }: MessageEvent<OidcCallbackParams | Taken>) => {
     if (data.source === 'oidc-taken' && data.state === returned.state) taken();
   });
   channel.postMessage(returned);
@@ -81,7 +81,11 @@ export function handBack(returned: Returned, taken: () => void): () => void {
 }
 
 /** Completes the login with what the issuer sent. */
-export async function endOidc(mount: string, { nonce }: Begun, returned: Returned): Promise<LoginOutcome> {
+export async function endOidc(
+  mount: string,
+  { nonce }: PendingOidcLogin,
+  returned: OidcCallbackParams,
+): Promise<LoginOutcome> {
   if (returned.error !== undefined) throw new Error(returned.error);
   const { state, code } = returned;
   const answer = await call(
@@ -96,10 +100,8 @@ export async function endOidc(mount: string, { nonce }: Begun, returned: Returne
 const WINDOW = 'popup,width=560,height=720';
 
 /**
- * Logs in at the issuer. Call it in the very click: browsers open no window later.
- *
- * @param mount with `auth/` and its slash.
- * @param onAway gets the address of the issuer once it is known, for when no window opened.
+ * Logs in at the issuer. Call it directly in the click handler, because browsers block windows that open later. `mount` includes
+ * `auth/` and its slash. `onAway` gets the issuer's URL once it is known, in case no window opened.
  */
 export async function logInAtIssuer(
   mount: string,
@@ -110,9 +112,9 @@ export async function logInAtIssuer(
   const away = window.open('', '_blank', WINDOW);
   try {
     const begun = await beginOidc(mount, role, signal);
-    const returned = awaitReturn(begun.state, signal);
+    const returned = awaitCallback(begun.state, signal);
     if (away !== null) {
-      // The issuer has no business with this page.
+      // The issuer must have no access to this page.
       away.opener = null;
       away.location.href = begun.url;
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clearSecrets, copiedStore, holdsTheOnly, isCopied, noteCopied } from './secrets.ts';
+import { clearSecrets, copiedStore, holdsOnlyCopy, isCopied, noteCopied } from './secrets.ts';
 
 test('a secret is copied alone or within a command; logging out forgets that', () => {
   assert.equal(isCopied(copiedStore.get(), 'hvs.one'), false);
@@ -20,18 +20,18 @@ test('only the last copies are remembered', () => {
 
 test('closing the browser loses what of an operation token is nowhere else', () => {
   const none = new Set<string>();
-  assert.equal(holdsTheOnly({}, none), false);
-  assert.equal(holdsTheOnly({ otp: 'pad' }, none), false, 'nothing was begun with it');
+  assert.equal(holdsOnlyCopy({}, none), false);
+  assert.equal(holdsOnlyCopy({ otp: 'pad' }, none), false, 'nothing was begun with it');
   const begun = { otp: 'pad', 'otp-nonce': 'n' };
-  assert.equal(holdsTheOnly(begun, none), true);
-  assert.equal(holdsTheOnly(begun, new Set(['pad'])), false);
+  assert.equal(holdsOnlyCopy(begun, none), true);
+  assert.equal(holdsOnlyCopy(begun, new Set(['pad'])), false);
   const made = { ...begun, 'encoded-token': 'abc' };
-  assert.equal(holdsTheOnly(made, new Set(['pad'])), true);
-  assert.equal(holdsTheOnly(made, new Set(['holdfast … -otp="pad" -decode="abc"'])), false);
+  assert.equal(holdsOnlyCopy(made, new Set(['pad'])), true);
+  assert.equal(holdsOnlyCopy(made, new Set(['holdfast … -otp="pad" -decode="abc"'])), false);
   const decoded = { ...made, 'operation-token': 'hvs.op' };
-  assert.equal(holdsTheOnly(decoded, new Set(['pad', 'abc'])), true);
-  assert.equal(holdsTheOnly(decoded, new Set(['hvs.op'])), false);
+  assert.equal(holdsOnlyCopy(decoded, new Set(['pad', 'abc'])), true);
+  assert.equal(holdsOnlyCopy(decoded, new Set(['hvs.op'])), false);
   const encrypted = { 'otp-nonce': 'n', 'pgp-fingerprint': 'F', 'encoded-token': 'abc' };
-  assert.equal(holdsTheOnly(encrypted, none), true);
-  assert.equal(holdsTheOnly({ ...encrypted, 'operation-token': 'hvs.op' }, new Set(['abc'])), false);
+  assert.equal(holdsOnlyCopy(encrypted, none), true);
+  assert.equal(holdsOnlyCopy({ ...encrypted, 'operation-token': 'hvs.op' }, new Set(['abc'])), false);
 });

@@ -36,10 +36,10 @@ export function dropSecrets(...names: readonly SecretName[]): void {
   secretsStore.set(left);
 }
 
-/** Enough for what is shown at one time; no secret is held longer than that is useful. */
+/** Enough for what is shown at one time, so that no secret is held longer than necessary. */
 const COPIES_MAX = 10;
 
-/** The last secret texts that were copied here: they are in somebody's hands. */
+/** The last secrets that the user has copied here. */
 export const copiedStore: Store<ReadonlySet<string>> = createStore<ReadonlySet<string>>(new Set());
 
 export function noteCopied(text: string): void {
@@ -58,10 +58,10 @@ export function isCopied(copied: ReadonlySet<string>, secret: string): boolean {
 }
 
 /**
- * Whether closing this browser loses what nobody else has of an operation token: its one-time password, the encoded
- * token, or the token itself. Pure.
+ * Whether this browser holds the only copy of an operation token's one-time password, its encoded form, or the token itself.
+ * Pure.
  */
-export function holdsTheOnly(
+export function holdsOnlyCopy(
   secrets: Readonly<Partial<Record<SecretName, string>>>,
   copied: ReadonlySet<string>,
 ): boolean {

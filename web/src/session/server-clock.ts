@@ -1,6 +1,6 @@
-/** How far the server's clock is from the browser's, so that what is left of a token is true on both. */
+/** The offset between the server's clock and the browser's, so that a token's remaining time is shown correctly. */
 
-/** Differences below this are the time an answer takes, and the whole seconds in which the server tells the time. */
+/** Smaller differences are explained by the response time, and by the server reporting whole seconds. */
 const SAME_MS = 3_000;
 
 let ahead = 0;
@@ -11,15 +11,17 @@ export function serverNow(): number {
 }
 
 /**
- * @param seconds whole seconds since 1970 that the server told
- * @param asked when the question was sent, ms by the browser's clock
- * @param answered when the answer came
+ * Updates the offset. `seconds` is the server's time in whole seconds since 1970. `asked` and `answered` are the times of the
+ * request and the response, in ms by the browser's clock.
  */
 export function learnServerTime(seconds: number, asked: number, answered: number): void {
   ahead = aheadOf(ahead, seconds, asked, answered);
 }
 
-/** Ms by which the server is ahead; `before` as long as that fits, so that seconds shown do not jump. Pure. */
+/**
+ * Returns how many ms the server is ahead. It keeps `before` while that is plausible, so that displayed seconds do not jump.
+ * Pure.
+ */
 export function aheadOf(before: number, seconds: number, asked: number, answered: number): number {
   const difference = seconds * 1000 + 500 - (asked + answered) / 2;
   const doubt = SAME_MS + (answered - asked) / 2;

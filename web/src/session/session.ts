@@ -3,7 +3,7 @@
  * keeps it and closing the tab forgets it. Never in local storage, cookies or addresses, because those outlive the
  * tab.
  */
-import { dropDrafts, keepDrafts, welcome } from './drafts.ts';
+import { claimDrafts, dropDrafts, saveDrafts } from './drafts.ts';
 import { homeStore } from './namespace.ts';
 import { clearSecrets } from './secrets.ts';
 import { createStore, type Store } from './store.ts';
@@ -14,9 +14,9 @@ export type Session = {
   readonly isOpaque?: true;
   /** Name to show, as `lookup-self` gives it. */
   readonly displayName: string;
-  /** The same for every token of one person; of no use but to be compared. */
+  /** The same for every token of one user. It is only used for comparisons. */
   readonly identity: string;
-  /** Of the token, which works there and in the descendants. */
+  /** The token's namespace. It works there and in the descendants. */
   readonly namespace: string;
   readonly policies: readonly string[];
   /** When the token ends, ms since 1970; undefined when it does not. */
@@ -29,7 +29,7 @@ export type Ended = 'never' | 'logout' | 'expired' | 'sealed' | 'role' | 'again'
 
 export type SessionState = { readonly session: Session | undefined; readonly ended: Ended };
 
-const KEPT = 'holdfast-token';
+const STORAGE_KEY = 'holdfast-token';
 
 export const sessionStore: Store<SessionState> = createStore<SessionState>({
   session: undefined,
@@ -42,8 +42,8 @@ export function currentToken(): string | undefined {
 }
 
 export function beginSession(session: Session, keep: boolean): void {
-  if (keep) globalThis.sessionStorage?.setItem(KEPT, session.token);
-  welcome(session.identity);
+  if (keep) globalThis.sessionStorage?.setItem(STORAGE_KEY, session.token);
+  claimDrafts(session.identity);
   // A tab of the version before namespaces shares a session without one.
   homeStore.set(session.namespace ?? '');
   sessionStore.set({ session, ended: 'never' });
@@ -56,21 +56,21 @@ export function updateSession(change: Partial<Omit<Session, 'token'>>): void {
 }
 
 /**
- * Forgets the token and everything secret that is on the screen. What was being typed when the session expired waits
- * for the same person (`drafts.ts`).
+ * Forgets the token and every secret on the screen. Input that was unsaved when the session expired is kept for the same user
+ * (`drafts.ts`).
  */
 export function forgetSession(ended: Exclude<Ended, 'never'>): void {
-  globalThis.sessionStorage?.removeItem(KEPT);
+  globalThis.sessionStorage?.removeItem(STORAGE_KEY);
   clearSecrets();
   const { session } = sessionStore.get();
   if (ended !== 'expired') dropDrafts();
-  else if (session !== undefined) keepDrafts(session);
+  else if (session !== undefined) saveDrafts(session);
   if (session !== undefined || ended === 'logout') {
     sessionStore.set({ session: undefined, ended });
   }
 }
 
 /** The token a reload left behind, when the user asked to keep it. */
-export function keptToken(): string | undefined {
-  return globalThis.sessionStorage?.getItem(KEPT) ?? undefined;
+export function storedToken(): string | undefined {
+  return globalThis.sessionStorage?.getItem(STORAGE_KEY) ?? undefined;
 }

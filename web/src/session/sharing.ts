@@ -7,18 +7,18 @@ import { beginSession, forgetSession, type Session, sessionStore, updateSession 
 import { createStore, type Store } from './store.ts';
 
 const MARK = 'holdfast-shared';
-/** A new tab waits so long before it shows the login. A later answer still logs it in. */
-const ANSWER_MS_MAX = 500;
+/** How long a new tab waits before it shows the login. A later response still logs it in. */
+const RESPONSE_MS_MAX = 500;
 
 type Message = 'ask' | { readonly mark: string; readonly session: Session };
 
 export const sharedStore: Store<boolean> = createStore(false);
 
 let channel: BroadcastChannel | undefined;
-/** Of the session that this tab left: an offer that was still on its way must not bring it back. */
+/** The mark of the session that this tab left, so that an offer still in flight cannot bring it back. */
 let leftMark: string | null = null;
 
-/** Once, before a kept token is taken up again. */
+/** Listens to the other tabs. Call it once, before a stored token is resumed. */
 export function watchTabs(): void {
   channel = new BroadcastChannel(MARK);
   channel.addEventListener('message', ({ data }: MessageEvent<Message>) =>
@@ -38,7 +38,7 @@ export async function joinTabs(): Promise<void> {
   sharedStore.set(false);
   if (localStorage.getItem(MARK) === null) return;
   await new Promise((answered) => {
-    setTimeout(answered, ANSWER_MS_MAX);
+    setTimeout(answered, RESPONSE_MS_MAX);
     channel?.addEventListener('message', answered, { once: true });
     channel?.postMessage('ask');
   });

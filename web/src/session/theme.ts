@@ -3,12 +3,12 @@ import { createStore, type Store } from './store.ts';
 
 export type Theme = 'system' | 'light' | 'dark';
 
-const KEPT = 'holdfast-theme';
+const STORAGE_KEY = 'holdfast-theme';
 
-export const themeStore: Store<Theme> = createStore<Theme>(keptTheme());
+export const themeStore: Store<Theme> = createStore<Theme>(storedTheme());
 
-function keptTheme(): Theme {
-  const kept = globalThis.localStorage?.getItem(KEPT);
+function storedTheme(): Theme {
+  const kept = globalThis.localStorage?.getItem(STORAGE_KEY);
   return kept === 'light' || kept === 'dark' ? kept : 'system';
 }
 
@@ -19,7 +19,7 @@ export function applyTheme(): void {
 
 export function chooseTheme(theme: Theme): void {
   themeStore.set(theme);
-  if (theme === 'system') globalThis.localStorage?.removeItem(KEPT);
-  else globalThis.localStorage?.setItem(KEPT, theme);
+  if (theme === 'system') globalThis.localStorage?.removeItem(STORAGE_KEY);
+  else globalThis.localStorage?.setItem(STORAGE_KEY, theme);
   applyTheme();
 }

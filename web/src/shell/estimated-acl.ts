@@ -7,7 +7,7 @@ import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { sysSearch } from '@holdfast/api/endpoints/sys-search';
 import { call, type Json } from '../api/call.ts';
 import { type Area, EVERYTHING, type Grant, listing } from '../api/reach.ts';
-import { list, object, text } from '../cluster/members.ts';
+import { list, object, text } from '../cluster/json-fields.ts';
 import { declaredBy, folderOf } from '../declared.ts';
 import { authName, mountType } from '../mount-types.ts';
 import { NAVIGATION, type NavigationEntry } from '../navigation.ts';

@@ -2,16 +2,16 @@
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
-import { namespaceTrouble } from '../api/namespace-trouble.ts';
+import { namespaceProblem } from '../api/namespace-problem.ts';
 import { useRead } from '../api/use-read.ts';
 import { ButtonLink } from '../components/button.tsx';
 import { Loading, PageHeader } from '../components/page.tsx';
-import { fetched } from '../fetched.tsx';
+import { lazyPage } from '../lazy-page.tsx';
 import { isRootOnlyPage } from '../navigation.ts';
 import { homeStore, inNamespace, namespaceLabel, namespacesChanged } from '../session/namespace.ts';
 import { useNamespace, useStore } from '../session/use-store.ts';
 
-const Locked = fetched(() => import('../pages/namespaces/locked.tsx'));
+const Locked = lazyPage(() => import('../pages/namespaces/locked.tsx'));
 
 export default function NamespaceGate({ children }: { readonly children: ReactNode }) {
   const namespace = useNamespace();
@@ -19,7 +19,7 @@ export default function NamespaceGate({ children }: { readonly children: ReactNo
   const [path] = useLocation();
   // Without a token the listing is short, and spends no token use.
   const reading = useRead(sysInternalUiMounts, {}, { token: null });
-  const trouble = namespaceTrouble(reading);
+  const trouble = namespaceProblem(reading);
   useEffect(() => namespacesChanged.subscribe(reading.again), [reading.again]);
   if (reading.loading) return <Loading what="Loading the namespace" />;
   if (trouble === 'locked') return <Locked />;

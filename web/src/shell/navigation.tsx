@@ -1,8 +1,8 @@
 /** The sidebar: the pages on which the session's token may do something, or those of a cluster that takes no logins. */
 import { Link, useLocation } from 'wouter';
 import { useCluster } from '../cluster/use-cluster.ts';
-import { Fault } from '../components/fault.tsx';
-import { fetched } from '../fetched.tsx';
+import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { lazyPage } from '../lazy-page.tsx';
 import { isHere, NAVIGATION, type NavigationEntry, type NavigationGroup } from '../navigation.ts';
 import { useAclReading } from './use-acl-reading.ts';
 import { useOffered } from './use-offered.ts';
@@ -13,7 +13,7 @@ type Props = {
   readonly onLeave: () => void;
 };
 
-const ReplicationGroups = fetched<Pick<Props, 'onLeave'>>(() => import('./replication-groups.tsx'));
+const ReplicationGroups = lazyPage<Pick<Props, 'onLeave'>>(() => import('./replication-groups.tsx'));
 
 export function Navigation({ isOpen, onLeave }: Props) {
   const { screen } = useCluster();
@@ -27,9 +27,9 @@ export function Navigation({ isOpen, onLeave }: Props) {
         {screen === 'app' ? (
           <OfToken onLeave={onLeave} />
         ) : (
-          <Fault place={screen}>
+          <ErrorBoundary place={screen}>
             <ReplicationGroups onLeave={onLeave} />
-          </Fault>
+          </ErrorBoundary>
         )}
       </div>
     </nav>

@@ -1,6 +1,6 @@
 /** On every page of a performance secondary that is cut off, fenced or resynchronizing. */
 import { Link, useLocation } from 'wouter';
-import { secondaryTrouble } from '../cluster/performance.ts';
+import { secondaryProblem } from '../cluster/performance.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { ManualLink } from '../components/manual-link.tsx';
 import { Notice } from '../components/page.tsx';
@@ -13,7 +13,7 @@ export default function PerformanceBanner() {
   const { performance, reachable, screen } = useCluster();
   const [path] = useLocation();
   const isOperator = useOffered()(REPLICATION);
-  const trouble = reachable && performance?.mode === 'secondary' ? secondaryTrouble(performance) : undefined;
+  const trouble = reachable && performance?.mode === 'secondary' ? secondaryProblem(performance) : undefined;
   if (trouble === undefined) return null;
   return (
     <Notice tone={trouble.role.tone} title={trouble.title}>

@@ -8,7 +8,7 @@ import { encodePath } from '../api/endpoint-request.ts';
 import { type Area, CHANGING } from '../api/reach.ts';
 import { ServerError } from '../api/server-error.ts';
 import { descendantOf } from '../api/use-own-rights.ts';
-import { list } from '../cluster/members.ts';
+import { list } from '../cluster/json-fields.ts';
 import { homeStore, namespaceStore } from '../session/namespace.ts';
 
 export type ProbedRule = {

@@ -1,11 +1,11 @@
 import { Link } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
 import { reaches } from '../api/reach.ts';
+import { roleText } from '../cluster/labels.ts';
 import { performanceRole } from '../cluster/performance.ts';
 import { HOME } from '../cluster/screen.ts';
 import { healthOf, summaryStore } from '../cluster/summary-store.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
-import { roleText } from '../cluster/words.ts';
 import { Tag } from '../components/page.tsx';
 import { CLUSTER_ENTRIES } from '../navigation.ts';
 import { homeStore, namespaceStore } from '../session/namespace.ts';

@@ -1,11 +1,11 @@
 /** Opens the search: by a click, by Ctrl+K or ⌘K, and by "/" outside of a field. */
 import { Search } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { Fault } from '../components/fault.tsx';
-import { fetched } from '../fetched.tsx';
+import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { lazyPage } from '../lazy-page.tsx';
 import { whenIdle } from '../when-idle.ts';
 
-const SearchDialog = fetched<{ readonly onClose: () => void }>(() => import('../search/search-dialog.tsx'));
+const SearchDialog = lazyPage<{ readonly onClose: () => void }>(() => import('../search/search-dialog.tsx'));
 
 function isShortcut(event: KeyboardEvent): boolean {
   if (event.defaultPrevented || event.altKey || document.querySelector('.dialog') !== null) return false;
@@ -44,9 +44,9 @@ export function SearchButton() {
         <kbd>/</kbd>
       </button>
       {open && (
-        <Fault place="search">
+        <ErrorBoundary place="search">
           <SearchDialog onClose={() => setOpen(false)} />
-        </Fault>
+        </ErrorBoundary>
       )}
     </>
   );

@@ -1,32 +1,32 @@
-/** The frame around every page: who this cluster is, where one can go, who is logged in, what is awaited. */
+/** The frame around every page: the cluster's identity, the navigation, the logged-in user, and any awaited change. */
 
 import { BookOpen, Menu as MenuIcon, SunMoon } from 'lucide-react';
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
-import { useLookout } from '../cluster/lookout.ts';
-import { unknownSince } from '../cluster/patience.ts';
+import { usePeerProbe } from '../cluster/lookout.ts';
+import { unknownSince } from '../cluster/poll-timing.ts';
 import { HOME } from '../cluster/screen.ts';
 import { summaryShownStore, summaryStore } from '../cluster/summary-store.ts';
 import { useAwaited, useCluster, useUnknownSince } from '../cluster/use-cluster.ts';
-import { saidStore, stopAwaiting } from '../cluster/watch.ts';
+import { stopAwaiting, warningsStore } from '../cluster/watch.ts';
 import { Button } from '../components/button.tsx';
 import { ManualLink } from '../components/manual-link.tsx';
 import { Notice, Warnings } from '../components/page.tsx';
 import { titleStore } from '../components/title.ts';
 import { guardedStore, leavingStore } from '../leaving/guards.ts';
 import { currentPath } from '../leaving/history.ts';
+import { loadWithRetry } from '../load-with-retry.ts';
 import { REPLICATION } from '../navigation.ts';
-import { patiently } from '../patiently.ts';
-import { returnedStore } from '../session/drafts.ts';
+import { restoredPageStore } from '../session/drafts.ts';
 import { logOut } from '../session/login.ts';
 import { useNamespace, useStore } from '../session/use-store.ts';
 import { Menu } from './menu.tsx';
 import { Navigation } from './navigation.tsx';
 import { RoleTag } from './role-tag.tsx';
 import { SearchButton } from './search-button.tsx';
-import { Silent } from './silent.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
+import { UnreachableNotice } from './unreachable-notice.tsx';
 import { useArrival } from './use-arrival.ts';
 import { useOffered } from './use-offered.ts';
 
@@ -35,7 +35,7 @@ function part<P extends object>(
   load: () => Promise<{ default: ComponentType<P> }>,
   standIn: ComponentType<P> = () => null,
 ) {
-  return lazy(() => patiently(load).catch(() => ({ default: standIn })));
+  return lazy(() => loadWithRetry(load).catch(() => ({ default: standIn })));
 }
 
 /** Not needed before login; without it one can log out. */
@@ -139,7 +139,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
   );
 }
 
-/** For what has to stay below the header. */
+/** Publishes the header's height, for elements that must stay below it. */
 function publishHeight(header: HTMLElement): () => void {
   const observer = new ResizeObserver(() =>
     document.documentElement.style.setProperty('--top', `${header.offsetHeight}px`),
@@ -155,7 +155,7 @@ function Banners() {
   const problem = useStore(summaryStore)?.problems[0];
   const since = useUnknownSince();
   const isOperator = useOffered()(REPLICATION);
-  const isReturned = useStore(returnedStore) === currentPath();
+  const isReturned = useStore(restoredPageStore) === currentPath();
   return (
     <div className="banners">
       {reachable && since !== undefined && (
@@ -204,11 +204,11 @@ function Banners() {
   );
 }
 
-/** What is under way, on every page. */
+/** Shows the operation in progress on every page. */
 function UnderWay() {
   const cluster = useCluster();
   const awaited = useAwaited();
-  const said = useStore(saidStore);
+  const said = useStore(warningsStore);
   const isOperator = useOffered()(REPLICATION);
   const hasAcl = useStore(aclStore) !== undefined;
   const { screen, dr, reachable } = cluster;
@@ -220,15 +220,15 @@ function UnderWay() {
     dr?.role === 'primary'
       ? dr.protection?.connected === dr.protection?.known && dr.lostWrites?.state !== 'unknown'
       : dr?.connectionState === 'ready' && !dr.serving?.isSilent;
-  const who = useLookout(watches && !isLinked);
+  const who = usePeerProbe(watches && !isLinked);
   return (
     <div className="under-way">
-      {!reachable && <Silent who={who} />}
+      {!reachable && <UnreachableNotice who={who} />}
       <Suspense>{reachable && watches && <SummaryWatch seen={who} />}</Suspense>
       {said.length > 0 && (
         <>
           <Warnings lines={said} />
-          <Button onClick={() => saidStore.set([])}>Close the message</Button>
+          <Button onClick={() => warningsStore.set([])}>Close the message</Button>
         </>
       )}
       {awaited !== undefined && (

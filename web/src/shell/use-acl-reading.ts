@@ -7,8 +7,8 @@ import { useOwnRights } from '../api/use-own-rights.ts';
 import { useStore } from '../session/use-store.ts';
 
 /**
- * Fills `aclStore`, and tells whether it is filled. A token may be good for few requests, so the rules are read only in each
- * namespace and on each return to the overview. An estimate leaves refusals in the audit log, so it is not repeated.
+ * Fills `aclStore`, and returns whether it is filled. A token may have few uses, so the rules are read only in each namespace and
+ * on each return to the overview. An estimate leaves refusals in the audit log, so it is not repeated.
  */
 export function useAclReading(): boolean {
   const { answer, error, again } = useOwnRights(sysInternalUiResultantAcl);

@@ -1,23 +1,23 @@
-/** What a browser does by itself when it loads a page, for pages that change without loading. */
+/** Emulates what a browser does on a page load (scrolling and focus) for client-side navigation. */
 import { type RefObject, useEffect, useRef } from 'react';
 import { useLocation } from 'wouter';
 
-/** Until the page that was opened is there. */
+/** The time allowed for the new page to render. */
 const RENDER_MS = 150;
 
 /**
- * On arriving at another page: begins at its top, and gives the focus to `main` when it was on something that is
- * gone. Going back keeps the place, which the browser restores.
+ * After a navigation, scrolls to the top, and focuses `main` if the focused element is gone. Going back keeps the scroll
+ * position, which the browser restores.
  */
 export function useArrival(main: RefObject<HTMLElement | null>): void {
   const [path] = useLocation();
   const before = useRef(path);
   const wentBack = useRef(false);
-  const place = useRef(location.pathname);
+  const lastPath = useRef(location.pathname);
   useEffect(() => {
     const back = (): void => {
-      // A step within the page, such as to its main part, is no arrival.
-      wentBack.current = location.pathname !== place.current;
+      // A jump within the page, such as to its main part, does not count.
+      wentBack.current = location.pathname !== lastPath.current;
     };
     window.addEventListener('popstate', back);
     return () => window.removeEventListener('popstate', back);
@@ -25,7 +25,7 @@ export function useArrival(main: RefObject<HTMLElement | null>): void {
   useEffect(() => {
     if (before.current === path) return;
     before.current = path;
-    place.current = location.pathname;
+    lastPath.current = location.pathname;
     if (!wentBack.current) window.scrollTo(0, 0);
     wentBack.current = false;
     const timer = setTimeout(() => {

@@ -2,8 +2,8 @@
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import { Link } from 'wouter';
-import { type Answer, call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -11,9 +11,9 @@ import { Card, ErrorNotice, Loading, Notice, Rows, Warnings } from '../../compon
 import { durationText, utcText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { folderOf } from '../../declared.ts';
-import { askBefore } from '../../leaving/guards.ts';
+import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 import { leasesArea } from '../../navigation.ts';
-import { leasePlace, leasesPlace } from '../../places.ts';
+import { leaseRoute, leasesRoute } from '../../route-paths.ts';
 import type { Entry } from './engine.ts';
 
 type Source = Entry & { readonly endpoint: Endpoint };
@@ -28,12 +28,12 @@ const MEMBERS = {
 };
 
 function useCredentials({ endpoint, mount, name }: Source) {
-  const [answer, setAnswer] = useState<Answer>();
+  const [answer, setAnswer] = useState<ApiResponse>();
   const { busy, failure, send } = useSending();
   const request = `${mount}${folderOf(endpoint.path)}/${name}`;
   return {
     answer,
-    why: useWhyNotMay([request])(request, 'read'),
+    why: useDenialReason([request])(request, 'read'),
     read: () => void send(async () => setAnswer(await call(endpoint, 'read', { name }, { mount }))),
     forget: () => setAnswer(undefined),
     progress: busy ? (
@@ -56,10 +56,10 @@ export function NewUser(entry: Source) {
             Generate credentials
           </Button>
         ) : (
-          <Button onClick={() => askBefore(forget)}>Done</Button>
+          <Button onClick={() => confirmBeforeLeaving(forget)}>Done</Button>
         )}
         <ButtonLink
-          to={leasesPlace(`${entry.mount}creds/${entry.name}/`)}
+          to={leasesRoute(`${entry.mount}creds/${entry.name}/`)}
           needs={leasesArea(`${entry.mount}creds/${entry.name}/`)}
         >
           Leases of this role
@@ -70,7 +70,7 @@ export function NewUser(entry: Source) {
 }
 
 /** `ending` is what the engine does when the lease ends. */
-export function Made({ answer, ending }: { readonly answer: Answer; readonly ending: string }) {
+export function Made({ answer, ending }: { readonly answer: ApiResponse; readonly ending: string }) {
   const { password, private_key, rsa_private_key } = answer.data;
   const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
   useShownOnce(
@@ -82,7 +82,7 @@ export function Made({ answer, ending }: { readonly answer: Answer; readonly end
       <Notice tone="warning" title="The credentials are shown only now.">
         <p>
           The engine {ending} after {durationText(envelope.lease_duration)}.{' '}
-          <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
+          <Link href={leaseRoute(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
         </p>
       </Notice>
       <Values answer={answer} />
@@ -95,7 +95,7 @@ export function StaticPassword({ rotate, ...source }: Source & { readonly rotate
   const { answer, why, read, progress } = useCredentials(source);
   const [isRotated, setRotated] = useState(false);
   const rotation = `${mount}rotate-role/${name}`;
-  const whyNot = useWhyNotMay([rotation]);
+  const whyNot = useDenialReason([rotation]);
   const last = String(answer?.data['last_vault_rotation']);
   return (
     <Card title="Credentials">
@@ -135,7 +135,7 @@ export function StaticPassword({ rotate, ...source }: Source & { readonly rotate
   );
 }
 
-function Values({ answer: { data, warnings } }: { readonly answer: Answer }) {
+function Values({ answer: { data, warnings } }: { readonly answer: ApiResponse }) {
   return (
     <>
       <Warnings lines={warnings} />

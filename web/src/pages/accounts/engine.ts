@@ -3,7 +3,7 @@ import type { Endpoint } from '@holdfast/api';
 import type { ReactNode } from 'react';
 import type { Json } from '../../api/call.ts';
 import type { CheckedFormProps } from '../../forms/checked-form.tsx';
-import { segmentInUrl } from '../../places.ts';
+import { segmentInUrl } from '../../route-paths.ts';
 import { type Collection, collectionsOf } from '../secrets/collections.ts';
 
 export type Kind<Tab extends string = string> = {

@@ -4,7 +4,7 @@ import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
 import { folderOf } from '../../declared.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { collectionOf, type Engine, kindOf } from './engine.ts';
 import { EngineHeader } from './engine-header.tsx';
@@ -18,7 +18,7 @@ export function EntryList({
   readonly engine: Engine /** In an empty list, after its purpose. */;
   readonly hint?: ReactNode;
 }) {
-  const { mount, tab, name: inside } = usePlace();
+  const { mount, tab, name: inside } = useRouteParams();
   const folder = inside && `${inside}/`;
   const kind = kindOf(engine, tab);
   const list = useNames(kind.list, inside === '' ? {} : { name: inside }, {

@@ -3,7 +3,7 @@
 import { type ReactNode, useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
@@ -11,7 +11,7 @@ import { folderOf } from '../../declared.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import type { SummaryProps } from '../../forms/summary-rows.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { type Engine, type Entry, type EntryForm, type Kind, kindOf } from './engine.ts';
 
 type Props<K extends Kind> = {
@@ -24,7 +24,7 @@ type Props<K extends Kind> = {
 };
 
 export function EntryPage<K extends Kind>(props: Props<K>) {
-  const { mount, tab, name } = usePlace();
+  const { mount, tab, name } = useRouteParams();
   return (
     <Shown
       key={`${mount} ${tab} ${name}`}
@@ -50,7 +50,7 @@ function Shown<K extends Kind>({
   const data = answer?.data;
   const [saves, setSaves] = useState(0);
   const request = `${mount}${folderOf(kind.list.path)}/${name}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { data: shown, ...words } = (data && summary?.(kind, data)) ?? {};
   const back = engine.place(mount, kind.tab);
   return (

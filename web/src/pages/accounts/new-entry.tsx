@@ -1,12 +1,12 @@
 /** The name and the form of a new entry of an engine. */
 import { type ReactNode, useState } from 'react';
 import type { Json } from '../../api/call.ts';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Warnings } from '../../components/page.tsx';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
 import { type Engine, type EntryForm, type Kind, showPlace } from './engine.ts';
 
 type Props<K extends Kind> = {
@@ -21,7 +21,7 @@ type Props<K extends Kind> = {
 
 export function NewEntry<K extends Kind>({ engine, Form, mount, kind, data, children }: Props<K>) {
   const go = useGo();
-  const typed = useTyped('name', '');
+  const typed = useDraft('name', '');
   const name = typed.value.trim();
   const place = showPlace(engine, { mount, name }, kind);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
@@ -43,7 +43,7 @@ export function NewEntry<K extends Kind>({ engine, Form, mount, kind, data, chil
       submit={`Create ${kind.one}`}
       why={name === '' ? 'Enter a name.' : undefined}
       before={async () => {
-        if (await isThere(kind.item, { name }, { mount }))
+        if (await itemExists(kind.item, { name }, { mount }))
           throw new Error(`A ${kind.one} named "${name}" already exists.`);
       }}
       onDone={(answer) => {

@@ -2,7 +2,7 @@
 import '../../components/daily.css';
 import { sysAudit, sysAuditPath } from '@holdfast/api/endpoints/sys-audit';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -14,7 +14,7 @@ export default function AuditDevices() {
   const devices = Object.entries(answer?.data ?? {})
     .map(([path, facts]) => ({ path, facts: objectOf(facts) }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
-  const whyNot = useWhyNotMay(devices.map(({ path }) => requestOf(path)));
+  const whyNot = useDenialReason(devices.map(({ path }) => requestOf(path)));
   const enable = (
     <ButtonLink to="/audit/enable" kind="primary" needs={{ path: 'sys/audit/', change: true }}>
       Enable a device

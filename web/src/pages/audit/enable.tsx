@@ -1,13 +1,13 @@
 /** Enabling an audit device. */
 import { sysAuditPath } from '@holdfast/api/endpoints/sys-audit';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Notice, PageHeader } from '../../components/page.tsx';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
 import { LOCAL_HELP } from '../secrets/mounts.ts';
 import { checkPath } from '../secrets/path.ts';
 
@@ -23,7 +23,7 @@ const SOCKET_TYPES = ['tcp', 'udp', 'unix', 'unixgram', 'unixpacket'].map((value
 
 export default function EnableDevice() {
   const go = useGo();
-  const typed = useTyped('device', {
+  const typed = useDraft('device', {
     type: 'file',
     name: 'file',
     file: '',
@@ -46,7 +46,7 @@ export default function EnableDevice() {
   const path = name.trim().replace(/\/+$/, '');
   const wrong = checkPath(path);
   const request = `sys/audit/${path}`;
-  const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
+  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   const why =
     wrong ??
     (type === 'file' && file.trim() === '' ? 'Enter a file path.' : undefined) ??
@@ -83,17 +83,22 @@ export default function EnableDevice() {
           cancel={<ButtonLink to="/audit">Cancel</ButtonLink>}
         >
           <SelectField label="Type" value={type} onChange={chooseType} options={TYPES} />
-          <TextField label="Path" {...member(typed, 'name')} error={wrong} help="The name of the device." />
+          <TextField
+            label="Path"
+            {...bindField(typed, 'name')}
+            error={wrong}
+            help="The name of the device."
+          />
           {type === 'socket' && (
             <>
               <TextField
                 label="Address"
-                {...member(typed, 'address')}
+                {...bindField(typed, 'address')}
                 help="Host and port of the collector, for example logs.example.com:9090, or the path of a Unix socket."
               />
               <SelectField
                 label="Socket type"
-                {...member(typed, 'socketType')}
+                {...bindField(typed, 'socketType')}
                 options={SOCKET_TYPES}
                 help="UDP loses entries without an error."
               />
@@ -104,19 +109,19 @@ export default function EnableDevice() {
               <TextField
                 label="Facility"
                 optional
-                {...member(typed, 'facility')}
+                {...bindField(typed, 'facility')}
                 help="For example LOCAL0. The default is AUTH."
               />
               <TextField
                 label="Tag"
                 optional
-                {...member(typed, 'tag')}
+                {...bindField(typed, 'tag')}
                 help="The program name in each message. The default is vault."
               />
               <TextField
                 label="Agent socket"
                 optional
-                {...member(typed, 'agent')}
+                {...bindField(typed, 'agent')}
                 help="Path of the syslog agent's Unix socket. The default is the system's, usually /dev/log."
               />
             </>
@@ -125,7 +130,7 @@ export default function EnableDevice() {
             <>
               <TextField
                 label="File"
-                {...member(typed, 'file')}
+                {...bindField(typed, 'file')}
                 help={
                   'File to append to, for example /var/log/holdfast/audit.log; "stdout" writes to the server\'s standard output.'
                 }
@@ -133,17 +138,17 @@ export default function EnableDevice() {
               <TextField
                 label="Permissions"
                 optional
-                {...member(typed, 'mode')}
+                {...bindField(typed, 'mode')}
                 help="File mode in octal. The default is 0600."
               />
             </>
           )}
-          <TextField label="Description" optional {...member(typed, 'description')} />
+          <TextField label="Description" optional {...bindField(typed, 'description')} />
           <CheckboxField
             label="Local"
             help={LOCAL_HELP}
             checked={local}
-            onChange={member(typed, 'local').onChange}
+            onChange={bindField(typed, 'local').onChange}
           />
           <details className="more">
             <summary>More options</summary>
@@ -153,14 +158,14 @@ export default function EnableDevice() {
                   <TextField
                     label="Write timeout"
                     optional
-                    {...member(typed, 'timeout')}
+                    {...bindField(typed, 'timeout')}
                     help="How long a request waits for the collector. The default is 2s, and the maximum 30s."
                   />
                   <CheckboxField
                     label="Skip the test message"
                     help="Enables the device even if its collector is down. Without another device, requests fail until it is up."
                     checked={skipTest}
-                    onChange={member(typed, 'skipTest').onChange}
+                    onChange={bindField(typed, 'skipTest').onChange}
                   />
                 </>
               )}
@@ -168,12 +173,12 @@ export default function EnableDevice() {
                 label="Log secrets in plaintext"
                 help="Otherwise strings are hashed with the device's HMAC key, and you can search for a secret only if you know it."
                 checked={raw}
-                onChange={member(typed, 'raw').onChange}
+                onChange={bindField(typed, 'raw').onChange}
               />
               <CheckboxField
                 label="Log only the number of keys in list responses"
                 checked={elide}
-                onChange={member(typed, 'elide').onChange}
+                onChange={bindField(typed, 'elide').onChange}
               />
             </div>
           </details>

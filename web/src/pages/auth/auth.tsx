@@ -6,7 +6,7 @@ import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { authMountPlace } from '../../places.ts';
+import { authMountRoute } from '../../route-paths.ts';
 import { MountTable } from '../secrets/mount-table.tsx';
 import { mayOpenMethod, parseMounts, settingsArea } from '../secrets/mounts.ts';
 
@@ -44,9 +44,9 @@ export default function AuthMethods() {
         <MountTable
           label="Auth methods"
           mounts={mounts}
-          to={(mount) => (mayOpenMethod(acl, mount) ? authMountPlace(mount.path) : undefined)}
+          to={(mount) => (mayOpenMethod(acl, mount) ? authMountRoute(mount.path) : undefined)}
           settings={(path) =>
-            reaches(acl, settingsArea(`auth/${path}`)) ? authMountPlace(path, 'settings') : undefined
+            reaches(acl, settingsArea(`auth/${path}`)) ? authMountRoute(path, 'settings') : undefined
           }
         />
       )}

@@ -2,7 +2,7 @@
 
 import type { Endpoint } from '@holdfast/api';
 import { ServerError } from '../../api/server-error.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { settingsTitle } from '../../declared.ts';
@@ -26,7 +26,7 @@ export function Configuration({
   const isNew = error instanceof ServerError && error.status === 404;
   const data = answer?.data ?? (isNew ? FIRST_VALUES : undefined);
   const request = `auth/${mount}${endpoint.path}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { fields, groups, help } = layoutOf(
     endpoint,
     endpoint.path === 'config' && method.mount.type !== 'ldap'

@@ -1,5 +1,5 @@
 /** A new user, role or the like of an auth method. */
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, Notice } from '../../components/page.tsx';
@@ -7,16 +7,16 @@ import { type DeclaredList, nounOf } from '../../declared.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { authMountPlace, entryPlace } from '../../places.ts';
+import { authMountRoute, entryRoute } from '../../route-paths.ts';
 import { oidcRedirectUri } from '../../session/oidc.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { firstValues, layoutOf, neededFor } from './entry-form.ts';
 import { MethodLayout } from './method-layout.tsx';
 
 export default function CreateEntry() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   return (
     <MethodLayout mount={mount}>
       {({ mount: { type }, declared }) => {
@@ -42,7 +42,7 @@ function NewEntry({
 }) {
   const go = useGo();
   const { one } = nounOf(list.path);
-  const typed = useTyped('name', '');
+  const typed = useDraft('name', '');
   const name = typed.value.trim();
   const options = { mount: `auth/${mount}` };
   const keyField = list.item.fields[list.key];
@@ -68,11 +68,11 @@ function NewEntry({
         submit={`Create ${one}`}
         why={name === '' ? 'Enter a name.' : undefined}
         before={async () => {
-          if (await isThere(list.item, { [list.key]: name }, options))
+          if (await itemExists(list.item, { [list.key]: name }, options))
             throw new Error(`${/^[aeio]/.test(one) ? 'An' : 'A'} ${one} named "${name}" already exists.`);
         }}
-        onDone={() => go(entryPlace(mount, list.path, isCaseless ? name.toLowerCase() : name))}
-        cancel={<ButtonLink to={authMountPlace(mount, list.path)}>Cancel</ButtonLink>}
+        onDone={() => go(entryRoute(mount, list.path, isCaseless ? name.toLowerCase() : name))}
+        cancel={<ButtonLink to={authMountRoute(mount, list.path)}>Cancel</ButtonLink>}
       >
         <TextField
           label={/^(?:username|account_id|role_tag)$/.test(list.key) ? fieldLabel(list.key) : 'Name'}

@@ -1,14 +1,14 @@
 /** Enabling an auth method of any type that the server has. */
 import { sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
 import { authName, mountType } from '../../mount-types.ts';
-import { authMountPlace } from '../../places.ts';
+import { authMountRoute } from '../../route-paths.ts';
 import { pluginChoice } from '../plugins/catalog.ts';
 import { LOCAL_HELP } from '../secrets/mounts.ts';
 import { checkPath } from '../secrets/path.ts';
@@ -17,12 +17,12 @@ import { useMountable } from '../secrets/use-mountable.ts';
 export default function EnableMethod() {
   const go = useGo();
   const { types, plugins, fieldsOf } = useMountable('auth');
-  const typed = useTyped('method', { type: 'userpass', path: 'userpass' });
+  const typed = useDraft('method', { type: 'userpass', path: 'userpass' });
   const { type, path } = typed.value;
   const place = path.trim().replace(/\/+$/, '');
   const wrong = checkPath(place);
   const request = `sys/auth/${place}`;
-  const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
+  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   return (
     <>
       <PageHeader title="Enable an auth method" crumbs={[{ to: '/auth', label: 'Auth methods' }]} />
@@ -36,7 +36,7 @@ export default function EnableMethod() {
           values={{ path: place, ...fieldsOf(type) }}
           why={wrong ?? whyNot(request, 'update', 'sudo')}
           submit="Enable method"
-          onDone={() => go(authMountPlace(place))}
+          onDone={() => go(authMountRoute(place))}
           cancel={<ButtonLink to="/auth">Cancel</ButtonLink>}
         >
           <RadioCards

@@ -5,7 +5,7 @@ import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
 import { type DeclaredList, nounOf } from '../../declared.ts';
-import { createEntryPlace } from '../../places.ts';
+import { createEntryRoute } from '../../route-paths.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { collectionOf, type Method } from './use-method.ts';
 
@@ -19,7 +19,7 @@ export function Entries({ method, list }: { readonly method: Method; readonly li
   const of = collectionOf(method, list);
   const create = list.item.operations.update !== undefined && (
     <ButtonLink
-      to={createEntryPlace(mount, list.path)}
+      to={createEntryRoute(mount, list.path)}
       kind="primary"
       needs={list.item.path.endsWith('...}') ? { path: of.path, change: true } : creating(of.path)}
     >

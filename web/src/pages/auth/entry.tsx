@@ -7,7 +7,7 @@ import { isDenied } from '../../api/denied.ts';
 import { usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -19,15 +19,15 @@ import { EndpointForm, type EndpointFormProps } from '../../forms/endpoint-form.
 import { fieldLabel } from '../../forms/labels.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { authMountPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { authMountRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { layoutOf } from './entry-form.ts';
 import { RoleTags } from './role-tags.tsx';
 import { SecretIds } from './secret-ids.tsx';
 import { collectionOf, type Method, useMethod } from './use-method.ts';
 
 export default function EntryPage() {
-  const { mount, tab, name } = usePlace();
+  const { mount, tab, name } = useRouteParams();
   const { method, error } = useMethod(mount);
   const list = method?.declared.lists.find(({ path }) => path === tab);
   return (
@@ -36,7 +36,7 @@ export default function EntryPage() {
         title={name}
         crumbs={[
           { to: '/auth', label: 'Auth methods' },
-          { to: authMountPlace(mount, tab), label: mount },
+          { to: authMountRoute(mount, tab), label: mount },
         ]}
       />
       <ErrorNotice error={error} title="This auth method cannot be shown" />
@@ -139,7 +139,7 @@ function Settings({
 }: EntryProps & { readonly data: Json; readonly onSaved: () => void }) {
   const { method, list, name } = entry;
   const request = requestOf(entry);
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const mount = `auth/${method.mount.path}`;
   const layout = layoutOf(list.item, 'Leave empty to keep the current value.');
   return (
@@ -174,7 +174,7 @@ function Leave(entry: EntryProps) {
   const go = useGo();
   const [ended, setEnded] = useState(false);
   const request = requestOf(entry);
-  const whyNot = useWhyNotMay([request, `sys/leases/revoke-prefix/auth/${mount}login/${name}`]);
+  const whyNot = useDenialReason([request, `sys/leases/revoke-prefix/auth/${mount}login/${name}`]);
   // Only where each has a login path of its own can its tokens be told from others.
   const prefix =
     method.declared.login?.path.includes('{') && !isMapping ? `auth/${mount}login/${name}` : undefined;
@@ -210,7 +210,7 @@ function Leave(entry: EntryProps) {
           why={whyNot(request, 'delete')}
           act={async () => {
             await call(list.item, 'delete', { [list.key]: name }, { mount: `auth/${mount}` });
-            go(authMountPlace(mount, list.path));
+            go(authMountRoute(mount, list.path));
           }}
         >
           {prefix === undefined ? (

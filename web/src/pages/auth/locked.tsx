@@ -2,7 +2,7 @@
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysLockedUsers, sysLockedUserUnlock } from '@holdfast/api/endpoints/sys-locked-users';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
@@ -59,7 +59,7 @@ function LockedRow({
   readonly onUnlocked: () => void;
 }) {
   const request = `sys/locked-users/${user.accessor}/unlock/${user.name}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { busy, failure, send } = useSending();
   return (
     <tr>

@@ -6,7 +6,7 @@ import { useRead } from '../../api/use-read.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
-import { member, useTyped } from '../../leaving/use-typed.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { authName, mountType } from '../../mount-types.ts';
 
 /** A read gives the lockout under other names than a write takes. */
@@ -70,7 +70,7 @@ function LockoutForm({
   onDone,
   ...form
 }: Editing & { readonly path: string; readonly settings: Json }) {
-  const typed = useTyped('lockout', {
+  const typed = useDraft('lockout', {
     threshold: shown(settings['user_lockout_threshold'], ''),
     duration: shown(settings['user_lockout_duration'], 's'),
     reset: shown(settings['user_lockout_counter_reset_duration'], 's'),
@@ -97,14 +97,19 @@ function LockoutForm({
           label="Lockout threshold"
           optional
           inputMode="numeric"
-          {...member(typed, 'threshold')}
+          {...bindField(typed, 'threshold')}
           help="Consecutive failed logins before a user is locked out."
         />
-        <TextField label="Lockout duration" optional {...member(typed, 'duration')} placeholder="e.g. 15m" />
+        <TextField
+          label="Lockout duration"
+          optional
+          {...bindField(typed, 'duration')}
+          placeholder="e.g. 15m"
+        />
         <TextField
           label="Counter reset"
           optional
-          {...member(typed, 'reset')}
+          {...bindField(typed, 'reset')}
           help="Time without a failed login after which the count is reset."
         />
       </div>
@@ -112,7 +117,7 @@ function LockoutForm({
         label="Disable lockout"
         help="Password guessing is then not limited."
         checked={disabled}
-        onChange={member(typed, 'disabled').onChange}
+        onChange={bindField(typed, 'disabled').onChange}
       />
     </Form>
   );

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import type { Area } from '../../api/reach.ts';
 import { ErrorNotice, Loading, PageHeader, type Tab, Tabs, Tag, useOpenTab } from '../../components/page.tsx';
 import { type Declared, nounOf } from '../../declared.ts';
-import { authMountPlace } from '../../places.ts';
+import { authMountRoute } from '../../route-paths.ts';
 import { settingsArea } from '../secrets/mounts.ts';
 import { type Method, useMethod } from './use-method.ts';
 
@@ -31,7 +31,7 @@ export function MethodLayout({
     method === undefined
       ? NO_TABS
       : tabsOf(method.declared).map(({ name, label }) => ({
-          to: authMountPlace(mount, name),
+          to: authMountRoute(mount, name),
           label,
           needs: [areaOf(mount, name)],
         }));

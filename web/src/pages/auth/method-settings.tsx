@@ -2,7 +2,7 @@
 
 import { sysAuthMount, sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -19,7 +19,7 @@ export function MethodSettings({ method }: { readonly method: Method }) {
   const { path: mount, type, plugin } = method.mount;
   const go = useGo();
   const path = mount.replace(/\/$/, '');
-  const whyNot = useWhyNotMay([`sys/auth/${path}`, `sys/auth/${path}/tune`]);
+  const whyNot = useDenialReason([`sys/auth/${path}`, `sys/auth/${path}/tune`]);
   return (
     <>
       {plugin && <PluginHelp mount={`auth/${mount}`} />}

@@ -2,8 +2,8 @@
 import { useEffect } from 'react';
 import { useLocation } from 'wouter';
 import { Notice } from '../../components/page.tsx';
-import { authMountPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { authMountRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { BindRotation } from '../ldap/bind-rotation.tsx';
 import { Configuration } from './configuration.tsx';
 import { Entries } from './entries.tsx';
@@ -12,7 +12,7 @@ import { MethodSettings } from './method-settings.tsx';
 import type { Method } from './use-method.ts';
 
 export default function AuthMethod() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   return (
     <MethodLayout key={mount} mount={mount}>
       {(method) => <Part key={tab} method={method} tab={tab} />}
@@ -25,7 +25,7 @@ function Part({ method, tab }: { readonly method: Method; readonly tab: string }
   const [, go] = useLocation();
   const first = tab === '' ? tabsOf(declared)[0]?.name : undefined;
   useEffect(() => {
-    if (first !== undefined) go(authMountPlace(mount.path, first), { replace: true });
+    if (first !== undefined) go(authMountRoute(mount.path, first), { replace: true });
   }, [first, mount.path, go]);
   if (first !== undefined) return null;
   const list = declared.lists.find(({ path }) => path === tab);

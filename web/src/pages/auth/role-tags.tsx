@@ -2,8 +2,8 @@
 import '../../components/daily.css';
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
-import type { Answer } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import type { ApiResponse } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { CopyButton } from '../../components/copy.tsx';
 import { Card, Rows, Warnings } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
@@ -18,9 +18,9 @@ export function RoleTags({
   readonly mount: string;
   readonly role: string;
 }) {
-  const [made, setMade] = useState<Answer>();
+  const [made, setMade] = useState<ApiResponse>();
   const request = `auth/${mount}role/${role}/tag`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const value = String(made?.data['tag_value']);
   return (
     <Card title="Role tags">

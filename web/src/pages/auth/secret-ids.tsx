@@ -7,9 +7,9 @@ import {
   approleSecretIdAccessorLookup,
 } from '@holdfast/api/endpoints/approle';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
@@ -20,7 +20,7 @@ import { Filtered } from '../../components/filtered.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows, Table, Warnings } from '../../components/page.tsx';
 import { durationText, numberText, utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { askBefore } from '../../leaving/guards.ts';
+import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 
 /** Long enough to hand it to a machine, too short to lie about. */
 const WRAPPED_FOR = '5m';
@@ -37,9 +37,9 @@ export function SecretIds({ mount, role }: Role) {
   const options = { mount: `auth/${mount}` };
   const id = useRead(approleRoleId, { role_name: role }, options);
   const list = useNames(approleSecretId, { role_name: role }, options);
-  const [step, setStep] = useState<'list' | 'form' | Answer>('list');
+  const [step, setStep] = useState<'list' | 'form' | ApiResponse>('list');
   const request = `auth/${mount}role/${role}/secret-id`;
-  const whyNot = useWhyNotMay([request, `${request}-accessor/destroy`]);
+  const whyNot = useDenialReason([request, `${request}-accessor/destroy`]);
   const roleId = String(id.answer?.data['role_id'] ?? '');
   return (
     <Card
@@ -117,7 +117,7 @@ function NewSecretId({
   role,
   onDone,
   onCancel,
-}: Role & { readonly onDone: (answer: Answer) => void; readonly onCancel: () => void }) {
+}: Role & { readonly onDone: (answer: ApiResponse) => void; readonly onCancel: () => void }) {
   const [isWrapped, setWrapped] = useState(false);
   return (
     <EndpointForm
@@ -134,7 +134,7 @@ function NewSecretId({
       options={{ mount: `auth/${mount}`, ...(isWrapped && { wrapTtl: WRAPPED_FOR }) }}
       submit="Generate secret ID"
       onDone={onDone}
-      cancel={<Button onClick={() => askBefore(onCancel)}>Cancel</Button>}
+      cancel={<Button onClick={() => confirmBeforeLeaving(onCancel)}>Cancel</Button>}
       after={
         <CheckboxField
           label="Use response wrapping"
@@ -147,7 +147,7 @@ function NewSecretId({
   );
 }
 
-function Made({ answer, onDone }: { readonly answer: Answer; readonly onDone: () => void }) {
+function Made({ answer, onDone }: { readonly answer: ApiResponse; readonly onDone: () => void }) {
   const wrapping = answer.wrapInfo?.['token'];
   const isWrapped = typeof wrapping === 'string';
   const secret = isWrapped ? wrapping : String(answer.data['secret_id'] ?? '');
@@ -161,7 +161,7 @@ function Made({ answer, onDone }: { readonly answer: Answer; readonly onDone: ()
         value={secret}
         copyLabel={isWrapped ? 'Copy wrapping token' : 'Copy secret ID'}
       />
-      <Button onClick={() => askBefore(onDone)}>Done</Button>
+      <Button onClick={() => confirmBeforeLeaving(onDone)}>Done</Button>
     </Notice>
   );
 }

@@ -1,7 +1,7 @@
 /** An auth method as its pages need it: what it is, and what its type declares. */
 import { type Declared, type DeclaredList, folderOf, nounOf } from '../../declared.ts';
 import { authName, type MountType, mountType } from '../../mount-types.ts';
-import { authMountPlace, entryPlace } from '../../places.ts';
+import { authMountRoute, entryRoute } from '../../route-paths.ts';
 import { useDeclared } from '../../use-declared.ts';
 import { type Collection, collectionsOf } from '../secrets/collections.ts';
 import type { Mount } from '../secrets/mounts.ts';
@@ -34,8 +34,8 @@ export function collectionOf({ mount }: Method, list: DeclaredList): Collection 
       one: nounOf(list.path).one,
       path,
       uses: [],
-      listPlace: authMountPlace(mount.path, list.path),
-      place: (name) => entryPlace(mount.path, list.path, name),
+      listPlace: authMountRoute(mount.path, list.path),
+      place: (name) => entryRoute(mount.path, list.path, name),
     }
   );
 }

@@ -2,11 +2,11 @@
 import type { Endpoint } from '@holdfast/api';
 import { awsLeaseConfig, awsRootConfig, awsRotateRoot } from '@holdfast/api/endpoints/aws';
 import { useState } from 'react';
-import { type Answer, call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { type ApiResponse, call, type Json } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Notice, Warnings } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { EngineHeader } from '../accounts/engine-header.tsx';
 import { SettingsCard } from '../secrets/settings-card.tsx';
 import { AWS, LABELS } from './kinds.ts';
@@ -40,14 +40,16 @@ const HELP = {
 };
 
 export default function Configuration() {
-  const { mount } = usePlace();
-  const whyNot = useWhyNotMay([awsRootConfig, awsLeaseConfig, awsRotateRoot].map(({ path }) => mount + path));
+  const { mount } = useRouteParams();
+  const whyNot = useDenialReason(
+    [awsRootConfig, awsLeaseConfig, awsRotateRoot].map(({ path }) => mount + path),
+  );
   const card = (endpoint: Endpoint) => ({
     endpoint,
     options: { mount },
     why: whyNot(mount + endpoint.path, 'update'),
   });
-  const [rotated, setRotated] = useState<Answer>();
+  const [rotated, setRotated] = useState<ApiResponse>();
   const newKey = rotated?.data['access_key'];
   return (
     <>

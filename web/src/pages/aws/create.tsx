@@ -1,6 +1,6 @@
 /** A new role or static role. */
 import { Card, Notice } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { kindOf } from '../accounts/engine.ts';
 import { EngineHeader } from '../accounts/engine-header.tsx';
 import { NewEntry } from '../accounts/new-entry.tsx';
@@ -8,7 +8,7 @@ import { AWS } from './kinds.ts';
 import { RoleForm } from './role-form.tsx';
 
 export default function Create() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   const kind = kindOf(AWS, tab);
   return (
     <>

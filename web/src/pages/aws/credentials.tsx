@@ -2,10 +2,10 @@
 import { awsCreds, awsRole, awsStaticCreds, awsSts } from '@holdfast/api/endpoints/aws';
 import { useState } from 'react';
 import { Link } from 'wouter';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { capabilitiesOn } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
@@ -14,9 +14,9 @@ import { Card, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
 import { folderOf } from '../../declared.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { askBefore } from '../../leaving/guards.ts';
+import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 import { leasesArea } from '../../navigation.ts';
-import { leasePlace, leasesPlace } from '../../places.ts';
+import { leaseRoute, leasesRoute } from '../../route-paths.ts';
 import type { Entry } from '../accounts/engine.ts';
 
 const VALUES = {
@@ -26,7 +26,7 @@ const VALUES = {
 };
 
 export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: number }) {
-  const [made, setMade] = useState<Answer>();
+  const [made, setMade] = useState<ApiResponse>();
   return (
     <Card title="Credentials">
       {made === undefined ? (
@@ -38,14 +38,14 @@ export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: nu
   );
 }
 
-function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Answer) => void }) {
+function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: ApiResponse) => void }) {
   const { answer, loading } = useRead(awsRole, { name }, { mount });
   const acl = useAcl();
   const grants = (folder: string) => capabilitiesOn(acl, `${mount}${folder}/${name}`).length > 0;
   // Both paths do the same, and a policy may grant only one.
   const endpoint = grants('sts') && !grants('creds') ? awsSts : awsCreds;
   const path = `${mount}${folderOf(endpoint.path)}/${name}`;
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   if (loading) return null;
   // Many may use a role that they may not read, and they get every field.
   const role = answer?.data;
@@ -66,7 +66,7 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: An
       submit="Generate credentials"
       why={whyNot(path, operation)}
       cancel={
-        <ButtonLink to={leasesPlace(`${path}/`)} needs={leasesArea(`${path}/`)}>
+        <ButtonLink to={leasesRoute(`${path}/`)} needs={leasesArea(`${path}/`)}>
           Leases of this role
         </ButtonLink>
       }
@@ -74,7 +74,7 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: An
   );
 }
 
-function Made({ answer, forget }: { readonly answer: Answer; readonly forget: () => void }) {
+function Made({ answer, forget }: { readonly answer: ApiResponse; readonly forget: () => void }) {
   const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
   useShownOnce(String(answer.data['secret_key']), 'the secret access key');
   return (
@@ -86,26 +86,26 @@ function Made({ answer, forget }: { readonly answer: Answer; readonly forget: ()
           <p>
             AWS accepts a new key after a few seconds. The engine deletes the IAM user after{' '}
             {durationText(envelope.lease_duration)}.{' '}
-            <Link href={leasePlace(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
+            <Link href={leaseRoute(envelope.lease_id)}>Open its lease</Link> to renew or revoke it.
           </p>
         )}
       </Notice>
       <Values answer={answer} />
       <div className="form-actions">
-        <Button onClick={() => askBefore(forget)}>Done</Button>
+        <Button onClick={() => confirmBeforeLeaving(forget)}>Done</Button>
       </div>
     </>
   );
 }
 
 export function StaticKey({ mount, name }: Entry) {
-  const [answer, setAnswer] = useState<Answer>();
+  const [answer, setAnswer] = useState<ApiResponse>();
   const path = `${mount}static-creds/${name}`;
   return (
     <Card title="Credentials">
       <Form
         submit="Get credentials"
-        why={useWhyNotMay([path])(path, 'read')}
+        why={useDenialReason([path])(path, 'read')}
         act={async () => setAnswer(await call(awsStaticCreds, 'read', { name }, { mount }))}
       >
         {answer !== undefined && (
@@ -119,7 +119,7 @@ export function StaticKey({ mount, name }: Entry) {
   );
 }
 
-function Values({ answer: { data, warnings } }: { readonly answer: Answer }) {
+function Values({ answer: { data, warnings } }: { readonly answer: ApiResponse }) {
   const shown = Object.entries(VALUES).filter(([field]) => data[field]);
   return (
     <>

@@ -1,12 +1,12 @@
 /** The tabs of an AWS engine, and the names of its fields. Pure. */
 import { awsRole, awsRoles, awsStaticRole, awsStaticRoles } from '@holdfast/api/endpoints/aws';
-import { awsPlace } from '../../places.ts';
+import { awsRoute } from '../../route-paths.ts';
 import type { Engine } from '../accounts/engine.ts';
 
 export const AWS: Engine = {
   purpose: 'Issues IAM users and STS credentials, and rotates the access keys of existing users.',
   type: 'aws',
-  place: awsPlace,
+  place: awsRoute,
   kinds: [
     {
       tab: 'roles',

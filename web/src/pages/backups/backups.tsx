@@ -10,7 +10,7 @@ import {
 import { sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import {
@@ -27,7 +27,7 @@ import {
 import { bytesText, countedText, msText, utcText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useSending } from '../../components/use-sending.ts';
-import { backupPlace } from '../../places.ts';
+import { backupRoute } from '../../route-paths.ts';
 import { Figures } from '../replication/figures.tsx';
 import { BackupCommands } from './commands.tsx';
 import { FirstBackup } from './first-backup.tsx';
@@ -99,7 +99,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
   const isUnknown = row.destination_state === 'unknown';
   const { tone, text } = backupWords([row], useNow());
   const paths = { run: `${BACKUP_PATH}run/${name}`, verify: `${BACKUP_PATH}verify/${name}` };
-  const whyNot = useWhyNotMay(Object.values(paths));
+  const whyNot = useDenialReason(Object.values(paths));
   const { failure, send } = useSending();
   const begin = (endpoint: Endpoint): void => void send(() => call(endpoint, 'update', { name }).then(again));
   return (
@@ -170,7 +170,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
         >
           Verify now
         </Button>
-        <ButtonLink to={backupPlace(name)} needs={{ path: `${BACKUP_PATH}config/${name}` }}>
+        <ButtonLink to={backupRoute(name)} needs={{ path: `${BACKUP_PATH}config/${name}` }}>
           Settings
         </ButtonLink>
       </div>

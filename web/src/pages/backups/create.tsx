@@ -1,14 +1,14 @@
 import type { BackupStatus } from '@holdfast/api/backup';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
-import { isThere } from '../../api/is-there.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { itemExists } from '../../api/item-exists.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
 import { proposedName } from '../replication/proposed-name.ts';
 import { backupFields } from './fields.ts';
 import { BACKUP_CRUMBS, BACKUP_PATH, useBackups } from './use-backups.ts';
@@ -42,7 +42,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const suggested = status?.suggested_directory ?? '';
   // Two schedules cannot share their files.
   const directory = suggested && `${suggested}/${proposed}`;
-  const typed = useTyped('name', proposed);
+  const typed = useDraft('name', proposed);
   const name = typed.value.trim();
   const form = useEndpointForm({
     endpoint: sysBackupConfig,
@@ -51,7 +51,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
     values: { name },
   });
   const path = `${BACKUP_PATH}config/${name}`;
-  const whyNot = useWhyNotMay(name === '' ? [] : [path]);
+  const whyNot = useDenialReason(name === '' ? [] : [path]);
   const isProposed = directory !== '' && form.typed['path_prefix'] === directory;
   // A directory of the server is no prefix for a bucket.
   const type: typeof form.type = (field, value) => {
@@ -61,7 +61,8 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
     if (value === 'local' && form.typed['path_prefix'] === '') form.type('path_prefix', directory);
   };
   const refuseTaken = async (): Promise<void> => {
-    if (await isThere(sysBackupConfig, { name })) throw new Error('A backup with this name already exists.');
+    if (await itemExists(sysBackupConfig, { name }))
+      throw new Error('A backup with this name already exists.');
   };
   return (
     <Card title="New backup">

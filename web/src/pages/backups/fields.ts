@@ -1,5 +1,5 @@
 /** How the forms of backups lay out a destination and a schedule. The fields of a bucket show only for a bucket. */
-import type { FieldWords } from '../../forms/form-fields.tsx';
+import type { FieldLayout } from '../../forms/form-fields.tsx';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 
 const BUCKET = [
@@ -12,7 +12,7 @@ const BUCKET = [
 const SCHEDULE = ['interval', 'increment_interval', 'verify_interval', 'retain'];
 const FIRST = ['storage_type', 'path_prefix'];
 
-export function backupFields({ fields, typed }: EndpointFormState): FieldWords {
+export function backupFields({ fields, typed }: EndpointFormState): FieldLayout {
   const isBucket = typed['storage_type'] === 'aws-s3';
   const names = fields.map(({ name }) => name);
   const elsewhere = isBucket ? [] : names.filter((name) => name.startsWith('aws_'));

@@ -1,16 +1,16 @@
 /** Follows a new schedule through its first backup and restore test. */
 import type { BackupRow } from '@holdfast/api/backup';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
-import { useAgainWhile } from '../../api/use-answer.ts';
-import { type Reading, useRead } from '../../api/use-read.ts';
+import { type ReadResult, useRead } from '../../api/use-read.ts';
+import { usePollWhile } from '../../api/use-typed-read.ts';
 import { Notice } from '../../components/page.tsx';
 
-export function FirstBackup({ row, status }: { readonly row: BackupRow; readonly status: Reading }) {
+export function FirstBackup({ row, status }: { readonly row: BackupRow; readonly status: ReadResult }) {
   const isManual = useRead(sysBackupConfig, { name: row.name }).answer?.data['verify_interval'] === 0;
   // The backup's own card reports a failure.
   const hasFailed = row.last_error !== '' || row.proof?.passed === false;
   const isVerified = row.proof?.passed === true;
-  useAgainWhile(!hasFailed && !isVerified && !isManual, status);
+  usePollWhile(!hasFailed && !isVerified && !isManual, status);
   if (hasFailed) return null;
   if (isVerified) {
     return (

@@ -5,15 +5,15 @@ import { typedTime } from '@holdfast/api/typed-time';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
-import { dataOf } from '../../api/use-answer.ts';
-import { saidStore } from '../../cluster/watch.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
+import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Loading, Notice, PageHeader, Progress } from '../../components/page.tsx';
 import { bytesText, countedText, utcText } from '../../components/time.ts';
 import { FormFields } from '../../forms/form-fields.tsx';
-import { initialTyped, typedValues } from '../../forms/model.ts';
+import { initialInput, valuesToSend } from '../../forms/model.ts';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { serverNow } from '../../session/server-clock.ts';
 import { RoleButton } from '../replication/role-button.tsx';
@@ -101,7 +101,7 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
     fields: DESTINATION,
     initial: { storage_type: 'local' },
   });
-  const source = name === '' ? typedValues(form.fields, form.typed, initialTyped(form.fields)) : { name };
+  const source = name === '' ? valuesToSend(form.fields, form.typed, initialInput(form.fields)) : { name };
   const fields = {
     ...source,
     ...shares.fields,
@@ -166,7 +166,7 @@ function Order({ plan, fields, onDone }: Done & { readonly plan: BackupRestored;
     ).finally(() => setRunning(false));
     // The restore may seal the cluster or end this session, and the page with it.
     const restored = dataOf<BackupRestored>(answer);
-    saidStore.set(
+    warningsStore.set(
       restored.sealed
         ? [`This cluster was restored to ${moment}. Unseal it with the keys of the backup.`]
         : restored.replaced

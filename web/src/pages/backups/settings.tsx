@@ -1,18 +1,18 @@
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { backupFields } from './fields.ts';
 import { BACKUP_CRUMBS, BACKUP_PATH } from './use-backups.ts';
 
 export default function BackupSettings() {
-  const { name } = usePlace();
+  const { name } = useRouteParams();
   const { answer, error, loading } = useRead(sysBackupConfig, { name });
   return (
     <>
@@ -27,7 +27,7 @@ export default function BackupSettings() {
 function Settings({ name, initial }: { readonly name: string; readonly initial: Json }) {
   const go = useGo();
   const path = `${BACKUP_PATH}config/${name}`;
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   const form = useEndpointForm({ endpoint: sysBackupConfig, operation: 'update', initial, values: { name } });
   const leave = (): void => go('/backups');
   return (

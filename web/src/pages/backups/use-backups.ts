@@ -1,15 +1,15 @@
 import type { BackupStatus } from '@holdfast/api/backup';
 import { sysBackupStatus } from '@holdfast/api/endpoints/sys-backup';
-import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
+import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 
 export const BACKUP_PATH = 'sys/replication/dr/backup/';
 export const BACKUP_CRUMBS = [{ to: '/backups', label: 'Backups' }] as const;
 
 export function useBackups(isAwaited = false) {
-  const reading = useAnswer<BackupStatus>(sysBackupStatus, {}, { everyMs: 30_000 });
+  const reading = useTypedRead<BackupStatus>(sysBackupStatus, {}, { everyMs: 30_000 });
   const isBusy = reading.data?.backups.some(
     (row) => row.running !== null || (row.last_backup === '' && row.last_error === ''),
   );
-  useAgainWhile(isAwaited || isBusy === true, reading);
+  usePollWhile(isAwaited || isBusy === true, reading);
   return reading;
 }

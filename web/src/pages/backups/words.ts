@@ -1,5 +1,5 @@
 import type { BackupRow, BackupWindow, DestinationState, WindowWarning } from '@holdfast/api/backup';
-import type { Words } from '../../cluster/words.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { utcText } from '../../components/time.ts';
 
 /** A proof that is older says little about the files of today, ms. */
@@ -12,7 +12,7 @@ export const WINDOW_WARNINGS: Readonly<Record<WindowWarning['kind'], string>> = 
 };
 
 /** The worst that can be said of any of `rows`. */
-export function backupWords(rows: readonly BackupRow[], now: number): Words {
+export function backupWords(rows: readonly BackupRow[], now: number): StatusLabel {
   if (rows.length === 0) return { text: 'None', tone: 'warning' };
   const has = (state: DestinationState) => rows.some((row) => row.destination_state === state);
   if (has('incomplete')) return { text: 'Files missing', tone: 'danger' };

@@ -2,7 +2,7 @@
 
 import type { Json } from '../../api/call.ts';
 import { mountType } from '../../mount-types.ts';
-import { fromUrl, inUrl, mountPlace, segmentInUrl } from '../../places.ts';
+import { fromUrl, inUrl, mountRoute, segmentInUrl } from '../../route-paths.ts';
 import { transitKeysOf } from '../secrets/collections.ts';
 import type { Mount } from '../secrets/mounts.ts';
 import { placeBy, type Rules } from './vault-places.ts';
@@ -50,7 +50,7 @@ export function enginePlace(
   const type = ALIASES[mount.type] ?? mount.type;
   const isSettings = /^configuration|^(?:kv|pki)\/configur(?:e|ation)$/.test(path);
   const page = isSettings && type === 'kv' ? undefined : placeBy(rulesOf(type, query), path);
-  if (page === undefined) return ((!isSettings && mountType(type).contents) || mountPlace)(mount.path);
+  if (page === undefined) return ((!isSettings && mountType(type).contents) || mountRoute)(mount.path);
   const engine = `/secrets/${type}/${segmentInUrl(mount.path.slice(0, -1))}`;
   const key = type === 'transit' ? /^key\/(.+)/.exec(page)?.[1] : undefined;
   if (key !== undefined) return transitKeysOf(mount.path).place(fromUrl(key), acl);

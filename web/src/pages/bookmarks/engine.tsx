@@ -4,12 +4,12 @@ import { Redirect, useParams, useSearchParams } from 'wouter';
 import { useAcl } from '../../api/use-acl.ts';
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { useMount } from '../secrets/use-mount.ts';
 import { enginePlace } from './engine-places.ts';
 
 export default function EngineBookmark() {
-  const place = usePlace();
+  const place = useRouteParams();
   const { '*': rest = '' } = useParams<{ readonly '*'?: string }>();
   const [query] = useSearchParams();
   const { mount, error } = useMount(place.mount);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Json } from '../../api/call.ts';
 import { safeNext } from '../../cluster/screen.ts';
-import { fromUrl } from '../../places.ts';
+import { fromUrl } from '../../route-paths.ts';
 import { enginePlace } from './engine-places.ts';
 import { vaultPlace } from './vault-places.ts';
 

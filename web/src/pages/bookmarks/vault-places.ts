@@ -1,5 +1,5 @@
 /** From an address of Vault's or OpenBao's UI to the matching page here, or else the nearest one above it. Pure. */
-import { segmentInUrl } from '../../places.ts';
+import { segmentInUrl } from '../../route-paths.ts';
 import { inNamespace, parseNamespace } from '../../session/namespace.ts';
 
 /** A pattern for the start of a path, and the place, in which `$1` is its first group. The first match wins. */

@@ -1,7 +1,7 @@
 /** Whether the database of a connection answers, its root password, and what a failover left there. */
 import { databaseRotateRoot, databaseStatus } from '@holdfast/api/endpoints/database';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -20,7 +20,7 @@ const PROBLEMS = {
 export function ConnectionState({ mount, name }: Entry) {
   const { answer, error, loading, again } = useRead(databaseStatus, { name }, { mount });
   const rotation = `${mount}rotate-root/${name}`;
-  const whyNot = useWhyNotMay([rotation]);
+  const whyNot = useDenialReason([rotation]);
   return (
     <Card title="State">
       <ErrorNotice error={error} title="The connection cannot be checked" />

@@ -3,7 +3,7 @@ import { databaseConnection, databaseConnections } from '@holdfast/api/endpoints
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, Loading, Notice } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { type EntryFormProps, kindOf } from '../accounts/engine.ts';
 import { EngineHeader } from '../accounts/engine-header.tsx';
 import { NewEntry } from '../accounts/new-entry.tsx';
@@ -16,7 +16,7 @@ function NewForm(props: EntryFormProps<Kind>) {
 }
 
 export default function Create() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   const kind = kindOf(DATABASE, tab);
   const { loading, names } = useNames(databaseConnections, {}, { mount });
   const first = useRead(

@@ -7,7 +7,7 @@ import {
   databaseStaticRole,
   databaseStaticRoles,
 } from '@holdfast/api/endpoints/database';
-import { databasePlace } from '../../places.ts';
+import { databaseRoute } from '../../route-paths.ts';
 import type { Kind as AnyKind, Engine } from '../accounts/engine.ts';
 
 export type Kind = AnyKind<'connections' | 'roles' | 'static-roles'>;
@@ -51,6 +51,6 @@ export const DATABASE: Engine<Kind> = {
   purpose:
     'Issues dynamic database users that expire with their leases, and rotates the passwords of static users.',
   type: 'database',
-  place: databasePlace,
+  place: databaseRoute,
   kinds: KINDS,
 };

@@ -2,7 +2,7 @@
 import type { Field } from '@holdfast/api';
 import type { Json } from '../../api/call.ts';
 import type { FieldGroup } from '../../forms/groups.ts';
-import type { Typed } from '../../forms/model.ts';
+import type { FormInput } from '../../forms/model.ts';
 import { familyOf } from './families.ts';
 import type { Kind } from './kinds.ts';
 
@@ -60,7 +60,7 @@ export const LABELS: Readonly<Record<string, string>> = {
 
 const SCHEDULE = ['rotation_period', 'rotation_schedule', 'rotation_window'];
 
-export function groupsOf({ tab }: Kind, typed: Typed): readonly FieldGroup[] {
+export function groupsOf({ tab }: Kind, typed: FormInput): readonly FieldGroup[] {
   const open = (title: string, ...names: string[]) => ({ title, folded: false, names });
   const folded = (title: string, ...names: string[]) => ({ title, folded: true, names });
   const { address, tls, more } = familyOf(typed['plugin_name']);
@@ -116,7 +116,7 @@ export function flattened({ connection_details, credential_config, ...data }: Js
 }
 
 /** The request for the fields that are shown. */
-export function requestOf(kind: Kind, typed: Typed, values: Json): Json {
+export function requestOf(kind: Kind, typed: FormInput, values: Json): Json {
   const shown = ['name', ...groupsOf(kind, typed).flatMap(({ names }) => names)];
   const given = Object.entries(values).filter(([name]) => shown.includes(name));
   const declared = Object.fromEntries(given.filter(([name]) => name in kind.item.fields));

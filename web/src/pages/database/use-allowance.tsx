@@ -2,10 +2,10 @@
 import { databaseConnection } from '@holdfast/api/endpoints/database';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { CheckboxField } from '../../components/field.tsx';
 import { Notice } from '../../components/page.tsx';
-import { checkTyped } from '../../forms/model.ts';
+import { validateInput } from '../../forms/model.ts';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 import type { Entry } from '../accounts/engine.ts';
 import { allowedRolesOf, allows, withRole } from './allowed-roles.ts';
@@ -19,7 +19,7 @@ export function useAllowance(
   const [isWanted, setWanted] = useState(true);
   const name = String(form.typed['db_name']);
   const path = `${mount}config/${name}`;
-  const why = useWhyNotMay(connection === undefined ? [] : [path])(path, 'update');
+  const why = useDenialReason(connection === undefined ? [] : [path])(path, 'update');
   if (connection === undefined || allows(allowedRolesOf(connection), role)) return { send: form.send };
   if (why !== undefined) {
     const field = (
@@ -31,7 +31,7 @@ export function useAllowance(
   }
   // A static role is refused unless it is allowed, so the connection changes first, and changes back on a refusal.
   const send = async () => {
-    if (!isWanted || Object.keys(checkTyped(form.fields, form.typed)).length > 0) return form.send();
+    if (!isWanted || Object.keys(validateInput(form.fields, form.typed)).length > 0) return form.send();
     const { data } = await call(databaseConnection, 'read', { name }, { mount });
     const allow = (allowed_roles: readonly string[]) =>
       call(

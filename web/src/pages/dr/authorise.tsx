@@ -8,8 +8,8 @@ import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { decodeToken, newOtp } from '../../api/operation-token.ts';
 import { ServerError } from '../../api/server-error.ts';
+import { keyName } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { keyName } from '../../cluster/words.ts';
 import { Button } from '../../components/button.tsx';
 import { CommandBox, CopyButton } from '../../components/copy.tsx';
 import { TokenField } from '../../components/field.tsx';
@@ -20,7 +20,7 @@ import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import {
   copiedStore,
   dropSecrets,
-  holdsTheOnly,
+  holdsOnlyCopy,
   isBatchToken,
   keepSecret,
   noteCopied,
@@ -33,7 +33,7 @@ import { KeyForm, useAttempt } from './key-form.tsx';
 
 export function Authorise() {
   const token = useSecret('operation-token');
-  useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
+  useUnloadWarning(holdsOnlyCopy(useStore(secretsStore), useStore(copiedStore)));
   if (token) {
     return (
       <div className="card-head">

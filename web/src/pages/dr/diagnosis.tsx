@@ -2,7 +2,7 @@ import type { Endpoint } from '@holdfast/api';
 import type { Check, CheckState } from '@holdfast/api/failover';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { dataOf } from '../../api/use-answer.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ErrorNotice, Notice } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';

@@ -3,7 +3,7 @@
 import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
 import { useState } from 'react';
 import type { CallOptions } from '../../api/call.ts';
-import { dataOf } from '../../api/use-answer.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Card } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';

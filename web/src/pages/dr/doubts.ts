@@ -1,8 +1,8 @@
 /** The warnings against a failover to this cluster. Pure. */
 import type { ObservedCluster, Plan, WhoServes } from '@holdfast/api/failover';
 import { bestFailoverTarget } from '@holdfast/api/who-serves';
+import { NO_FENCING } from '../../cluster/labels.ts';
 import { clusterLabel } from '../../cluster/names.ts';
-import { NO_FENCING } from '../../cluster/words.ts';
 import { countedText } from '../../components/time.ts';
 
 export type Doubt = {

@@ -4,8 +4,8 @@ import { tokenCreateOrphan } from '@holdfast/api/endpoints/auth-token';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { isThere } from '../../api/is-there.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { itemExists } from '../../api/item-exists.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { otherClusters } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -85,7 +85,7 @@ export function PrepareDrill() {
 }
 
 function CreateToken({ onCreated }: { readonly onCreated: (token: string) => void }) {
-  const whyNot = useWhyNotMay([POLICY_PATH, TOKEN_PATH]);
+  const whyNot = useDenialReason([POLICY_PATH, TOKEN_PATH]);
   return (
     <Form
       submit="Create drill token"
@@ -102,7 +102,7 @@ function CreateToken({ onCreated }: { readonly onCreated: (token: string) => voi
 }
 
 async function createToken(): Promise<string> {
-  if (await isThere(sysPoliciesAclName, { name: NAME }, IN_ROOT)) {
+  if (await itemExists(sysPoliciesAclName, { name: NAME }, IN_ROOT)) {
     // Somebody else's policy is neither replaced nor handed out.
     const { data } = await call(sysPoliciesAclName, 'read', { name: NAME }, IN_ROOT);
     if (String(data['policy']).trim() !== POLICY)

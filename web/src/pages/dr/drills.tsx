@@ -12,7 +12,7 @@ import { shellWord } from '@holdfast/api/shell-word';
 import { useState } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { type CallOptions, call } from '../../api/call.ts';
-import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
+import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 import { otherClusters } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
@@ -83,9 +83,9 @@ export default function Drills() {
 function OfThisCluster({ options }: Access) {
   const { dr } = useCluster();
   const [search, setSearch] = useSearchParams();
-  const reading = useAnswer<DrillStatus>(sysDrillStatus, {}, options);
+  const reading = useTypedRead<DrillStatus>(sysDrillStatus, {}, options);
   const { data, error, loading, again } = reading;
-  useAgainWhile(Boolean(data?.running), reading);
+  usePollWhile(Boolean(data?.running), reading);
   if (data === undefined)
     return loading ? (
       <Loading what="Loading the drills" />
@@ -234,8 +234,8 @@ function Outcome({ passed }: { readonly passed: boolean }) {
 }
 
 function OneDrill({ id, options }: Access & { readonly id: string }) {
-  const { data: signed, error } = useAnswer<SignedDrill>(sysDrillRecord, { id }, options);
-  const { data: proof } = useAnswer<{ readonly valid: boolean }>(
+  const { data: signed, error } = useTypedRead<SignedDrill>(sysDrillRecord, { id }, options);
+  const { data: proof } = useTypedRead<{ readonly valid: boolean }>(
     sysDrillVerify,
     { record: signed?.record, signature: signed?.signature },
     { ...options, operation: 'update', when: signed !== undefined },

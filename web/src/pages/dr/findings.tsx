@@ -5,14 +5,14 @@ import { CONDITIONS, type Code } from '@holdfast/api/conditions/table';
 import type { Check, CheckName, CheckState, Step } from '@holdfast/api/failover';
 import type { PerformanceCheckName } from '@holdfast/api/performance-readiness';
 import { useLocation } from 'wouter';
-import type { Words } from '../../cluster/words.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { ManualLink } from '../../components/manual-link.tsx';
 import { Tag } from '../../components/page.tsx';
 import { msText } from '../../components/time.ts';
 import { StepLink } from '../../components/ui-link.tsx';
 
 export type Finding = {
-  readonly state: Words;
+  readonly state: StatusLabel;
   readonly title: string;
   readonly subject?: string;
   readonly reason: string;
@@ -20,14 +20,14 @@ export type Finding = {
   readonly code?: Code | undefined;
 };
 
-export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', Words>> = {
+export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', StatusLabel>> = {
   go: { text: 'Pass', tone: 'success' },
   warn: { text: 'Warn', tone: 'warning' },
   stop: { text: 'Fail', tone: 'danger' },
   skipped: { text: 'Skipped', tone: 'neutral' },
 };
 
-export function outcomeWords(passed: boolean): Words {
+export function outcomeWords(passed: boolean): StatusLabel {
   return passed ? { text: 'Passed', tone: 'success' } : { text: 'Failed', tone: 'danger' };
 }
 

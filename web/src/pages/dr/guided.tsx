@@ -15,13 +15,13 @@ import { useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { dataOf, useAnswer } from '../../api/use-answer.ts';
-import { useLookout, withOwnSightings } from '../../cluster/lookout.ts';
+import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
+import { NO_FENCING } from '../../cluster/labels.ts';
+import { usePeerProbe, withOwnObservations } from '../../cluster/lookout.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { NO_FENCING } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
@@ -29,7 +29,7 @@ import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { isBatchToken } from '../../session/secrets.ts';
 import { useSecret } from '../../session/use-store.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { useSuccessor } from '../replication/leave-primary.tsx';
@@ -60,7 +60,7 @@ const ENDPOINTS: Readonly<Record<Workflow, Endpoint>> = {
 const TOLD_OR_LATE: readonly CheckName[] = ['link', 'lag', 'drill'];
 
 export default function Guided() {
-  const { tab } = usePlace();
+  const { tab } = useRouteParams();
   const verb = WORKFLOWS.find((name) => name === tab);
   const mode = useCluster().dr?.mode;
   if (verb === undefined) return <NotFound />;
@@ -78,7 +78,7 @@ function Act({ verb }: { readonly verb: Workflow }) {
     data: plan,
     error,
     loading,
-  } = useAnswer<Plan>(ENDPOINTS[verb], {}, { token: null, everyMs: 1_000, when: !running });
+  } = useTypedRead<Plan>(ENDPOINTS[verb], {}, { token: null, everyMs: 1_000, when: !running });
   const [waiting, setWaiting] = useState<string>();
   const isWarmStandby = useCluster().dr?.source !== undefined;
   const isPrimary = useCluster().dr?.role === 'primary';
@@ -183,8 +183,8 @@ function Steps(props: StepsProps) {
   const isFailover = plan.verb === 'failover';
   const isWarmStandby = useCluster().dr?.source !== undefined;
   const { autoFailover } = useCluster().dr ?? {};
-  const own = useLookout(plan.verb !== 'switchover');
-  const seen = who.data && who.error === undefined ? withOwnSightings(who.data, own) : undefined;
+  const own = usePeerProbe(plan.verb !== 'switchover');
+  const seen = who.data && who.error === undefined ? withOwnObservations(who.data, own) : undefined;
   const doubts =
     isFailover && seen !== undefined
       ? [...doubtsAbout(seen, now, isWarmStandby), ...unaskedIn(seen, plan.other?.cluster_id)]
@@ -192,7 +192,7 @@ function Steps(props: StepsProps) {
   if (isFailover && seen === undefined && !who.loading) doubts.push(NOBODY_ASKED);
   const needsAdmission = plan.needs.includes('primary_token');
   // A dry run passes the same authorisation as the order.
-  const trial = useAnswer(
+  const trial = useTypedRead(
     ENDPOINTS[plan.verb],
     { dr_operation_token: token, dry_run: true },
     { token: null, operation: 'update', when: Boolean(token) && !props.running },

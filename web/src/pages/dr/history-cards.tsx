@@ -4,7 +4,7 @@ import '../../components/plot.css';
 import type { Lag } from '@holdfast/api/history';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { CopyButton } from '../../components/copy.tsx';
 import { Card, Empty, ErrorNotice, Loading } from '../../components/page.tsx';
@@ -37,7 +37,7 @@ function LagCard({ type, marks }: { readonly type: ReplicationType; readonly mar
   const [search, setSearch] = useSearchParams();
   const window = WINDOWS.find((name) => name === search.get('window')) ?? '1h';
   const [measure, setMeasure] = useState<LagMeasure>('Seconds');
-  const { data, error, loading } = useAnswer<Lag>(
+  const { data, error, loading } = useTypedRead<Lag>(
     TYPES[type].lag,
     { window },
     { token: null, everyMs: 10_000 },

@@ -1,8 +1,8 @@
 /** The page behind the link for key holders. It takes a key only for the attempt that the link names. */
 import { useSearchParams } from 'wouter';
 import { contactOf } from '../../cluster/contact.ts';
+import { keyName } from '../../cluster/labels.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
-import { keyName } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { WhichCluster } from '../replication/role-button.tsx';

@@ -8,7 +8,7 @@ import {
 import type { LostRekey } from '@holdfast/api/lost-rekey';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { TokenField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
@@ -16,7 +16,7 @@ import { Card, Notice, Progress } from '../../components/page.tsx';
 
 export function LostRekeyCard() {
   const when = useCluster().dr?.role !== 'primary';
-  const { data, again } = useAnswer<LostRekey>(
+  const { data, again } = useTypedRead<LostRekey>(
     sysReplicationDrLostRekey,
     {},
     { token: null, everyMs: 2_000, when },

@@ -5,7 +5,7 @@ import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replicat
 import { useState } from 'react';
 import type { CallOptions } from '../../api/call.ts';
 import { call } from '../../api/call.ts';
-import { dataOf } from '../../api/use-answer.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { Card, ErrorNotice } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';

@@ -3,13 +3,13 @@ import './dr.css';
 import type { AutomaticFailover } from '@holdfast/api/auto-failover';
 import type { Report } from '@holdfast/api/failover';
 import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
-import type { Words } from '../../cluster/words.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { Card } from '../../components/page.tsx';
 import { clockText, countedText, utcText } from '../../components/time.ts';
 import { lossText } from './auto-failover/words.ts';
 import { CHECK_STATE, type Finding, Findings } from './findings.tsx';
 
-const DELIVERY: Readonly<Record<HookDelivery['state'], Words>> = {
+const DELIVERY: Readonly<Record<HookDelivery['state'], StatusLabel>> = {
   pending: { text: 'Pending', tone: 'info' },
   retrying: { text: 'Retrying', tone: 'warning' },
   delivered: { text: 'Delivered', tone: 'success' },
@@ -17,7 +17,7 @@ const DELIVERY: Readonly<Record<HookDelivery['state'], Words>> = {
   superseded: { text: 'Superseded', tone: 'neutral' },
 };
 
-const ADDRESS: Readonly<Record<PublicAddressCheck['state'], Words>> = {
+const ADDRESS: Readonly<Record<PublicAddressCheck['state'], StatusLabel>> = {
   reaches: CHECK_STATE.go,
   elsewhere: CHECK_STATE.stop,
   unknown: { text: 'Unknown', tone: 'warning' },

@@ -7,17 +7,17 @@ import {
 } from '@holdfast/api/endpoints/sys-replication-safety';
 import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { call } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import type { Words } from '../../cluster/words.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 import { countedText, listText, msText, utcText } from '../../components/time.ts';
 import { RoleButton } from '../replication/role-button.tsx';
 import { type Finding, Findings } from './findings.tsx';
 
-const STATES: Readonly<Record<WriteLeaseStatus['state'] | DurabilityStatus['state'], Words>> = {
+const STATES: Readonly<Record<WriteLeaseStatus['state'] | DurabilityStatus['state'], StatusLabel>> = {
   held: { text: 'Held', tone: 'success' },
   ok: { text: 'On', tone: 'success' },
   lapsed: { text: 'Expired', tone: 'danger' },
@@ -28,7 +28,7 @@ const STATES: Readonly<Record<WriteLeaseStatus['state'] | DurabilityStatus['stat
 
 export function SafetyCard() {
   const { screen, dr } = useCluster();
-  const { data = {}, again } = useAnswer<Partial<StatusFields>>(
+  const { data = {}, again } = useTypedRead<Partial<StatusFields>>(
     sysReplicationDrStatus,
     {},
     { token: null, everyMs: 2_000 },
@@ -108,7 +108,7 @@ function Switch({ isSuspended, onDone }: { readonly isSuspended: boolean; readon
   const endpoint = isSuspended ? sysReplicationDrSafetyResume : sysReplicationDrSafetySuspend;
   const path = `sys/${endpoint.path}`;
   const order = {
-    why: useWhyNotMay([path])(path, 'update', 'sudo'),
+    why: useDenialReason([path])(path, 'update', 'sudo'),
     act: () => call(endpoint, 'update').then(onDone),
   };
   return isSuspended ? (

@@ -1,8 +1,8 @@
 /** What each cluster of the set says of itself now, and when each standby last heard its primary. */
 import type { WhoServes } from '@holdfast/api/failover';
+import { CLUSTER_STATE_LABELS } from '../../cluster/labels.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { SIGHTING } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Notice, Table, Tag } from '../../components/page.tsx';
 import { clockText, numberText } from '../../components/time.ts';
@@ -33,7 +33,9 @@ export function Sightings({ who }: { readonly who: WhoServes }) {
             ) : cluster.this_cluster && dr?.role === 'fenced' ? (
               <Tag tone="danger">Fenced</Tag>
             ) : (
-              <Tag tone={SIGHTING[cluster.state].tone}>{SIGHTING[cluster.state].text}</Tag>
+              <Tag tone={CLUSTER_STATE_LABELS[cluster.state].tone}>
+                {CLUSTER_STATE_LABELS[cluster.state].text}
+              </Tag>
             )}
           </td>
           <td className={cluster.last_contact === null ? 'blank' : undefined}>

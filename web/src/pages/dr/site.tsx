@@ -2,8 +2,8 @@
 import './dr.css';
 import type { TopologyCluster } from '@holdfast/api/history';
 import type { ReactNode } from 'react';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { clusterLabel } from '../../cluster/names.ts';
-import type { Words } from '../../cluster/words.ts';
 import { Tag } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
 
@@ -13,7 +13,7 @@ export function Site({
   action,
 }: {
   readonly cluster: Pick<TopologyCluster, 'cluster_name' | 'api_address' | 'this_cluster' | 'nodes'>;
-  readonly role: Words;
+  readonly role: StatusLabel;
   /** A link to an operation on that cluster. */
   readonly action?: ReactNode;
 }) {

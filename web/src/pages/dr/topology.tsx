@@ -3,9 +3,9 @@ import './dr.css';
 import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replication-history';
 import type { Topology, TopologyCluster } from '@holdfast/api/history';
 import { Link, useLocation } from 'wouter';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
+import { CLUSTER_STATE_LABELS } from '../../cluster/labels.ts';
 import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
-import { SIGHTING } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { countedText, durationText } from '../../components/time.ts';
@@ -21,7 +21,7 @@ const ACTS = {
 
 export function TopologyCard() {
   const [path] = useLocation();
-  const { data, error, loading } = useAnswer<Topology>(
+  const { data, error, loading } = useTypedRead<Topology>(
     sysReplicationDrTopology,
     {},
     { token: null, everyMs: 3_000 },
@@ -105,5 +105,5 @@ function DrSite({ cluster }: { readonly cluster: TopologyCluster }) {
       {act.label}
     </UiLink>
   );
-  return <Site cluster={cluster} role={SIGHTING[cluster.state]} action={action} />;
+  return <Site cluster={cluster} role={CLUSTER_STATE_LABELS[cluster.state]} action={action} />;
 }

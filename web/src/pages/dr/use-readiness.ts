@@ -1,7 +1,7 @@
 import { sysReplicationDrVerdict } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Readiness } from '@holdfast/api/failover';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 
 export function useReadiness() {
-  return useAnswer<Readiness>(sysReplicationDrVerdict, {}, { token: null, everyMs: 2_000 });
+  return useTypedRead<Readiness>(sysReplicationDrVerdict, {}, { token: null, everyMs: 2_000 });
 }

@@ -7,7 +7,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Table } from '../../components/page.tsx';
-import { member, useTyped } from '../../leaving/use-typed.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { parseMounts, typeWords } from '../secrets/mounts.ts';
 import { type Alias, aliasOf, type Kind, objectOf } from './kinds.ts';
 
@@ -103,7 +103,7 @@ function NewAlias({
   const mounts = parseMounts(all.answer?.data ?? reached.answer?.data['auth']).filter(
     ({ accessor, type }) => type !== 'token' && !aliases.some((alias) => alias.accessor === accessor),
   );
-  const typed = useTyped('alias', { name: '', accessor: '' });
+  const typed = useDraft('alias', { name: '', accessor: '' });
   const { name, accessor } = typed.value;
   if (mounts.length === 0) return <p className="muted">There is no other auth method.</p>;
   return (
@@ -120,7 +120,7 @@ function NewAlias({
     >
       <SelectField
         label="Auth method"
-        {...member(typed, 'accessor')}
+        {...bindField(typed, 'accessor')}
         options={[
           { value: '', label: 'Choose one' },
           ...mounts.map((mount) => ({
@@ -131,7 +131,7 @@ function NewAlias({
       />
       <TextField
         label={kind.name === 'groups' ? 'Group name in the auth method' : 'Username in the auth method'}
-        {...member(typed, 'name')}
+        {...bindField(typed, 'name')}
         help="Exactly as the auth method reports it."
       />
     </Form>

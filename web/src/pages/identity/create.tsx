@@ -1,27 +1,27 @@
 /** A new entity or group. */
 import { identityEntityName, identityGroupName } from '@holdfast/api/endpoints/identity';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
-import { identityPlace, memberPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { identityRoute, memberRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { GroupMembers, MEMBER_FIELDS } from './group-members.tsx';
 import { KINDS, type Kind } from './kinds.ts';
 
 export default function CreateMember() {
-  const { tab } = usePlace();
+  const { tab } = useRouteParams();
   const kind = tab === 'groups' ? KINDS.groups : KINDS.entities;
   return (
     <>
       <PageHeader
         title={`Create ${kind.name === 'groups' ? 'a' : 'an'} ${kind.one}`}
-        crumbs={[{ to: identityPlace(kind.name), label: kind.many }]}
+        crumbs={[{ to: identityRoute(kind.name), label: kind.many }]}
       >
         {kind.text}
       </PageHeader>
@@ -33,7 +33,7 @@ export default function CreateMember() {
 function NewMember({ kind }: { readonly kind: Kind }) {
   const go = useGo();
   const isGroup = kind.name === 'groups';
-  const typed = useTyped('name', { name: '', type: 'internal' });
+  const typed = useDraft('name', { name: '', type: 'internal' });
   const name = typed.value.name.trim();
   const isExternal = isGroup && typed.value.type === 'external';
   const form = useEndpointForm({
@@ -49,18 +49,18 @@ function NewMember({ kind }: { readonly kind: Kind }) {
         why={name === '' ? 'Enter a name.' : undefined}
         act={async () => {
           const named = isGroup ? identityGroupName : identityEntityName;
-          if (await isThere(named, { name }))
+          if (await itemExists(named, { name }))
             throw new Error(`A ${kind.one} named "${name}" already exists.`);
           const answer = await form.send();
-          go(memberPlace(kind.name, String(answer.data['id'])));
+          go(memberRoute(kind.name, String(answer.data['id'])));
         }}
-        cancel={<ButtonLink to={identityPlace(kind.name)}>Cancel</ButtonLink>}
+        cancel={<ButtonLink to={identityRoute(kind.name)}>Cancel</ButtonLink>}
       >
-        <TextField label="Name" {...member(typed, 'name')} />
+        <TextField label="Name" {...bindField(typed, 'name')} />
         {isGroup && (
           <RadioCards
             label="Type"
-            {...member(typed, 'type')}
+            {...bindField(typed, 'type')}
             options={[
               { value: 'internal', label: 'Internal', text: 'You manage its members.' },
               {

@@ -13,7 +13,7 @@ import {
   identityGroupIds,
 } from '@holdfast/api/endpoints/identity';
 import type { Json } from '../../api/call.ts';
-import type { IdentityKind } from '../../places.ts';
+import type { IdentityKind } from '../../route-paths.ts';
 import { namespaceLabel } from '../../session/namespace.ts';
 
 export type Kind = {

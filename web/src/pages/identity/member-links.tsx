@@ -2,7 +2,7 @@
 import { Link } from 'wouter';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { memberPlace } from '../../places.ts';
+import { memberRoute } from '../../route-paths.ts';
 import { inNamespace } from '../../session/namespace.ts';
 import { type Kind, memberText, textsOf } from './kinds.ts';
 import { useCandidates } from './use-candidates.ts';
@@ -19,7 +19,7 @@ function Links({ kind, ids }: { readonly kind: Kind; readonly ids: readonly stri
     <span className="row-actions">
       {ids.map((id) => {
         const known = members.find((member) => member.id === id);
-        const place = memberPlace(kind.name, id);
+        const place = memberRoute(kind.name, id);
         const label = known === undefined ? id : memberText(known);
         if (
           known?.namespace === undefined &&

@@ -1,7 +1,7 @@
 /** One entity or group: what it may do, which users it stands for, and its end. */
 
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader, type Row, Tag } from '../../components/page.tsx';
@@ -10,8 +10,8 @@ import { CheckedForm } from '../../forms/checked-form.tsx';
 import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { identityPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { identityRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { Aliases } from './aliases.tsx';
 import { GroupMembers, MEMBER_FIELDS } from './group-members.tsx';
 import { KINDS, type Kind } from './kinds.ts';
@@ -19,17 +19,17 @@ import { MemberLinks } from './member-links.tsx';
 import { MergeAction } from './merge.tsx';
 
 export default function MemberPage() {
-  const { tab, name: id } = usePlace();
+  const { tab, name: id } = useRouteParams();
   const kind = tab === 'groups' ? KINDS.groups : KINDS.entities;
   const { answer, error, loading, again } = useRead(kind.item, { id });
   const request = `${kind.request}/id/${id}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const data = answer?.data;
   return (
     <>
       <PageHeader
         title={String(data?.['name'] ?? id)}
-        crumbs={[{ to: identityPlace(kind.name), label: kind.many }]}
+        crumbs={[{ to: identityRoute(kind.name), label: kind.many }]}
         tags={
           <>
             {kind.name === 'groups' && data !== undefined && <Tag tone="info">{String(data['type'])}</Tag>}
@@ -118,7 +118,7 @@ function Change({ kind, id, data, ...editing }: MemberProps & Editing) {
 function Leave({ kind, id, data, onChange }: MemberProps & { readonly onChange: () => void }) {
   const go = useGo();
   const request = `${kind.request}/id/${id}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const name = String(data['name']);
   return (
     <Card title={kind.one === 'group' ? 'Group actions' : 'Entity actions'}>
@@ -135,7 +135,7 @@ function Leave({ kind, id, data, onChange }: MemberProps & { readonly onChange: 
           why={whyNot(request, 'delete')}
           act={async () => {
             await call(kind.item, 'delete', { id });
-            go(identityPlace(kind.name));
+            go(identityRoute(kind.name));
           }}
         >
           {kind.name === 'groups'

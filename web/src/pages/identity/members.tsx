@@ -16,15 +16,15 @@ import {
   Tabs,
   useOpenTab,
 } from '../../components/page.tsx';
-import { createIdentityPlace, type IdentityKind, identityPlace, memberPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { createIdentityRoute, type IdentityKind, identityRoute, memberRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { type Alias, KINDS, type Kind, type Member } from './kinds.ts';
 import { useMembers } from './use-members.ts';
 
 const TABS: readonly Tab[] = [
-  { to: identityPlace('entities'), label: 'Entities', needs: listing('identity/entity/id/') },
-  { to: identityPlace('groups'), label: 'Groups', needs: listing('identity/group/id/') },
-  { to: identityPlace('aliases'), label: 'Aliases' },
+  { to: identityRoute('entities'), label: 'Entities', needs: listing('identity/entity/id/') },
+  { to: identityRoute('groups'), label: 'Groups', needs: listing('identity/group/id/') },
+  { to: identityRoute('aliases'), label: 'Aliases' },
 ];
 
 const COLUMNS: Readonly<Record<IdentityKind, readonly string[]>> = {
@@ -33,7 +33,7 @@ const COLUMNS: Readonly<Record<IdentityKind, readonly string[]>> = {
 };
 
 export default function Identity() {
-  const { tab } = usePlace();
+  const { tab } = useRouteParams();
   const part = useOpenTab(TABS);
   return (
     <>
@@ -54,7 +54,7 @@ function Listed({ kind }: { readonly kind: Kind }) {
   const { members, loading, error } = useMembers(kind);
   const create = (
     <ButtonLink
-      to={createIdentityPlace(kind.name)}
+      to={createIdentityRoute(kind.name)}
       kind="primary"
       needs={{ path: kind.request, change: true }}
     >
@@ -79,7 +79,7 @@ function Listed({ kind }: { readonly kind: Kind }) {
                   <td>
                     <ItemLink
                       reads={`${kind.request}/id/${member.id}`}
-                      href={memberPlace(kind.name, member.id)}
+                      href={memberRoute(kind.name, member.id)}
                       className="wide-name"
                     >
                       <strong>{member.name}</strong>
@@ -138,7 +138,7 @@ function Aliases() {
                   <td>
                     <ItemLink
                       reads={`${kind.request}/id/${member.id}`}
-                      href={memberPlace(kind.name, member.id)}
+                      href={memberRoute(kind.name, member.id)}
                     >
                       {member.name}
                     </ItemLink>

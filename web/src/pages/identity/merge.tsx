@@ -3,8 +3,8 @@
 import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
-import { saidStore } from '../../cluster/watch.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { warningsStore } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { CheckboxField, SelectField } from '../../components/field.tsx';
@@ -24,7 +24,7 @@ export function MergeAction({
   readonly onDone: () => void;
 }) {
   const { members } = useMembers(KINDS.entities);
-  const whyNot = useWhyNotMay([REQUEST]);
+  const whyNot = useDenialReason([REQUEST]);
   const [fromId, setFrom] = useState('');
   const [kept, setKept] = useState<Readonly<Record<string, string>>>({});
   const [force, setForce] = useState(false);
@@ -54,7 +54,7 @@ export function MergeAction({
               conflicting_alias_ids_to_keep: conflicts.map(([mine]) => kept[mine.accessor] ?? mine.id),
             }),
           });
-          saidStore.set(warnings);
+          warningsStore.set(warnings);
           setFrom('');
           setKept({});
           setForce(false);

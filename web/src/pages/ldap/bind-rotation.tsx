@@ -2,7 +2,7 @@
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 
@@ -17,7 +17,7 @@ export function BindRotation({ mount, endpoint }: { readonly mount: string; read
         <ActionButton
           label="Rotate bind password"
           kind="secondary"
-          why={useWhyNotMay([request])(request, 'update')}
+          why={useDenialReason([request])(request, 'update')}
           title="Rotate the bind password?"
           confirm="Rotate"
           act={async () => {

@@ -1,8 +1,8 @@
 /** The directory of an LDAP engine. */
 import { ldapConfig, ldapRotateRoot } from '@holdfast/api/endpoints/ldap';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { groupsOf } from '../../forms/groups.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { EngineHeader } from '../accounts/engine-header.tsx';
 import { SettingsCard } from '../secrets/settings-card.tsx';
 import { BindRotation } from './bind-rotation.tsx';
@@ -26,7 +26,7 @@ const FORM = {
 const UNSET = { url: '' };
 
 export default function Configuration() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const request = mount + ldapConfig.path;
   return (
     <>
@@ -36,7 +36,7 @@ export default function Configuration() {
         title="Directory"
         endpoint={ldapConfig}
         options={{ mount }}
-        why={useWhyNotMay([request])(request, 'update')}
+        why={useDenialReason([request])(request, 'update')}
         unset={UNSET}
         form={(initial) => ({ ...FORM, initial })}
       />

@@ -1,6 +1,6 @@
 /** A new role or library set. */
 import { Card, Notice } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { kindOf } from '../accounts/engine.ts';
 import { EngineHeader } from '../accounts/engine-header.tsx';
 import { NewEntry } from '../accounts/new-entry.tsx';
@@ -10,7 +10,7 @@ import { LDAP } from './kinds.ts';
 const FIRST = { rotation_period: '24h', default_ttl: '1h', max_ttl: '24h' };
 
 export default function Create() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   const kind = kindOf(LDAP, tab);
   const rotation = kind.tab !== 'roles' && (
     <Notice tone="warning" title="Passwords are rotated immediately.">

@@ -1,13 +1,13 @@
 /** The tabs of an LDAP engine. Pure. */
 import { ldapLibrary, ldapRole, ldapStaticRole } from '@holdfast/api/endpoints/ldap';
-import { ldapPlace } from '../../places.ts';
+import { ldapRoute } from '../../route-paths.ts';
 import type { Engine } from '../accounts/engine.ts';
 
 export const LDAP: Engine = {
   purpose:
     'Rotates the passwords of directory accounts, creates short-lived users, and lends shared accounts.',
   type: 'ldap',
-  place: ldapPlace,
+  place: ldapRoute,
   kinds: [
     {
       tab: 'static-roles',

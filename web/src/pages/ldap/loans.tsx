@@ -6,15 +6,15 @@ import {
   ldapManageCheckIn,
 } from '@holdfast/api/endpoints/ldap';
 import { useEffect, useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Table, Tag, Warnings } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
-import { askBefore } from '../../leaving/guards.ts';
+import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 import { Made } from '../accounts/credentials.tsx';
 import type { Entry } from '../accounts/engine.ts';
 
@@ -23,12 +23,12 @@ type Status = { readonly available: boolean; readonly borrower_entity_id?: strin
 export function Loans({ mount, name, saves }: Entry & { readonly saves: number }) {
   const { answer, error, again } = useRead(ldapLibraryStatus, { name }, { mount });
   useEffect(() => void (saves > 0 && again()), [saves, again]);
-  const [loan, setLoan] = useState<Answer>();
+  const [loan, setLoan] = useState<ApiResponse>();
   const { busy, failure, send } = useSending();
   const [checkOut, own, forced] = [`${name}/check-out`, `${name}/check-in`, `manage/${name}/check-in`].map(
     (path) => `${mount}library/${path}`,
   ) as [string, string, string];
-  const whyNot = useWhyNotMay([checkOut, own, forced]);
+  const whyNot = useDenialReason([checkOut, own, forced]);
   const mayForce = whyNot(forced, 'update') === undefined;
   async function borrow() {
     setLoan(await call(ldapCheckOut, 'update', { name }, { mount }));
@@ -89,7 +89,7 @@ export function Loans({ mount, name, saves }: Entry & { readonly saves: number }
             Check out an account
           </Button>
         ) : (
-          <Button onClick={() => askBefore(() => setLoan(undefined))}>Done</Button>
+          <Button onClick={() => confirmBeforeLeaving(() => setLoan(undefined))}>Done</Button>
         )}
       </div>
     </Card>

@@ -1,8 +1,8 @@
 /** One lease: see, renew, revoke. */
 import { sysLeasesLookup, sysLeasesRenew, sysLeasesRevoke } from '@holdfast/api/endpoints/sys-leases';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
@@ -12,18 +12,18 @@ import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows, Warnings } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
 import { leasesArea } from '../../navigation.ts';
-import { leasesPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { leasesRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { parentOf } from '../secrets/path.ts';
 
 const RENEW = 'sys/leases/renew';
 const REVOKE = 'sys/leases/revoke';
 
 export default function Lease() {
-  const { path: id } = usePlace();
-  const whyNot = useWhyNotMay([RENEW, REVOKE]);
+  const { path: id } = useRouteParams();
+  const whyNot = useDenialReason([RENEW, REVOKE]);
   const [increment, setIncrement] = useState('');
-  const [renewed, setRenewed] = useState<Answer>();
+  const [renewed, setRenewed] = useState<ApiResponse>();
   const [revoked, setRevoked] = useState(false);
   const { answer, error, loading, again } = useRead(
     sysLeasesLookup,
@@ -37,17 +37,17 @@ export default function Lease() {
       <PageHeader
         title="Lease"
         crumbs={[
-          { to: leasesPlace(), label: 'Leases', needs: leasesArea() },
+          { to: leasesRoute(), label: 'Leases', needs: leasesArea() },
           ...(parent === ''
             ? []
-            : [{ to: leasesPlace(`${parent}/`), label: parent, needs: leasesArea(`${parent}/`) }]),
+            : [{ to: leasesRoute(`${parent}/`), label: parent, needs: leasesArea(`${parent}/`) }]),
         ]}
       >
         <code>{id}</code>
       </PageHeader>
       {revoked && (
         <Notice tone="success" live title="The lease is revoked.">
-          <ButtonLink to={leasesPlace()} needs={leasesArea()}>
+          <ButtonLink to={leasesRoute()} needs={leasesArea()}>
             All leases
           </ButtonLink>
         </Notice>

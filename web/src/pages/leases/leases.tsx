@@ -7,7 +7,7 @@ import {
 import { Timer } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Button } from '../../components/button.tsx';
@@ -18,13 +18,13 @@ import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { leasesArea } from '../../navigation.ts';
-import { leasePlace, leasesPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { leaseRoute, leasesRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { foldersAbove, leafOf } from '../secrets/path.ts';
 import { RefusedRevocations } from './refused.tsx';
 
 export default function Leases() {
-  const { path } = usePlace();
+  const { path } = useRouteParams();
   const go = useGo();
   const prefix = path === '' ? '' : `${path}/`;
   const list = useNames(path === '' ? sysLeasesLookup : sysLeasesLookupPrefix, path === '' ? {} : { prefix });
@@ -36,9 +36,9 @@ export default function Leases() {
           path === ''
             ? []
             : [
-                { to: leasesPlace(), label: 'Leases', needs: leasesArea() },
+                { to: leasesRoute(), label: 'Leases', needs: leasesArea() },
                 ...foldersAbove(path).map((folder) => ({
-                  to: leasesPlace(`${folder}/`),
+                  to: leasesRoute(`${folder}/`),
                   label: leafOf(folder),
                   needs: leasesArea(`${folder}/`),
                 })),
@@ -55,7 +55,7 @@ export default function Leases() {
           label="Lease IDs"
           list={list}
           to={(name) =>
-            name.endsWith('/') ? leasesPlace(`${prefix}${name}`) : leasePlace(`${prefix}${name}`)
+            name.endsWith('/') ? leasesRoute(`${prefix}${name}`) : leaseRoute(`${prefix}${name}`)
           }
           icon={Timer}
           empty={
@@ -73,7 +73,7 @@ export default function Leases() {
 
 function RevokePrefix({ prefix, onDone }: { readonly prefix: string; readonly onDone: () => void }) {
   const request = `sys/leases/revoke-prefix/${prefix}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   return (
     <Card title="All leases below this prefix">
       <div className="actions-list">
@@ -108,7 +108,7 @@ function OpenLease() {
   const why = id.trim() === '' ? 'Enter a lease ID.' : undefined;
   const open = (event: FormEvent): void => {
     event.preventDefault();
-    if (why === undefined) go(leasePlace(id.trim()));
+    if (why === undefined) go(leaseRoute(id.trim()));
   };
   return (
     <Card title="Look up a lease">

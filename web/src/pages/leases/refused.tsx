@@ -3,7 +3,7 @@ import { sysLeases } from '@holdfast/api/endpoints/sys-leases';
 import { Link } from 'wouter';
 import { useRead } from '../../api/use-read.ts';
 import { Card, Table } from '../../components/page.tsx';
-import { leasePlace } from '../../places.ts';
+import { leaseRoute } from '../../route-paths.ts';
 
 const SHOWN_MAX = 50;
 
@@ -17,7 +17,7 @@ export function RefusedRevocations() {
         {leases.map(({ lease_id, error }) => (
           <tr key={lease_id}>
             <td>
-              <Link href={leasePlace(lease_id)}>{lease_id}</Link>
+              <Link href={leaseRoute(lease_id)}>{lease_id}</Link>
             </td>
             <td>{error}</td>
           </tr>

@@ -3,7 +3,7 @@ import type { Endpoint } from '@holdfast/api';
 import type { ReactNode } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { endpointRequest } from '../../api/endpoint-request.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
@@ -40,7 +40,7 @@ export function Edit({
   const { answer, error, loading, again } = useRead(endpoint, values);
   const data = answer?.data;
   const { path } = endpointRequest(endpoint, 'read', values);
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   const name = data === undefined ? Object.values(values).join() : nameOf(data);
   return (
     <>

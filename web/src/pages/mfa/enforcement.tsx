@@ -4,7 +4,7 @@ import { mfaEnforcement, mfaTotpMethods } from '@holdfast/api/endpoints/identity
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { Link } from 'wouter';
 import type { Json } from '../../api/call.ts';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
@@ -12,10 +12,10 @@ import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { mfaPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { mfaRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { KINDS, type Member, textsOf } from '../identity/kinds.ts';
 import { MemberLinks } from '../identity/member-links.tsx';
 import { PickMembers } from '../identity/pick-members.tsx';
@@ -25,7 +25,7 @@ import { CRUMBS, Edit, type Stored } from './edit.tsx';
 import { methodName, useListed } from './use-listed.ts';
 
 export default function EnforcementPage() {
-  const { name } = usePlace();
+  const { name } = useRouteParams();
   if (name === '') return <NewEnforcement />;
   return (
     <Edit
@@ -48,7 +48,7 @@ function Settings({ name, ...stored }: Stored & { readonly name: string }) {
   const links = textsOf(data['mfa_method_ids']).map((id) => {
     const method = methods.find((one) => one['id'] === id);
     return (
-      <Link key={id} href={mfaPlace('methods', id)}>
+      <Link key={id} href={mfaRoute('methods', id)}>
         {method === undefined ? id : methodName(method)}
       </Link>
     );
@@ -73,7 +73,7 @@ function Settings({ name, ...stored }: Stored & { readonly name: string }) {
 
 function NewEnforcement() {
   const go = useGo();
-  const typed = useTyped('name', '');
+  const typed = useDraft('name', '');
   const name = typed.value.trim();
   return (
     <>
@@ -88,7 +88,7 @@ function NewEnforcement() {
           submit="Create enforcement"
           why={name === '' ? 'Enter a name.' : undefined}
           before={async () => {
-            if (await isThere(mfaEnforcement, { name }))
+            if (await itemExists(mfaEnforcement, { name }))
               throw new Error(`An enforcement named "${name}" already exists.`);
           }}
           onDone={() => go('/mfa')}

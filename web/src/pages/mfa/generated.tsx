@@ -1,10 +1,10 @@
 /** The answer to a request for a secret: the secret, or that the entity has one already. */
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { Warnings } from '../../components/page.tsx';
 import { TotpSecret } from '../../components/totp-secret.tsx';
 
-export function Generated({ answer, onDone }: { readonly answer: Answer; readonly onDone: () => void }) {
+export function Generated({ answer, onDone }: { readonly answer: ApiResponse; readonly onDone: () => void }) {
   return (
     <>
       <Warnings lines={answer.warnings} />

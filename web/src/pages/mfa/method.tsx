@@ -6,8 +6,8 @@ import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { mfaPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { mfaRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CRUMBS, Edit } from './edit.tsx';
 import { Secrets } from './secrets.tsx';
 import { methodName, useListed } from './use-listed.ts';
@@ -23,7 +23,7 @@ const FORM = {
 } as const;
 
 export default function MethodPage() {
-  const { name: id } = usePlace();
+  const { name: id } = useRouteParams();
   if (id === '') return <NewMethod />;
   return (
     <Edit
@@ -78,7 +78,7 @@ function NewMethod() {
             return values;
           }}
           submit="Create method"
-          onDone={({ data }) => go(mfaPlace('methods', String(data['method_id'])))}
+          onDone={({ data }) => go(mfaRoute('methods', String(data['method_id'])))}
           cancel={<ButtonLink to="/mfa">Cancel</ButtonLink>}
         />
       </Card>

@@ -8,7 +8,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { ItemLink } from '../../components/item-link.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
-import { mfaPlace } from '../../places.ts';
+import { mfaRoute } from '../../route-paths.ts';
 import { textsOf } from '../identity/kinds.ts';
 import { type Listed, methodName, useListed } from './use-listed.ts';
 
@@ -40,7 +40,7 @@ export default function Mfa() {
           <ItemLink
             key="name"
             reads={`identity/mfa/method/totp/${method['id']}`}
-            href={mfaPlace('methods', String(method['id']))}
+            href={mfaRoute('methods', String(method['id']))}
           >
             {methodName(method)}
           </ItemLink>,
@@ -66,7 +66,7 @@ export default function Mfa() {
           <ItemLink
             key="name"
             reads={`identity/mfa/login-enforcement/${enforcement['name']}`}
-            href={mfaPlace('enforcements', String(enforcement['name']))}
+            href={mfaRoute('enforcements', String(enforcement['name']))}
           >
             {String(enforcement['name'])}
           </ItemLink>,

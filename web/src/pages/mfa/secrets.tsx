@@ -1,8 +1,8 @@
 /** An administrator generates and destroys the secrets of one method. */
 import { mfaAdminDestroy, mfaAdminGenerate } from '@holdfast/api/endpoints/identity-mfa';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { SelectField } from '../../components/field.tsx';
@@ -16,10 +16,10 @@ const [GENERATE, DESTROY] = [`identity/${mfaAdminGenerate.path}`, `identity/${mf
 
 export function Secrets({ methodId }: { readonly methodId: string }) {
   const { members, error } = useMembers(KINDS.entities);
-  const whyNot = useWhyNotMay([GENERATE, DESTROY]);
+  const whyNot = useDenialReason([GENERATE, DESTROY]);
   const { busy, failure, send } = useSending();
   const [entityId, setEntity] = useState('');
-  const [outcome, setOutcome] = useState<Answer | 'destroyed'>();
+  const [outcome, setOutcome] = useState<ApiResponse | 'destroyed'>();
   const entity = members.find(({ id }) => id === entityId);
   const values = { method_id: methodId, entity_id: entityId };
   const unchosen = entity === undefined ? 'Choose an entity.' : undefined;

@@ -1,8 +1,8 @@
 /** A user who is logged in generates their own secret. */
 import { mfaGenerate } from '@holdfast/api/endpoints/identity-mfa';
 import { useState } from 'react';
-import type { Answer } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import type { ApiResponse } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useGo } from '../../leaving/use-go.ts';
@@ -12,8 +12,8 @@ const REQUEST = `identity/${mfaGenerate.path}`;
 
 export default function Setup() {
   const go = useGo();
-  const whyNot = useWhyNotMay([REQUEST]);
-  const [answer, setAnswer] = useState<Answer>();
+  const whyNot = useDenialReason([REQUEST]);
+  const [answer, setAnswer] = useState<ApiResponse>();
   return (
     <>
       <PageHeader title="Set up MFA">

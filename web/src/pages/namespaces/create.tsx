@@ -1,17 +1,17 @@
 import { sysNamespace } from '@holdfast/api/endpoints/sys-namespaces';
 import { call } from '../../api/call.ts';
-import { isThere } from '../../api/is-there.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
-import { saidStore } from '../../cluster/watch.ts';
+import { itemExists } from '../../api/item-exists.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
-import { checkPairs, membersOf, pairsOf, samePairs } from '../../components/pairs.ts';
+import { checkPairs, objectOfPairs, pairsOf, samePairs } from '../../components/pairs.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { namespacePlace } from '../../places.ts';
+import { namespaceRoute } from '../../route-paths.ts';
 import { namespaceLabel, noteNamespaceChange } from '../../session/namespace.ts';
 import { useNamespace } from '../../session/use-store.ts';
 import { checkPath } from '../secrets/path.ts';
@@ -20,23 +20,23 @@ import { CRUMBS } from './shown.ts';
 export default function CreateNamespace() {
   const go = useGo();
   const parent = useNamespace();
-  const typed = useTyped('name', '');
-  const pairs = useTyped('pairs', () => pairsOf({}), samePairs);
+  const typed = useDraft('name', '');
+  const pairs = useDraft('pairs', () => pairsOf({}), samePairs);
   const name = typed.value.trim().replace(/\/$/, '');
   const wrong = whyNoName(name);
   const errors = checkPairs(pairs.value);
   const request = `sys/namespaces/${name}`;
-  const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
+  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   const create = async (): Promise<void> => {
-    if (await isThere(sysNamespace, { path: name }))
+    if (await itemExists(sysNamespace, { path: name }))
       throw new Error(`A namespace named "${name}" already exists.`);
     const { warnings } = await call(sysNamespace, 'update', {
       path: name,
-      custom_metadata: membersOf(pairs.value),
+      custom_metadata: objectOfPairs(pairs.value),
     });
-    saidStore.set(warnings);
+    warningsStore.set(warnings);
     noteNamespaceChange();
-    go(namespacePlace(name));
+    go(namespaceRoute(name));
   };
   return (
     <>

@@ -2,9 +2,9 @@
 import { sysNamespace, sysNamespaceLock } from '@holdfast/api/endpoints/sys-namespaces';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
-import { saidStore } from '../../cluster/watch.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
+import { warningsStore } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -14,17 +14,17 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows, Tag } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
-import { checkPairs, membersOf, pairsOf, samePairs } from '../../components/pairs.ts';
+import { checkPairs, objectOfPairs, pairsOf, samePairs } from '../../components/pairs.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
 import { inNamespace, noteNamespaceChange, parseNamespace } from '../../session/namespace.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CRUMBS, type ShownNamespace } from './shown.ts';
 import { UnlockButton } from './unlock.tsx';
 
 export default function Namespace() {
-  const { name } = usePlace();
-  const { data, error, loading, again } = useAnswer<ShownNamespace>(sysNamespace, { path: name });
+  const { name } = useRouteParams();
+  const { data, error, loading, again } = useTypedRead<ShownNamespace>(sysNamespace, { path: name });
   return (
     <>
       <PageHeader
@@ -61,7 +61,7 @@ function Cards({
   const own = `sys/namespaces/${name}`;
   const lock = `sys/namespaces/api-lock/lock/${name}`;
   const unlock = `sys/namespaces/api-lock/unlock/${name}`;
-  const whyNot = useWhyNotMay([own, lock, unlock]);
+  const whyNot = useDenialReason([own, lock, unlock]);
   return (
     <>
       <Card title="Details">
@@ -124,7 +124,7 @@ function Cards({
             text="Deletes all its data. Delete its child namespaces first."
             why={whyNot(own, 'delete')}
             act={async () => {
-              saidStore.set((await call(sysNamespace, 'delete', { path: name })).warnings);
+              warningsStore.set((await call(sysNamespace, 'delete', { path: name })).warnings);
               noteNamespaceChange();
               go('/namespaces');
             }}
@@ -147,13 +147,13 @@ function Metadata({
   readonly initial: ShownNamespace['custom_metadata'];
   readonly why: string | undefined;
 }) {
-  const pairs = useTyped('pairs', () => pairsOf(initial), samePairs);
+  const pairs = useDraft('pairs', () => pairsOf(initial), samePairs);
   const [isSaved, setSaved] = useState(false);
   const errors = checkPairs(pairs.value);
   const save = async (): Promise<void> => {
     // A write would create a namespace again that was deleted meanwhile.
     await call(sysNamespace, 'read', { path: name });
-    await call(sysNamespace, 'update', { path: name, custom_metadata: membersOf(pairs.value) });
+    await call(sysNamespace, 'update', { path: name, custom_metadata: objectOfPairs(pairs.value) });
     pairs.saved();
     setSaved(true);
   };

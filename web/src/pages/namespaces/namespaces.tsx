@@ -4,12 +4,12 @@ import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
 import { Link } from 'wouter';
 import { creating } from '../../api/reach.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { ItemLink } from '../../components/item-link.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
-import { namespacePlace } from '../../places.ts';
+import { namespaceRoute } from '../../route-paths.ts';
 import { inNamespace, namespaceLabel, parseNamespace } from '../../session/namespace.ts';
 import { useNamespace } from '../../session/use-store.ts';
 import type { ShownNamespace } from './shown.ts';
@@ -18,7 +18,7 @@ type Child = readonly [name: string, shown: ShownNamespace];
 
 export default function Namespaces() {
   const current = useNamespace();
-  const { data, error, loading } = useAnswer<{
+  const { data, error, loading } = useTypedRead<{
     readonly key_info?: Readonly<Record<string, ShownNamespace>>;
   }>(sysNamespaces, {}, { operation: 'list' });
   const children = Object.entries(data?.key_info ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -61,7 +61,7 @@ function Rows({ page }: { readonly page: readonly Child[] }) {
       {page.map(([name, shown]) => (
         <tr key={name}>
           <td>
-            <ItemLink reads={`sys/namespaces/${name}`} href={namespacePlace(name)} className="wide-name">
+            <ItemLink reads={`sys/namespaces/${name}`} href={namespaceRoute(name)} className="wide-name">
               {name}
             </ItemLink>
           </td>

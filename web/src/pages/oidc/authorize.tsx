@@ -16,7 +16,7 @@ import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.
 import { namespaceLabel, parseNamespace } from '../../session/namespace.ts';
 import { currentToken, forgetSession, sessionStore } from '../../session/session.ts';
 import { useSession } from '../../session/use-store.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import Login from '../start/login.tsx';
 import { type AuthorizationRequest, authorizationRequest, returnUrl } from './authorization.ts';
 
@@ -31,7 +31,7 @@ const INVALID_PROMPT: Result = {
 const UNCONFIRMED: readonly string[] = ['invalid_client_id', 'invalid_redirect_uri'];
 
 export default function Authorize() {
-  const { name } = usePlace();
+  const { name } = useRouteParams();
   const [request] = useState(() => authorizationRequest(name, location.search));
   const { client_id, redirect_uri = '' } = request.fields;
   const check = useRead(

@@ -1,28 +1,28 @@
 /** A new client, provider, scope, assignment or key. */
-import { isThere } from '../../api/is-there.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
-import { saidStore } from '../../cluster/watch.ts';
+import { itemExists } from '../../api/item-exists.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
 import { ItemForm } from './form.tsx';
 import { crumbsOf, itemPlace, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
 
 export default function Create() {
-  const kind = kindAt(usePlace().tab);
+  const kind = kindAt(useRouteParams().tab);
   return kind === undefined ? <NotFound /> : <New key={kind.one} kind={kind} />;
 }
 
 function New({ kind }: { readonly kind: Kind }) {
   const go = useGo();
-  const typed = useTyped('name', '');
+  const typed = useDraft('name', '');
   const name = typed.value.trim();
   const path = pathOf(kind, name);
-  const whyNot = useWhyNotMay(name === '' ? [] : [path]);
+  const whyNot = useDenialReason(name === '' ? [] : [path]);
   return (
     <>
       <PageHeader title={`Create ${kind.one}`} crumbs={crumbsOf(kind)}>
@@ -35,11 +35,11 @@ function New({ kind }: { readonly kind: Kind }) {
           submit={`Create ${kind.one}`}
           why={name === '' ? 'Enter a name.' : whyNot(path, 'create')}
           before={async () => {
-            if (await isThere(kind.item, { name }))
+            if (await itemExists(kind.item, { name }))
               throw new Error(`The ${kind.one} "${name}" already exists. Open it to edit it.`);
           }}
           onDone={({ warnings }) => {
-            saidStore.set(warnings);
+            warningsStore.set(warnings);
             go(itemPlace(kind, name));
           }}
           cancel={<ButtonLink to={listPlace(kind)}>Cancel</ButtonLink>}

@@ -3,7 +3,7 @@
 import { identityOidcProviders } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { isObject } from '@holdfast/api/values';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { SecretValue } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -20,7 +20,7 @@ import {
 import { formFields } from '../../forms/model.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { KINDS as MEMBERS } from '../identity/kinds.ts';
 import { MemberLinks } from '../identity/member-links.tsx';
 import { NotFound } from '../not-found.tsx';
@@ -30,7 +30,7 @@ import { crumbsOf, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
 const SHOWN_APART = ['issuer', 'entity_ids', 'group_ids'];
 
 export default function Item() {
-  const { tab, name } = usePlace();
+  const { tab, name } = useRouteParams();
   const kind = kindAt(tab);
   return kind === undefined ? <NotFound /> : <Shown key={`${tab}/${name}`} kind={kind} name={name} />;
 }
@@ -40,7 +40,7 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
   const { answer, error, loading, again } = useRead(kind.item, { name });
   const data = answer?.data;
   const path = pathOf(kind, name);
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   const fields = formFields(kind.item)
     .map((field) => field.name)
     .filter((field) => ![...FLOWS, ...SHOWN_APART, ...(kind.fixed ?? [])].includes(field));

@@ -11,7 +11,7 @@ import {
   identityOidcScope,
   identityOidcScopes,
 } from '@holdfast/api/endpoints/identity-oidc-provider';
-import { segmentInUrl } from '../../places.ts';
+import { segmentInUrl } from '../../route-paths.ts';
 
 export type Kind = {
   /** As in the API path. */

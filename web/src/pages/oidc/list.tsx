@@ -6,7 +6,7 @@ import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader, type Tab, Tabs, Tag } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
 import { createPlace, itemPlace, KINDS, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
 
@@ -17,7 +17,7 @@ const TABS: readonly Tab[] = KINDS.map((kind) => ({
 }));
 
 export default function List() {
-  const kind = kindAt(usePlace().tab);
+  const kind = kindAt(useRouteParams().tab);
   if (kind === undefined) return <NotFound />;
   return (
     <>

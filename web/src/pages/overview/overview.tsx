@@ -4,13 +4,13 @@ import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
 import { type Area, reaches } from '../../api/reach.ts';
 import { useRead } from '../../api/use-read.ts';
+import { stateLabel } from '../../cluster/labels.ts';
 import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { newestVersion } from '../../cluster/version.ts';
-import { stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Loading, PageHeader, Rows } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
-import { fetched } from '../../fetched.tsx';
+import { lazyPage } from '../../lazy-page.tsx';
 import { CLUSTER_ENTRIES, REPLICATION } from '../../navigation.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOffered } from '../../shell/use-offered.ts';
@@ -19,21 +19,21 @@ import type { UserOverviewProps } from './of-user.tsx';
 import { furthestBehindText } from './protection.ts';
 
 /** Only some clusters and tokens have these cards. */
-const SafetyCard = fetched(() =>
+const SafetyCard = lazyPage(() =>
   import('../dr/safety.tsx').then((module) => ({ default: module.SafetyCard })),
 );
-const TopologyCard = fetched(() =>
+const TopologyCard = lazyPage(() =>
   import('../dr/topology.tsx').then((module) => ({ default: module.TopologyCard })),
 );
-const ReplicationTopologyCard = fetched(() =>
+const ReplicationTopologyCard = lazyPage(() =>
   import('../performance/topology.tsx').then((module) => ({ default: module.ReplicationTopologyCard })),
 );
-const BackupSummary = fetched(() =>
+const BackupSummary = lazyPage(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
-const TaskSection = fetched(() => import('./task-section.tsx'));
-const UserOverview = fetched<UserOverviewProps>(() => import('./of-user.tsx'));
-const Granted = fetched(() => import('./granted.tsx'));
+const TaskSection = lazyPage(() => import('./task-section.tsx'));
+const UserOverview = lazyPage<UserOverviewProps>(() => import('./of-user.tsx'));
+const Granted = lazyPage(() => import('./granted.tsx'));
 
 /** What changes the cluster as a whole. */
 const OPERATING = ['replication/', 'storage/raft/', 'rekey', 'rotate', 'seal', 'step-down', 'audit/'].map(
@@ -86,7 +86,7 @@ function ClusterOverview({ children }: { readonly children?: ReactNode }) {
             {dr?.mode === 'primary' && since === undefined && (
               <Rows
                 rows={[
-                  { term: 'State', value: stateWords(dr.state).text },
+                  { term: 'State', value: stateLabel(dr.state).text },
                   {
                     term: 'DR secondaries',
                     value: `${dr.protection?.connected ?? 0} of ${dr.knownSecondaries.length} connected`,

@@ -7,7 +7,7 @@ import { grantedNames, isPattern } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
-import { list } from '../../cluster/members.ts';
+import { list } from '../../cluster/json-fields.ts';
 import { collectionsOf } from '../secrets/collections.ts';
 import { type Mount, parseMounts } from '../secrets/mounts.ts';
 import { expandedPaths, type Lister } from './expanded-paths.ts';

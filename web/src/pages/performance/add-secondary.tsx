@@ -5,13 +5,13 @@ import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
-import { refresh, saidStore } from '../../cluster/watch.ts';
+import { refresh, warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Form } from '../../components/form.tsx';
 import { Loading } from '../../components/page.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { AddSteps } from '../replication/add-steps.tsx';
 import { type Added, NewToken } from '../replication/new-token.tsx';
 import { proposedName } from '../replication/proposed-name.ts';
@@ -87,7 +87,7 @@ function TokenForm({
     required: ['id'],
     initial: { id: proposedName('region', taken) },
   });
-  const choice = useTyped('filter', proposed);
+  const choice = useDraft('filter', proposed);
   const generate = async (): Promise<void> => {
     const id = String(form.typed['id']).trim();
     const { isOn, mode, paths } = choice.value;
@@ -113,7 +113,7 @@ function TokenForm({
 /** A token without its filter would replicate every mount, so it is never shown. */
 async function filterOrRevoke(id: string, { mode, paths }: FilterChoice): Promise<void> {
   try {
-    saidStore.set((await call(PATHS_FILTER, 'update', { id, mode, paths })).warnings);
+    warningsStore.set((await call(PATHS_FILTER, 'update', { id, mode, paths })).warnings);
   } catch (cause) {
     const outcome = await call(TYPES.performance.revokeSecondary, 'update', { id }).then(
       () => 'The token was revoked.',

@@ -9,8 +9,8 @@ import {
 } from '@holdfast/api/performance-status';
 import { Link } from 'wouter';
 import { reindexOf } from '../../cluster/facts.ts';
+import { connectionLabel, stateLabel } from '../../cluster/labels.ts';
 import type { EnabledPerformance } from '../../cluster/performance.ts';
-import { connectionWords, stateWords } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
@@ -79,7 +79,7 @@ function InitialSync({ status }: { readonly status: Bootstrapping }) {
       <Rows
         rows={[
           { term: 'Primary cluster address', value: status.primary_cluster_addr },
-          { term: 'Connection', value: connectionWords(status.connection_state).text },
+          { term: 'Connection', value: connectionLabel(status.connection_state).text },
         ]}
       />
     </Card>
@@ -88,7 +88,7 @@ function InitialSync({ status }: { readonly status: Bootstrapping }) {
 
 function Member({ status }: { readonly status: PerformancePrimaryStatus | PerformanceSecondaryStatus }) {
   const isPrimary = status.mode === 'primary';
-  const state = stateWords(status.state);
+  const state = stateLabel(status.state);
   return (
     <>
       {status.corrupted_merkle_tree && <Damaged />}
@@ -149,7 +149,7 @@ function primaryFigures({ last_performance_wal, secondaries }: PerformancePrimar
 }
 
 function secondaryFigures(status: PerformanceSecondaryStatus): readonly Figure[] {
-  const connection = connectionWords(status.connection_state);
+  const connection = connectionLabel(status.connection_state);
   return [
     { term: 'Connection', value: <Tag tone={connection.tone}>{connection.text}</Tag>, help: connection.help },
     {

@@ -2,17 +2,17 @@
 
 import { type FilterDryRun, removalWarnings, type ShownFilter } from '@holdfast/api/paths-filter';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
-import { dataOf, useAnswer } from '../../api/use-answer.ts';
-import { saidStore } from '../../cluster/watch.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
+import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
+import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/dialog.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { choiceOf, filterText, PATHS_FILTER, whyIncomplete } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { PrimaryLayout } from './layout.tsx';
@@ -20,8 +20,8 @@ import { PrimaryLayout } from './layout.tsx';
 const SECONDARIES = '/replication/performance/secondaries';
 
 export default function EditFilter() {
-  const { name: id } = usePlace();
-  const { data, error, loading } = useAnswer<ShownFilter>(PATHS_FILTER, { id });
+  const { name: id } = useRouteParams();
+  const { data, error, loading } = useTypedRead<ShownFilter>(PATHS_FILTER, { id });
   return (
     <PrimaryLayout>
       {() => (
@@ -37,10 +37,10 @@ export default function EditFilter() {
 
 function FilterForm({ id, stored }: { readonly id: string; readonly stored: ShownFilter }) {
   const go = useGo();
-  const choice = useTyped('filter', () => choiceOf(stored));
+  const choice = useDraft('filter', () => choiceOf(stored));
   const [dryRun, setDryRun] = useState<FilterDryRun>();
   const { isOn, mode, paths } = choice.value;
-  const send = (dry_run: boolean): Promise<Answer> =>
+  const send = (dry_run: boolean): Promise<ApiResponse> =>
     isOn
       ? call(PATHS_FILTER, 'update', { id, mode, paths, dry_run })
       : call(PATHS_FILTER, 'delete', { id, dry_run });
@@ -68,7 +68,7 @@ function FilterForm({ id, stored }: { readonly id: string; readonly stored: Show
         title={`Change the filter of ${id}?`}
         confirm="Save filter"
         act={async () => {
-          saidStore.set((await send(false)).warnings);
+          warningsStore.set((await send(false)).warnings);
           go(SECONDARIES);
         }}
       >

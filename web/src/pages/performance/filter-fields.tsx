@@ -4,7 +4,7 @@ import { CheckboxField, RadioCards } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
-import { member, type TypedState } from '../../leaving/use-typed.ts';
+import { bindField, type DraftState } from '../../leaving/use-draft.ts';
 import { type FilterChoice, replicatedText } from './filter.ts';
 import { useFilterable } from './use-filterable.ts';
 
@@ -21,7 +21,7 @@ const MODES = [
   },
 ];
 
-type Props = { readonly choice: TypedState<FilterChoice> };
+type Props = { readonly choice: DraftState<FilterChoice> };
 
 export function FilterFields({ choice }: Props) {
   const { isOn, mode, paths } = choice.value;
@@ -31,11 +31,11 @@ export function FilterFields({ choice }: Props) {
         label="Configure performance mount filtering"
         help="The data of a filtered mount is never sent to this secondary."
         checked={isOn}
-        onChange={member(choice, 'isOn').onChange}
+        onChange={bindField(choice, 'isOn').onChange}
       />
       {isOn && (
         <>
-          <RadioCards label="Filter mode" {...member(choice, 'mode')} options={MODES} />
+          <RadioCards label="Filter mode" {...bindField(choice, 'mode')} options={MODES} />
           <Mounts choice={choice} />
           {mode === 'allow' && !paths.some((path) => path.startsWith('auth/')) && (
             <Notice tone="warning" title="No auth method is selected.">
@@ -92,7 +92,7 @@ function Mounts({ choice }: Props) {
               columns={['Mount', 'Type', 'Replicated']}
               rows={shown.map(rowOf)}
               picked={new Set(paths)}
-              onPick={(picked) => member(choice, 'paths').onChange([...picked].sort())}
+              onPick={(picked) => bindField(choice, 'paths').onChange([...picked].sort())}
             />
           )}
         </Filtered>

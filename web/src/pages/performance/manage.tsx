@@ -5,7 +5,7 @@ import {
   sysReplicationPerformanceSecondaryDisable,
 } from '@holdfast/api/endpoints/sys-replication-performance';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import type { EnabledPerformance } from '../../cluster/performance.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Card, Warnings } from '../../components/page.tsx';
@@ -17,7 +17,7 @@ import { awaitMode, useWhyNotWrite } from './role-change.ts';
 import { UpdatePrimaryCard } from './update-primary.tsx';
 
 export default function Manage() {
-  const [answer, setAnswer] = useState<Answer>();
+  const [answer, setAnswer] = useState<ApiResponse>();
   return (
     <PerformanceLayout>
       {(status) => (

@@ -1,13 +1,13 @@
 /** The readiness checks of performance replication. */
 import { sysReplicationPerformanceVerdict } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import type { PerformanceReadiness } from '@holdfast/api/performance-readiness';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
 import { CHECK_STATE, CheckList } from '../dr/findings.tsx';
 
 /** `data` is undefined while the readiness cannot be read: an old answer must not pass for the current one. */
 export function useReadiness() {
-  const reading = useAnswer<PerformanceReadiness>(
+  const reading = useTypedRead<PerformanceReadiness>(
     sysReplicationPerformanceVerdict,
     {},
     { token: null, everyMs: 2_000 },

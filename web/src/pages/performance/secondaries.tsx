@@ -1,10 +1,10 @@
 /** The secondaries of this performance primary: add, filter, revoke. */
 
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
-import { filterPlace } from '../../places.ts';
 import { addSecondaryArea } from '../../replication-pages.ts';
+import { filterRoute } from '../../route-paths.ts';
 import { RevokeButton } from '../replication/revoke-button.tsx';
 import { FilterSummary } from './filter-summary.tsx';
 import { PrimaryLayout } from './layout.tsx';
@@ -13,7 +13,7 @@ import { SecondariesTable } from './secondaries-table.tsx';
 const REVOKE = 'sys/replication/performance/primary/revoke-secondary';
 
 export default function Secondaries() {
-  const whyNot = useWhyNotMay([REVOKE]);
+  const whyNot = useDenialReason([REVOKE]);
   return (
     <PrimaryLayout>
       {({ secondaries }) => (
@@ -38,7 +38,7 @@ export default function Secondaries() {
                 cell: ({ node_id }) => (
                   <div className="with-action">
                     <ButtonLink
-                      to={filterPlace(node_id)}
+                      to={filterRoute(node_id)}
                       needs={{
                         path: `sys/replication/performance/primary/paths-filter/${node_id}`,
                         can: 'update',

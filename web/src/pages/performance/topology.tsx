@@ -2,16 +2,16 @@
 import '../dr/dr.css';
 import { sysReplicationTopology } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import type { ReplicationCluster, ReplicationLink, ReplicationTopology } from '@holdfast/api/history';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
+import { CLUSTER_STATE_LABELS, type StatusLabel } from '../../cluster/labels.ts';
 import { useUnknownSince } from '../../cluster/use-cluster.ts';
-import { SIGHTING, type Words } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { Site } from '../dr/site.tsx';
 import { Witness } from '../dr/witness.tsx';
 import { lagText } from './lag-text.ts';
 
 export function ReplicationTopologyCard() {
-  const { data, error, loading } = useAnswer<ReplicationTopology>(
+  const { data, error, loading } = useTypedRead<ReplicationTopology>(
     sysReplicationTopology,
     {},
     { token: null, everyMs: 3_000 },
@@ -90,7 +90,7 @@ function Line({ link: { kind, connected, lag_seconds } }: { readonly link: Repli
   );
 }
 
-const ROLES: Readonly<Record<ReplicationCluster['performance_mode'], Words>> = {
+const ROLES: Readonly<Record<ReplicationCluster['performance_mode'], StatusLabel>> = {
   primary: { text: 'Performance primary', tone: 'success' },
   secondary: { text: 'Performance secondary', tone: 'info' },
   fenced: { text: 'Fenced primary', tone: 'danger' },
@@ -102,9 +102,9 @@ function Cluster({ cluster }: { readonly cluster: ReplicationCluster | undefined
   const { state, dr_mode, performance_mode } = cluster;
   const role =
     state !== null && state !== 'serving' && state !== 'left'
-      ? SIGHTING[state]
+      ? CLUSTER_STATE_LABELS[state]
       : dr_mode === 'secondary'
-        ? SIGHTING.standby
+        ? CLUSTER_STATE_LABELS.standby
         : ROLES[performance_mode];
   return <Site cluster={cluster} role={role} />;
 }

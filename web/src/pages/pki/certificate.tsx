@@ -1,18 +1,18 @@
 /** One stored certificate. */
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
 import { crumbsOf, Details, Documents, Standing } from './parts.tsx';
 
 export default function CertificatePage() {
-  const { mount, name: serial } = usePlace();
+  const { mount, name: serial } = useRouteParams();
   const { answer, error, loading, again } = useRead(pki('cert/{serial}/details'), { serial }, { mount });
   const stored = useRead(pki('cert/{serial}'), { serial }, { mount });
-  const whyNot = useWhyNotMay([`${mount}revoke`]);
+  const whyNot = useDenialReason([`${mount}revoke`]);
   const details = answer?.data;
   const title = String(details?.['common_name'] || 'Certificate');
   const revoke = async () => {

@@ -2,22 +2,22 @@
 
 import type { Endpoint } from '@holdfast/api';
 import type { Json } from '../../api/call.ts';
-import type { Reading } from '../../api/use-read.ts';
+import type { ReadResult } from '../../api/use-read.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { layoutOf } from './orders.ts';
 
 type Props = {
   readonly endpoint: Endpoint;
   readonly values: Json;
-  readonly reading: Reading;
+  readonly reading: ReadResult;
   readonly first: readonly string[];
   readonly why: string | undefined;
 };
 
 export function Changes({ reading, first, why, endpoint, values }: Props) {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const data = reading.answer?.data;
   if (data === undefined) return null;
   // A list field would split the JSON of a policy at its commas.

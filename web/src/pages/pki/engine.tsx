@@ -1,7 +1,7 @@
 import { useAcl } from '../../api/use-acl.ts';
 import { PageHeader, Tabs } from '../../components/page.tsx';
-import { pkiPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { pkiRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
 import { SettingsLink } from '../secrets/settings-link.tsx';
 import { Acme, Keys } from './key-lists.tsx';
@@ -12,7 +12,7 @@ import { Tidy } from './tidy.tsx';
 const TABS = Object.entries({ Issuers, Roles, Certificates, Keys, ACME: Acme, Tidy });
 
 export default function Engine() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   const acl = useAcl();
   const [part, Content] = TABS.find(([label]) => label.toLowerCase() === tab) ?? [];
   if (Content === undefined) return <NotFound />;
@@ -29,7 +29,7 @@ export default function Engine() {
       <Tabs
         label={`Parts of ${mount}`}
         tabs={TABS.map(([label]) => ({
-          to: pkiPlace(mount, label.toLowerCase()),
+          to: pkiRoute(mount, label.toLowerCase()),
           label,
           needs: tabAreas(mount, label.toLowerCase(), acl),
         }))}

@@ -1,5 +1,5 @@
 /** What a PKI request returned: facts, documents, and a key that is shown once. */
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { downloadText, SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { Rows, Warnings } from '../../components/page.tsx';
@@ -9,7 +9,7 @@ import { Documents } from './parts.tsx';
 
 const FACTS = { serial_number: 'Serial number', state: 'State', id: 'Key ID', acme_directory: 'Directory' };
 
-export function Issued({ answer: { data, warnings } }: { readonly answer: Answer }) {
+export function Issued({ answer: { data, warnings } }: { readonly answer: ApiResponse }) {
   const secret = String(data['private_key'] ?? data['key'] ?? '');
   useShownOnce(secret, secret === '' ? undefined : 'the key');
   const rows = Object.entries(FACTS).flatMap(([member, term]) =>

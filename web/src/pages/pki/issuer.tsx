@@ -1,6 +1,6 @@
 /** One issuer of a PKI engine. */
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -8,8 +8,8 @@ import { DeleteAction } from '../../components/delete-action.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { pkiPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { pkiRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { Changes } from './changes.tsx';
 import { pki } from './endpoints.ts';
 import { crumbsOf, Details, Documents, OrderLinks, Standing } from './parts.tsx';
@@ -17,12 +17,12 @@ import { crumbsOf, Details, Documents, OrderLinks, Standing } from './parts.tsx'
 const ISSUER = 'issuer/{issuer_ref}';
 
 export default function IssuerPage() {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   const values = { issuer_ref: name };
   const reading = useRead(pki(ISSUER), values, { mount });
   const details = useRead(pki(`${ISSUER}/details`), values, { mount }).answer?.data;
   const path = `${mount}issuer/${name}`;
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   const title = String(reading.answer?.data['issuer_name'] || details?.['common_name'] || name);
   return (
     <>
@@ -53,19 +53,19 @@ export default function IssuerPage() {
 }
 
 function Whole({ title }: { readonly title: string }) {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   const go = useGo();
   const paths = {
     issuer: `${mount}issuer/${name}`,
     revoke: `${mount}issuer/${name}/revoke`,
     config: `${mount}config/issuers`,
   };
-  const whyNot = useWhyNotMay(Object.values(paths));
+  const whyNot = useDenialReason(Object.values(paths));
   const sending =
     (path: string, operation: 'update' | 'delete', field = 'issuer_ref') =>
     async () => {
       await call(pki(path), operation, { [field]: name }, { mount });
-      go(pkiPlace(mount));
+      go(pkiRoute(mount));
     };
   return (
     <Card title="Issuer actions">

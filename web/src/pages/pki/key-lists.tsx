@@ -6,7 +6,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Table } from '../../components/page.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
 import { OrderLinks, useListed } from './parts.tsx';
 
@@ -16,7 +16,7 @@ const KINDS = {
 };
 
 function KeyList({ kind }: { readonly kind: keyof typeof KINDS }) {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const { title, list, parameter, column } = KINDS[kind];
   const { rows, isEmpty, notice, again } = useListed(list);
   const endpoint = pki(`${kind}/{${parameter}}`);
@@ -62,7 +62,7 @@ export function Keys() {
 }
 
 export function Acme() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const config = useRead(pki('config/acme'), {}, { mount });
   const url = useRead(pki('config/cluster'), {}, { mount }).answer?.data['path'];
   const isEnabled = config.answer?.data['enabled'];

@@ -10,8 +10,8 @@ import { Filtered } from '../../components/filtered.tsx';
 import { NamePages } from '../../components/name-list.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
-import { pkiPlace, taskPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { pkiRoute, taskRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { pkiRolesOf } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
@@ -23,7 +23,7 @@ const ROWS_PER_PAGE = 100;
 const CERTIFICATES_PER_BATCH = 1_000;
 
 export function Issuers() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const { rows, isEmpty, notice } = useListed('issuers');
   return (
     <Card title="Issuers" actions={<OrderLinks to={['root', 'intermediate', 'import']} />}>
@@ -32,7 +32,7 @@ export function Issuers() {
         <Empty
           title="There are no issuers yet"
           action={
-            <ButtonLink to={taskPlace('certificate', mount)} needs={{ path: `${mount}root/`, change: true }}>
+            <ButtonLink to={taskRoute('certificate', mount)} needs={{ path: `${mount}root/`, change: true }}>
               Set up a CA and issue a certificate
             </ButtonLink>
           }
@@ -56,14 +56,14 @@ export function Issuers() {
 }
 
 function IssuerRow({ id, info }: { readonly id: string; readonly info: Json }) {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const details = useRead(pki('issuer/{issuer_ref}/details'), { issuer_ref: id }, { mount }).answer?.data;
   const name = String(info['issuer_name'] || details?.['common_name'] || id);
   const mayRead = reaches(useAcl(), { path: `${mount}issuer/${id}`, can: 'read' });
   return (
     <tr>
       <td>
-        {mayRead ? <Link href={pkiPlace(mount, 'issuer', id)}>{name}</Link> : name}{' '}
+        {mayRead ? <Link href={pkiRoute(mount, 'issuer', id)}>{name}</Link> : name}{' '}
         {info['is_default'] === true && <Tag tone="info">Default</Tag>}{' '}
         {info['key_id'] === '' && <Tag>No key</Tag>}
       </td>
@@ -75,7 +75,7 @@ function IssuerRow({ id, info }: { readonly id: string; readonly info: Json }) {
 }
 
 export function Roles() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const list = useNames(pki('roles'), {}, { mount, pageSize: ROWS_PER_PAGE });
   const acl = useAcl();
   // Without the Certificates tab, this is the way to a revocation.
@@ -93,7 +93,7 @@ export function Roles() {
 }
 
 export function Certificates() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const list = useNames(
     pki('certs/detailed'),
     {},
@@ -121,11 +121,11 @@ export function Certificates() {
 }
 
 function CertificateRow({ serial, details }: { readonly serial: string; readonly details: Json }) {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   return (
     <tr>
       <td>
-        <Link href={pkiPlace(mount, 'certificate', serial)}>
+        <Link href={pkiRoute(mount, 'certificate', serial)}>
           {String(details['common_name'] || 'Without a name')}
         </Link>
       </td>

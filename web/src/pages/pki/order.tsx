@@ -1,9 +1,9 @@
 /** One form of `orders.ts`, and its result. */
 
 import { useState } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { usesOf } from '../../api/granted-names.ts';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -14,8 +14,8 @@ import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { pkiPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { pkiRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
 import { pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
@@ -25,7 +25,7 @@ import { crumbsOf, tabAreas } from './parts.tsx';
 import { useMaxTtl } from './use-max-ttl.tsx';
 
 export default function OrderPage() {
-  const { mount, tab, name } = usePlace();
+  const { mount, tab, name } = useRouteParams();
   const order = new Map<string, Order>(Object.entries(ORDERS)).get(tab);
   const role = useRead(pki('roles/{name}'), { name }, { mount, when: order === ORDERS.issue });
   if (order === undefined) return <NotFound />;
@@ -39,10 +39,10 @@ export default function OrderPage() {
 }
 
 function Ordering({ order }: { readonly order: Order }) {
-  const { mount, tab: action, name } = usePlace();
+  const { mount, tab: action, name } = useRouteParams();
   const acl = useAcl();
   const go = useGo();
-  const [answer, setAnswer] = useState<Answer>();
+  const [answer, setAnswer] = useState<ApiResponse>();
   const ways = action === 'issue' || action === 'sign' ? usesOf(acl, pkiUses(mount, acl, action), name) : [];
   // The path names an issuer only for a token that may not use the role's own.
   const issuers = ways[0]?.issuer === undefined ? [] : ways.flatMap((way) => way.issuer ?? []);
@@ -61,10 +61,10 @@ function Ordering({ order }: { readonly order: Order }) {
   });
   const maxTtl = useMaxTtl(form, mount, order.isLongLived === true);
   const tab = tabAreas(mount, order.tab, acl).some((area) => reaches(acl, area)) ? order.tab : 'roles';
-  const back = pkiPlace(mount, tab);
+  const back = pkiRoute(mount, tab);
   const refuseTakenName = async () => {
     const role = form.typed['name'];
-    if (role && (await isThere(endpoint, { name: role }, { mount })))
+    if (role && (await itemExists(endpoint, { name: role }, { mount })))
       throw new Error(`A role named "${role}" already exists.`);
   };
   return (

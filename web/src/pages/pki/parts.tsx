@@ -8,8 +8,8 @@ import { Button, ButtonLink } from '../../components/button.tsx';
 import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { type Crumb, ErrorNotice, Loading, Rows, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
-import { pkiPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { pkiRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { areasOf, pkiRolesOf, pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { ORDERS } from './orders.ts';
@@ -34,13 +34,13 @@ export function tabAreas(mount: string, tab: string, acl: Json): readonly Area[]
 export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
   return [
     { to: '/secrets', label: 'Secrets' },
-    { to: pkiPlace(mount, tab), label: mount },
+    { to: pkiRoute(mount, tab), label: mount },
   ];
 }
 
 /** Links to forms, for the issuer or role of this page where it has one. The first is the usual one. */
 export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)[] }) {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   const acl = useAcl();
   const needsOf = (order: keyof typeof ORDERS): readonly Area[] => {
     if (order === 'issue' || order === 'sign')
@@ -54,7 +54,7 @@ export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)
         <ButtonLink
           key={order}
           needs={needsOf(order)}
-          to={pkiPlace(mount, 'new', order, ...(name === '' ? [] : [name]))}
+          to={pkiRoute(mount, 'new', order, ...(name === '' ? [] : [name]))}
           kind={at === 0 && order !== 'revoke' ? 'primary' : 'secondary'}
         >
           {ORDERS[order].title}
@@ -66,7 +66,7 @@ export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)
 
 /** A LIST with its `key_info`. `notice` stands in its place while it is read, or when that fails. */
 export function useListed(path: string) {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const { answer, error, loading, again } = useRead(pki(path), {}, { mount, operation: 'list' });
   const isEmpty = error instanceof ServerError && error.status === 404;
   return {

@@ -1,28 +1,28 @@
 /** One role of a PKI engine. */
 import { call } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { pkiPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { pkiRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { Changes } from './changes.tsx';
 import { pki } from './endpoints.ts';
 import { ROLE_FIRST } from './orders.ts';
 import { crumbsOf, OrderLinks } from './parts.tsx';
 
 export default function RolePage() {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   const go = useGo();
   const endpoint = pki('roles/{name}');
   const reading = useRead(endpoint, { name }, { mount });
   const path = `${mount}roles/${name}`;
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   const remove = async () => {
     await call(endpoint, 'delete', { name }, { mount });
-    go(pkiPlace(mount, 'roles'));
+    go(pkiRoute(mount, 'roles'));
   };
   return (
     <>

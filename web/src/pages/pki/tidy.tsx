@@ -5,7 +5,7 @@ import { useRead } from '../../api/use-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Rows } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
 import { OrderLinks } from './parts.tsx';
 
@@ -23,7 +23,7 @@ const ROWS = {
 };
 
 export function Tidy() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const { answer, error, loading, again } = useRead(pki('tidy-status'), {}, { mount });
   const running = answer?.data['state'] === 'Running' && answer;
   useEffect(() => {

@@ -2,19 +2,19 @@
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CheckboxField } from '../../components/field.tsx';
 import { Notice } from '../../components/page.tsx';
 import { durationText, secondsOf } from '../../components/time.ts';
-import { checkTyped } from '../../forms/model.ts';
+import { validateInput } from '../../forms/model.ts';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 
 export function useMaxTtl(form: EndpointFormState, mount: string, when: boolean) {
   const [isWanted, setWanted] = useState(true);
   const path = mount.replace(/\/$/, '');
   const request = `sys/mounts/${path}/tune`;
-  const why = useWhyNotMay(when ? [request] : [])(request, 'update');
+  const why = useDenialReason(when ? [request] : [])(request, 'update');
   const { answer, loading } = useRead(sysMountTune, { path }, { when });
   const wanted = Math.ceil(secondsOf(String(form.typed['ttl']).trim()) ?? 0);
   const max = Number(answer?.data['max_lease_ttl']);
@@ -31,7 +31,7 @@ export function useMaxTtl(form: EndpointFormState, mount: string, when: boolean)
       ),
     };
   const send = async () => {
-    if (isWanted && Object.keys(checkTyped(form.fields, form.typed)).length === 0)
+    if (isWanted && Object.keys(validateInput(form.fields, form.typed)).length === 0)
       await call(sysMountTune, 'update', { path, max_lease_ttl: `${wanted}s` });
     return form.send();
   };

@@ -1,6 +1,6 @@
 /** The plugins that sys/plugins/catalog lists. Pure. */
 import type { Json } from '../../api/call.ts';
-import { list, object, text } from '../../cluster/members.ts';
+import { list, object, text } from '../../cluster/json-fields.ts';
 
 export type Plugin = { readonly [field in 'type' | 'name' | 'version' | 'sha256' | 'state']: string } & {
   /** Tells it from other versions, and from the built-in types in a choice. */

@@ -1,7 +1,7 @@
 /** The paths of an external plugin's mount, from its own path help. Asking for them also shows whether it runs. */
 import { declare } from '@holdfast/api';
 import { useRead } from '../../api/use-read.ts';
-import { object, text } from '../../cluster/members.ts';
+import { object, text } from '../../cluster/json-fields.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, ErrorNotice, Loading, Table } from '../../components/page.tsx';
 

@@ -4,7 +4,7 @@ import { sysPluginsCatalog, sysPluginsCatalogEntry } from '@holdfast/api/endpoin
 import { mounting, reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
-import { text } from '../../cluster/members.ts';
+import { text } from '../../cluster/json-fields.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Empty, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
 import type { Tone } from '../../components/tone.ts';

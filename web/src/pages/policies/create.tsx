@@ -1,13 +1,13 @@
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { PageHeader } from '../../components/page.tsx';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { policyPlace } from '../../places.ts';
+import { policyRoute } from '../../route-paths.ts';
 import { checkPath } from '../secrets/path.ts';
 import { PolicyForm } from './policy-form.tsx';
 
@@ -23,11 +23,11 @@ path "secret/metadata/team/*" {
 
 export default function CreatePolicy() {
   const go = useGo();
-  const typed = useTyped('name', '');
+  const typed = useDraft('name', '');
   const name = typed.value.trim().toLowerCase();
   const wrong = name === '' ? 'Enter a name.' : checkPath(name);
   const request = `sys/policies/acl/${name}`;
-  const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
+  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   return (
     <>
       <PageHeader title="Create policy" crumbs={[{ to: '/policies', label: 'Policies' }]} />
@@ -41,7 +41,7 @@ export default function CreatePolicy() {
           if (await isThere(name))
             throw new Error(`A policy named "${name}" already exists. Open it to edit it.`);
         }}
-        onDone={() => go(policyPlace(name))}
+        onDone={() => go(policyRoute(name))}
         cancel={<ButtonLink to="/policies">Cancel</ButtonLink>}
       >
         <TextField

@@ -2,31 +2,31 @@
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { useState } from 'react';
 import { Redirect } from 'wouter';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { useSettled } from '../../leaving/use-settled.ts';
-import { policyPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { useLatestWhenSaved } from '../../leaving/use-latest-when-saved.ts';
+import { policyRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { PolicyForm } from './policy-form.tsx';
 
 export default function EditPolicy() {
-  const { path: name } = usePlace();
+  const { path: name } = useRouteParams();
   const { answer, error, loading, again } = useRead(sysPoliciesAclName, { name });
   const [saved, setSaved] = useState(false);
   const request = `sys/policies/acl/${name}`;
-  const whyNot = useWhyNotMay([request]);
-  const stored = useSettled(answer)?.data;
+  const whyNot = useDenialReason([request]);
+  const stored = useLatestWhenSaved(answer)?.data;
   const text = stored?.['policy'];
-  if (name === 'root') return <Redirect to={policyPlace(name)} replace />;
+  if (name === 'root') return <Redirect to={policyRoute(name)} replace />;
   return (
     <>
       <PageHeader
         title={`Edit ${name}`}
         crumbs={[
           { to: '/policies', label: 'Policies' },
-          { to: policyPlace(name), label: name },
+          { to: policyRoute(name), label: name },
         ]}
       />
       <ErrorNotice error={error} title="This policy cannot be shown" />
@@ -47,7 +47,7 @@ export default function EditPolicy() {
             setSaved(true);
             again();
           }}
-          cancel={<ButtonLink to={policyPlace(name)}>Back to the policy</ButtonLink>}
+          cancel={<ButtonLink to={policyRoute(name)}>Back to the policy</ButtonLink>}
         />
       )}
     </>

@@ -4,8 +4,8 @@ import './policies.css';
 import { type PolicyCheck, sysPoliciesCheck } from '@holdfast/api/endpoints/sys-policies';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { dataOf } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Notice, Rows, Tag } from '../../components/page.tsx';
@@ -23,7 +23,7 @@ export function PathCheck({ policy, semantics }: { readonly policy: string; read
   const [typed, setTyped] = useState('');
   const [checked, setChecked] = useState<Checked>();
   const { busy, failure, send } = useSending();
-  const whyNot = useWhyNotMay([REQUEST])(REQUEST, 'update');
+  const whyNot = useDenialReason([REQUEST])(REQUEST, 'update');
   const why = whyNot ?? (typed.trim() === '' ? 'Enter a path.' : undefined);
   const check = (path: string): void => {
     setTyped(path);

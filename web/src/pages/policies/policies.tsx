@@ -4,7 +4,7 @@ import { ScrollText } from 'lucide-react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, PageHeader, Tag } from '../../components/page.tsx';
-import { policyPlace } from '../../places.ts';
+import { policyRoute } from '../../route-paths.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 
 export default function Policies() {
@@ -35,7 +35,7 @@ export default function Policies() {
             path: 'sys/policies/acl/',
             uses: [],
             listPlace: '/policies',
-            place: (name) => policyPlace(name),
+            place: (name) => policyRoute(name),
           }}
           kind={(name) => (name === 'root' || name === 'default') && <Tag>Built in</Tag>}
           empty={<Empty title="There is no policy" />}

@@ -6,7 +6,7 @@ import { call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { Form } from '../../components/form.tsx';
 import { Card } from '../../components/page.tsx';
-import { useTyped } from '../../leaving/use-typed.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { CodeEditor } from './editor.tsx';
 import { policyErrorLine } from './error-line.ts';
 import { PathCheck } from './path-check.tsx';
@@ -38,7 +38,7 @@ export function PolicyForm({
   readonly cancel: ReactNode;
   readonly children?: ReactNode;
 }) {
-  const policy = useTyped('policy', initial);
+  const policy = useDraft('policy', initial);
   const [wrong, setWrong] = useState<Wrong | undefined>();
   const save = async (): Promise<void> => {
     setWrong(undefined);

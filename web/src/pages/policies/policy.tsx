@@ -3,24 +3,24 @@ import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { Pencil } from 'lucide-react';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CopyButton } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { policyPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { policyRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CodeText } from './editor.tsx';
 import { PathCheck } from './path-check.tsx';
 
 export default function Policy() {
-  const { path: name } = usePlace();
+  const { path: name } = useRouteParams();
   const go = useGo();
   const { answer, error, loading } = useRead(sysPoliciesAclName, { name });
   const request = `sys/policies/acl/${name}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const text = String(answer?.data['policy'] ?? '');
   return (
     <>
@@ -30,7 +30,7 @@ export default function Policy() {
         actions={
           answer !== undefined &&
           name !== 'root' && (
-            <ButtonLink to={policyPlace(name, 'edit')} kind="primary" needs={{ path: request, change: true }}>
+            <ButtonLink to={policyRoute(name, 'edit')} kind="primary" needs={{ path: request, change: true }}>
               <Pencil />
               Edit
             </ButtonLink>

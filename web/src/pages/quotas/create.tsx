@@ -1,16 +1,16 @@
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { quotaKind, quotaPlace, quotasPlace } from './kinds.ts';
 import { QuotaForm } from './quota-form.tsx';
 
 export default function CreateQuota() {
   const go = useGo();
-  const kind = quotaKind(usePlace().tab);
-  const typed = useTyped('name', '');
+  const kind = quotaKind(useRouteParams().tab);
+  const typed = useDraft('name', '');
   const name = typed.value.trim();
   return (
     <>
@@ -21,7 +21,7 @@ export default function CreateQuota() {
           name={name}
           submit="Create quota"
           before={async () => {
-            if (await isThere(kind.item, { name }))
+            if (await itemExists(kind.item, { name }))
               throw new Error(`A ${kind.one} named "${name}" already exists. Open it to edit it.`);
           }}
           onDone={() => go(quotaPlace(kind, name))}

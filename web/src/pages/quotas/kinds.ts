@@ -6,7 +6,7 @@ import {
   sysQuotasRateLimit,
   sysQuotasRateLimits,
 } from '@holdfast/api/endpoints/sys-quotas';
-import { segmentInUrl } from '../../places.ts';
+import { segmentInUrl } from '../../route-paths.ts';
 
 export type QuotaKind = {
   readonly type: string;

@@ -1,6 +1,6 @@
 /** The form that creates or changes a quota. */
 import type { Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
@@ -16,7 +16,7 @@ export const LABELS = { max_leases: 'Maximum leases', inheritable: 'Include chil
 
 export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
   const request = `sys/quotas/${kind.type}/${name}`;
-  const whyNot = useWhyNotMay(name === '' ? [] : [request]);
+  const whyNot = useDenialReason(name === '' ? [] : [request]);
   const required = kind.fields.slice(0, 1);
   const form = useEndpointForm({
     endpoint: kind.item,

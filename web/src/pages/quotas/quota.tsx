@@ -1,22 +1,22 @@
 /** One quota: read, change, delete. */
 
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader, Rows } from '../../components/page.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { quotaKind, quotasPlace } from './kinds.ts';
 import { LABELS, QuotaForm } from './quota-form.tsx';
 
 export default function Quota() {
   const go = useGo();
-  const { tab, name } = usePlace();
+  const { tab, name } = useRouteParams();
   const kind = quotaKind(tab);
   const request = `sys/quotas/${kind.type}/${name}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { answer, error, loading, again } = useRead(kind.item, { name });
   const { counter, ...stored } = answer?.data ?? {};
   const usage =

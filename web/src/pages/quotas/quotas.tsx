@@ -6,7 +6,7 @@ import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader, Tabs } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { QUOTA_KINDS, type QuotaKind, quotaKind, quotaPlace, quotasPlace } from './kinds.ts';
 
 const TABS = QUOTA_KINDS.map((kind) => ({
@@ -16,7 +16,7 @@ const TABS = QUOTA_KINDS.map((kind) => ({
 }));
 
 export default function Quotas() {
-  const kind = quotaKind(usePlace().tab);
+  const kind = quotaKind(useRouteParams().tab);
   return (
     <>
       <PageHeader title="Quotas" part={kind.many}>

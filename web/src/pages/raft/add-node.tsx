@@ -2,7 +2,7 @@
 import { sysLeader } from '@holdfast/api/endpoints/sys-status';
 import { shellWord } from '@holdfast/api/shell-word';
 import { useRead } from '../../api/use-read.ts';
-import { text } from '../../cluster/members.ts';
+import { text } from '../../cluster/json-fields.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { CommandBox } from '../../components/copy.tsx';
 import { Card } from '../../components/page.tsx';

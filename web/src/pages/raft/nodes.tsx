@@ -5,7 +5,7 @@ import {
 } from '@holdfast/api/endpoints/sys-storage-raft';
 import { copyText, type RaftServerState, type RaftState } from '@holdfast/api/raft-state';
 import { call } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
@@ -25,7 +25,7 @@ export function RaftNodes({
   readonly whyNotRemove?: string | undefined;
 }) {
   const auth = drToken === undefined ? {} : { token: drToken };
-  const { data, error, loading, again } = useAnswer<RaftState>(
+  const { data, error, loading, again } = useTypedRead<RaftState>(
     sysStorageRaftAutopilotState,
     {},
     { ...auth, everyMs: REFRESH_MS },

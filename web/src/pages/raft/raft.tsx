@@ -1,5 +1,5 @@
 /** Raft storage, for a token. */
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Empty, PageHeader } from '../../components/page.tsx';
 import { AddNode } from './add-node.tsx';
@@ -10,7 +10,7 @@ import { StepDown } from './step-down.tsx';
 const REMOVE_PEER = 'sys/storage/raft/remove-peer';
 
 export default function Raft() {
-  const whyNot = useWhyNotMay([REMOVE_PEER]);
+  const whyNot = useDenialReason([REMOVE_PEER]);
   const isRaft = useCluster().seal?.storage === 'raft';
   return (
     <>

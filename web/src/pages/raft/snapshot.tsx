@@ -3,7 +3,7 @@ import { sysStorageRaftSnapshot } from '@holdfast/api/endpoints/sys-storage-raft
 import { Download } from 'lucide-react';
 import { useState } from 'react';
 import { readFile } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { downloadFile } from '../../components/copy.tsx';
@@ -14,7 +14,7 @@ import { useSending } from '../../components/use-sending.ts';
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 
 export function Snapshot() {
-  const whyNot = useWhyNotMay([SNAPSHOT]);
+  const whyNot = useDenialReason([SNAPSHOT]);
   const { word } = useThisCluster();
   const { busy, failure, send } = useSending();
   const [saved, setSaved] = useState<string>();

@@ -2,13 +2,13 @@
 import { sysStepDown } from '@holdfast/api/endpoints/sys-seal';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 
 const STEP_DOWN = 'sys/step-down';
 
 export function StepDown() {
-  const whyNot = useWhyNotMay([STEP_DOWN]);
+  const whyNot = useDenialReason([STEP_DOWN]);
   const [isAccepted, setAccepted] = useState(false);
   return (
     <span className="copy">

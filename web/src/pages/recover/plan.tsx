@@ -12,7 +12,7 @@ import {
 import { useEffect, useEffectEvent, useRef, useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { isUnanswered } from '../../api/server-error.ts';
-import { dataOf, useAgainWhile, useAnswer } from '../../api/use-answer.ts';
+import { dataOf, usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -48,7 +48,7 @@ export function Plan({
   const real = useRun({ ...request, plan_id: plan?.id });
   const done = real.run?.state === 'done' ? real.run : undefined;
   const isRunning = real.run?.state === 'running' && real.error === undefined;
-  const deletions = useAnswer<Deletions>(
+  const deletions = useTypedRead<Deletions>(
     sysRecoveryDeleted,
     { snapshot_id: id },
     { when: plan !== undefined && createdNamespaces(plan).length > 0 },
@@ -149,14 +149,14 @@ function useRun(request: Json) {
   const asked = JSON.stringify(request);
   const [started, setStarted] = useState<{ readonly asked: string; readonly run: Recovery }>();
   const first = started?.asked === asked ? started.run : undefined;
-  const reading = useAnswer<Recovery>(
+  const reading = useTypedRead<Recovery>(
     sysRecoveryStatus,
     { id: first?.id },
     { when: first?.state === 'running' },
   );
   const run = reading.data ?? first;
   const error = isUnanswered(reading.error) ? undefined : reading.error;
-  useAgainWhile(reading.data?.state === 'running' && error === undefined, reading);
+  usePollWhile(reading.data?.state === 'running' && error === undefined, reading);
   const start = async (): Promise<void> =>
     setStarted({ asked, run: dataOf(await call(sysRecoveryRecover, 'update', request)) });
   return { run, error, start };

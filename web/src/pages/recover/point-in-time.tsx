@@ -15,7 +15,7 @@ import { typedTime } from '@holdfast/api/typed-time';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
-import { dataOf, useAnswer } from '../../api/use-answer.ts';
+import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
@@ -33,7 +33,7 @@ type Listed = { readonly key_info: Readonly<Record<string, LoadedSnapshotStatus>
 
 export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: string) => void }) {
   const status = useBackups();
-  const listed = useAnswer<Listed>(sysSnapshotLoad, {}, { operation: 'list' });
+  const listed = useTypedRead<Listed>(sysSnapshotLoad, {}, { operation: 'list' });
   const loaded = listed.error === undefined ? Object.values(listed.data?.key_info ?? {}) : [];
   const [name, setName] = useState('');
   const [text, setText] = useState('');
@@ -118,7 +118,7 @@ function obstacleOf(text: string, time: number | undefined, now: number): string
 }
 
 function RecentDeletions({ load }: { readonly load: (point: LoadPoint, path: string) => Promise<void> }) {
-  const deleted = useAnswer<Deletions>(sysRecoveryDeleted).data?.deleted ?? [];
+  const deleted = useTypedRead<Deletions>(sysRecoveryDeleted).data?.deleted ?? [];
   const { busy, failure, send } = useSending();
   if (deleted.length === 0) return null;
   return (

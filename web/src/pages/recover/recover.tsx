@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
 import { RETRY_MS, ServerError } from '../../api/server-error.ts';
-import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
+import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Button } from '../../components/button.tsx';
 import { ErrorNotice, Loading, PageHeader, Progress, Rows } from '../../components/page.tsx';
@@ -24,7 +24,7 @@ export default function Recover() {
   const path = search.get('path') ?? '';
   const [recoveries, setRecoveries] = useState(0);
   const [choices, setChoices] = useState(0);
-  const reading = useAnswer<LoadedSnapshotStatus>(
+  const reading = useTypedRead<LoadedSnapshotStatus>(
     sysSnapshotLoadId,
     { snapshot_id: id },
     { when: id !== '' },
@@ -32,7 +32,7 @@ export default function Recover() {
   const status = reading.error instanceof ServerError ? reading.error.status : undefined;
   const isGone = status === 400 || status === 404;
   const loaded = isGone ? undefined : reading.data;
-  useAgainWhile(loaded?.status === 'loading', reading);
+  usePollWhile(loaded?.status === 'loading', reading);
   // A tenant may use a snapshot that an operator has loaded, but not read its status.
   const isDelegated = status === 403;
   const isReady = loaded?.status === 'ready' || isDelegated;

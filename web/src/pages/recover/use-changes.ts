@@ -3,7 +3,7 @@ import { sysRecoveryChanges } from '@holdfast/api/endpoints/sys-recovery';
 import type { RecoveryChange, RecoveryChanges } from '@holdfast/api/recovery';
 import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { dataOf } from '../../api/use-answer.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
 
 const CHANGES_MAX = 5000;
 

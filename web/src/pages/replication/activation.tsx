@@ -1,6 +1,6 @@
 /** An activation token, shown once, with what to do with it on the other cluster. */
 import { useState } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { readActivationToken } from '../../cluster/activation-token.ts';
 import { Calls } from '../../components/calls.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
@@ -13,7 +13,7 @@ import { type ReplicationType, TYPES } from './types.ts';
 
 type Props = { readonly type: ReplicationType };
 
-export function Activation({ type, answer }: Props & { readonly answer: Answer }) {
+export function Activation({ type, answer }: Props & { readonly answer: ApiResponse }) {
   // Encrypted for a public key it is complete in itself, so the answer is not wrapped.
   const encrypted = answer.wrapInfo === undefined;
   const token = String(answer.wrapInfo?.['token'] ?? answer.data['token'] ?? '');

@@ -1,7 +1,7 @@
 /** What a check of the sync index found, as the page shows it. Pure. */
 
 import type { Json } from '../../api/call.ts';
-import { list, object, text } from '../../cluster/members.ts';
+import { list, object, text } from '../../cluster/json-fields.ts';
 
 /** The first byte of a key's hash: the index of one kind of data has this many pages. */
 export const PAGES = 256;

@@ -1,4 +1,4 @@
-import { connectionWords } from '../../cluster/words.ts';
+import { connectionLabel } from '../../cluster/labels.ts';
 import { Card, Notice } from '../../components/page.tsx';
 import WarmStandbyDetails from '../source/status.tsx';
 import { DrLayout } from './layout.tsx';
@@ -34,7 +34,7 @@ export default function Details() {
               dr={dr}
               more={[
                 { term: 'Primary cluster address', value: dr.primaryClusterAddr },
-                { term: 'Connection', value: connectionWords(dr.connectionState).text },
+                { term: 'Connection', value: connectionLabel(dr.connectionState).text },
               ]}
             />
           </Card>

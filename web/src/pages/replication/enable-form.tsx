@@ -1,7 +1,7 @@
 /** "Enable Replication": of either type, as a primary or as the secondary of another cluster. The choice is in the URL. */
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { readActivationToken, tokenCarriesAddress, whyNoAddress } from '../../cluster/activation-token.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
@@ -116,7 +116,7 @@ function AsSecondary({ type }: RoleProps) {
   const missing =
     token === '' ? 'Paste the activation token from the primary.' : whyNoAddress(token, address);
   const act = async (): Promise<void> => {
-    const answer: Answer = await form.send();
+    const answer: ApiResponse = await form.send();
     awaitChange(
       answer.warnings[0] ?? 'The cluster is initializing replication. This may take some time.',
       TYPES[type].hasJoined,

@@ -12,9 +12,9 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
 import { clockText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
-import { fetched } from '../../fetched.tsx';
+import { lazyPage } from '../../lazy-page.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
-import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
+import { copiedStore, holdsOnlyCopy, secretsStore } from '../../session/secrets.ts';
 import { useSession, useStore } from '../../session/use-store.ts';
 import { NotFound } from '../not-found.tsx';
 import { Deployment } from '../overview/deployment.tsx';
@@ -22,7 +22,7 @@ import { ReplicationFrame } from './frame.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { StatusRows } from './status-rows.tsx';
 
-const OperationToken = fetched(() => import('../secondary/operation-token.tsx'));
+const OperationToken = lazyPage(() => import('../secondary/operation-token.tsx'));
 
 const PAGES: ReadonlyMap<string | undefined, ComponentType<Props>> = new Map([
   [undefined, Details],
@@ -36,7 +36,7 @@ type Props = { readonly dr: DrStatus };
 export default function Fenced() {
   const { dr } = useCluster();
   const Page = PAGES.get(useParams<{ readonly tab?: string }>().tab);
-  useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
+  useUnloadWarning(holdsOnlyCopy(useStore(secretsStore), useStore(copiedStore)));
   if (dr === undefined) return null;
   if (Page === undefined) return <NotFound />;
   return (

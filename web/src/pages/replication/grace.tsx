@@ -2,12 +2,12 @@
 import { sysReplicationDrGrace } from '@holdfast/api/endpoints/sys-replication-safety';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Table } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
-import { leasePlace } from '../../places.ts';
+import { leaseRoute } from '../../route-paths.ts';
 
 type Grace = {
   readonly truncated: boolean;
@@ -21,8 +21,8 @@ type Grace = {
 const PATH = 'sys/replication/dr/grace';
 
 export function GraceCard() {
-  const { data, error, again } = useAnswer<Grace>(sysReplicationDrGrace);
-  const whyNot = useWhyNotMay([PATH]);
+  const { data, error, again } = useTypedRead<Grace>(sysReplicationDrGrace);
+  const whyNot = useDenialReason([PATH]);
   return (
     <Card title="Leases in their grace period">
       <ErrorNotice error={error} title="The grace period cannot be read" />
@@ -37,7 +37,7 @@ export function GraceCard() {
             {data.leases.map(({ lease_id, expire_time, grace_until }) => (
               <tr key={lease_id}>
                 <td>
-                  <Link href={leasePlace(lease_id)} className="wide-name">
+                  <Link href={leaseRoute(lease_id)} className="wide-name">
                     {lease_id}
                   </Link>
                 </td>

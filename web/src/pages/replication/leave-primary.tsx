@@ -7,7 +7,7 @@ import type { Cluster } from '@holdfast/api/failover';
 import { call } from '../../api/call.ts';
 import { clusterLabel, servingLabel } from '../../cluster/names.ts';
 import { summaryStore } from '../../cluster/summary-store.ts';
-import { useCluster, useOrder, useThisCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useCommandAvailability, useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { TokenField } from '../../components/field.tsx';
@@ -39,7 +39,7 @@ export function DemoteAction({
 }: Props & { readonly label?: string }) {
   const { dr, seal } = useCluster();
   const successor = useSuccessor();
-  const { whyNot } = useOrder('demote');
+  const { whyNot } = useCommandAvailability('demote');
   const here = useThisCluster().label;
   const { token, options, blocked, field } = useAskedToken(askToken);
   if (dr === undefined) return null;
@@ -80,7 +80,7 @@ export function DemoteAction({
 
 export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
   const { dr } = useCluster();
-  const { whyNot, needsForce } = useOrder('disable-primary');
+  const { whyNot, needsForce } = useCommandAvailability('disable-primary');
   const here = useThisCluster().label;
   const { options, blocked, field } = useAskedToken(askToken);
   if (dr === undefined) return null;

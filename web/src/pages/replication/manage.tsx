@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { Card } from '../../components/page.tsx';
 import { DrLayout } from './layout.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
@@ -11,7 +11,7 @@ const PATHS = ['sys/replication/dr/primary/demote', 'sys/replication/dr/primary/
 
 export default function Manage() {
   const mayNot = useMayNot(PATHS);
-  const [answer, setAnswer] = useState<Answer | undefined>();
+  const [answer, setAnswer] = useState<ApiResponse | undefined>();
   return (
     <DrLayout>
       {(dr) => (

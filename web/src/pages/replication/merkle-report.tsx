@@ -1,7 +1,7 @@
 /** What a check of the sync index found, drawn. */
 import '../../components/daily.css';
 import { useId } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { Card, Rows, Tag, Warnings } from '../../components/page.tsx';
 import { agoText, numberText, utcText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
@@ -13,7 +13,7 @@ const KIND: Readonly<Record<CheckedTree['kind'], { readonly title: string; reado
 };
 
 /** The warnings of a repair, and the report if it was a check. */
-export function RepairOutcome({ answer }: { readonly answer: Answer | undefined }) {
+export function RepairOutcome({ answer }: { readonly answer: ApiResponse | undefined }) {
   const report = answer && parseCheckReport(answer.data);
   return (
     <>

@@ -1,9 +1,9 @@
 /** The steps after an activation token was generated, until its secondary is in sync. */
 import type { ShownFilter } from '@holdfast/api/paths-filter';
 import type { ReactNode } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
+import type { StateLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import type { StateWords } from '../../cluster/words.ts';
 import { Button } from '../../components/button.tsx';
 import { type ApiRequest, callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';
@@ -16,9 +16,9 @@ import { type Joining, joiningOf } from './joining.ts';
 import { proposedName } from './proposed-name.ts';
 import type { ReplicationType } from './types.ts';
 
-export type Added = { readonly id: string; readonly answer: Answer; readonly filter?: ShownFilter };
+export type Added = { readonly id: string; readonly answer: ApiResponse; readonly filter?: ShownFilter };
 
-const STATES: Readonly<Record<Joining['state'], StateWords>> = {
+const STATES: Readonly<Record<Joining['state'], StateLabel>> = {
   waiting: { text: 'Waiting', tone: 'neutral', help: 'The secondary has not connected yet.' },
   syncing: { text: 'Syncing', tone: 'info', help: 'The secondary is fetching and verifying the data.' },
   'in-sync': {

@@ -1,6 +1,6 @@
 /** What the lists of lost writes and of revived credentials share: a choice of rows, and the outcome of settling them. */
 import { useEffect, useState } from 'react';
-import { noteSettling, settlingStore } from '../../cluster/settling.ts';
+import { noteRecoveryChange, recoveryChangesStore } from '../../cluster/recovery-changes.ts';
 import { Notice } from '../../components/page.tsx';
 
 /** Of an order for many things: how many were done, and a line for each that was not. */
@@ -10,14 +10,14 @@ type List = { readonly complete: boolean; readonly reason: string };
 
 /** `again` reads `list` anew, whenever this page has put back or revoked something. */
 export function useSettling(list: List | undefined, again: () => void) {
-  useEffect(() => settlingStore.subscribe(again), [again]);
+  useEffect(() => recoveryChangesStore.subscribe(again), [again]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   const [outcome, setOutcome] = useState<Outcome>();
   const settle = async (order: () => Promise<Outcome>): Promise<void> => {
     setOutcome(undefined);
     setOutcome(await order());
     setPicked(new Set());
-    noteSettling();
+    noteRecoveryChange();
   };
   const notices = (
     <>

@@ -1,7 +1,7 @@
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import type { Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { StrandedSets } from './stranded-sets.tsx';
 import type { ReplicationType } from './types.ts';
@@ -9,7 +9,7 @@ import type { ReplicationType } from './types.ts';
 /** The stranded sets that this cluster keeps itself. */
 export function OwnSets({ type }: { readonly type: ReplicationType }) {
   const path = `sys/replication/${type}/stranded`;
-  const whyNot = useWhyNotMay([`${path}/x`, `${path}/x/records`]);
+  const whyNot = useDenialReason([`${path}/x`, `${path}/x/records`]);
   const engines = useRead(sysMounts);
   const methods = useRead(sysAuth);
   const mounts = new Map([

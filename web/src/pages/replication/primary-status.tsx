@@ -3,8 +3,8 @@
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { rowAgreement } from '../../cluster/agreement.ts';
 import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
+import { stateLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Table, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, numberText } from '../../components/time.ts';
@@ -21,7 +21,7 @@ import { Running, StatusRows } from './status-rows.tsx';
 
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
-  const state = stateWords(dr.state);
+  const state = stateLabel(dr.state);
   const connected = dr.secondaries.filter((row) => row.connected).length;
   return (
     <>

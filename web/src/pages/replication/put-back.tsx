@@ -1,11 +1,11 @@
 /** Stranded writes, put back by choice. The server fetches them from the cluster that keeps them; values never come here. */
 
 import { call } from '../../api/call.ts';
-import { dataOf, useAnswer } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
-import type { Words } from '../../cluster/words.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
@@ -42,7 +42,7 @@ type Results = {
 
 const NAMES_MAX = 5;
 
-const STATES: Readonly<Record<Write['state'], Words>> = {
+const STATES: Readonly<Record<Write['state'], StatusLabel>> = {
   ready: { text: 'Ready', tone: 'info' },
   conflict: { text: 'Conflict', tone: 'warning' },
   done: { text: 'Put back earlier', tone: 'neutral' },
@@ -50,7 +50,7 @@ const STATES: Readonly<Record<Write['state'], Words>> = {
 };
 
 export function PutBack({ type }: { readonly type: ReplicationType }) {
-  const { data, error, loading } = useAnswer<Sets>(TYPES[type].putBack);
+  const { data, error, loading } = useTypedRead<Sets>(TYPES[type].putBack);
   return (
     <>
       {data?.unreachable.map(({ secondary, reason }) => (
@@ -87,14 +87,14 @@ function OneSet({
   readonly type: ReplicationType;
   readonly set: KeptSet;
 }) {
-  const { data, error, loading, again } = useAnswer<{
+  const { data, error, loading, again } = useTypedRead<{
     readonly writes: readonly Write[];
     readonly left: readonly Left[];
     readonly complete: boolean;
     readonly reason: string;
   }>(TYPES[type].putBackSet, { id });
   const request = `sys/replication/${type}/put-back/${id}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { picked, setPicked, settle, notices } = useSettling(data, again);
   const keeper = keeperOf(useCluster(), type, kept_by);
   const writes = data?.writes ?? [];

@@ -1,7 +1,7 @@
 /** Restart, reindex and check, in every role. The restart keeps Vault's labels, which are released. */
 import type { Endpoint } from '@holdfast/api';
 import { sysReplicationMerkleCheck, sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
@@ -72,7 +72,7 @@ export function RepairCard({
   onAnswer,
 }: {
   readonly type: ReplicationType;
-  readonly onAnswer: (answer: Answer | undefined) => void;
+  readonly onAnswer: (answer: ApiResponse | undefined) => void;
 }) {
   const { reindex } = TYPES[type];
   const endpoints = [sysReplicationRecover, reindex, sysReplicationMerkleCheck];

@@ -1,8 +1,8 @@
 /** Revocations and restrictions that are among the lost writes: they do not hold until somebody applies them here. */
 
 import { call } from '../../api/call.ts';
-import { dataOf, useAnswer } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
@@ -33,9 +33,9 @@ type Results = {
 };
 
 export function RevivedCard({ type }: { readonly type: ReplicationType }) {
-  const { data, error, loading, again } = useAnswer<Revived>(TYPES[type].revived);
+  const { data, error, loading, again } = useTypedRead<Revived>(TYPES[type].revived);
   const request = `sys/replication/${type}/revived/revoke`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { picked, setPicked, settle, notices } = useSettling(data, again);
   const credentials = data?.credentials ?? [];
   const unchanged = credentials.filter(({ changed_since, needs_id }) => !changed_since && !needs_id);

@@ -1,7 +1,7 @@
 /** Buttons that change the role of this cluster. Their dialog names it, and asks for its name. */
 
 import type { ReactNode } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import type { ThisCluster } from '../../cluster/names.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
@@ -45,6 +45,6 @@ export function Lines({ lines }: { readonly lines: readonly string[] }): ReactNo
   );
 }
 
-export function awaitDisabled(answer: Answer): void {
+export function awaitDisabled(answer: ApiResponse): void {
   awaitChange('Replication is being disabled on this cluster.', ({ dr }) => dr?.mode === 'disabled', answer);
 }

@@ -3,24 +3,24 @@
 import { Link } from 'wouter';
 import { secondaryAgreement } from '../../cluster/agreement.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
+import { connectionLabel, type StateLabel, stateLabel } from '../../cluster/labels.ts';
 import { OWN_LAG } from '../../cluster/lag.ts';
 import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
-import { connectionWords, type StateWords, stateWords } from '../../cluster/words.ts';
 import { Card, Notice, type Row, Rows, Tag } from '../../components/page.tsx';
 import { agoText, clockText, durationText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { fetched } from '../../fetched.tsx';
+import { lazyPage } from '../../lazy-page.tsx';
 import { Figures } from './figures.tsx';
 import type { Chart } from './lag-chart.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
 
 /** This is the first page of a secondary, and the chart would take it over the budget of the first load. */
-const LagCharts = fetched<{ readonly charts: readonly Chart[] }>(() =>
+const LagCharts = lazyPage<{ readonly charts: readonly Chart[] }>(() =>
   import('./lag-chart.tsx').then((module) => ({ default: module.LagCharts })),
 );
 
-const SILENT: StateWords = {
+const SILENT: StateLabel = {
   text: 'No heartbeat',
   tone: 'warning',
   help: 'No heartbeat has been received from the primary.',
@@ -32,8 +32,8 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
   const mine = lag.get(OWN_LAG);
   // A dead host leaves its link open for a while.
   const hangs = dr.connectionState === 'ready' && dr.lagUnknownSince !== undefined;
-  const state = hangs ? SILENT : stateWords(dr.state);
-  const connection = hangs ? SILENT : connectionWords(dr.connectionState);
+  const state = hangs ? SILENT : stateLabel(dr.state);
+  const connection = hangs ? SILENT : connectionLabel(dr.connectionState);
   const without = dr.role === 'idle' || dr.role === 'replaced';
   const since = useUnknownSince() ?? (dr.lagUnknownSince && clockText(dr.lagUnknownSince, now));
   return (

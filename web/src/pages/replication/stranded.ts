@@ -1,7 +1,7 @@
 /** Writes that were kept when a former primary rejoined its set, as the pages show them. Pure. */
 
 import type { Json } from '../../api/call.ts';
-import { list, number, object, text } from '../../cluster/members.ts';
+import { list, number, object, text } from '../../cluster/json-fields.ts';
 
 export type StrandedSet = {
   readonly id: string;

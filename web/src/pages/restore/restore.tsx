@@ -8,11 +8,11 @@ import {
 import { useState } from 'react';
 import { call, sendFile } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
+import { RESTORED } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { clusterStore, refresh, saidStore } from '../../cluster/watch.ts';
-import { RESTORED } from '../../cluster/words.ts';
+import { clusterStore, refresh, warningsStore } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
 import { CheckboxField, TextArea } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
@@ -28,15 +28,15 @@ const DRY_RUN = `sys/${sysStorageRaftSnapshotDryRun.path}`;
 const CONVERT = `sys/${sysStorageRaftSnapshotConvert.path}`;
 
 export default function Restore() {
-  const whyNot = useWhyNotMay([DRY_RUN, CONVERT]);
+  const whyNot = useDenialReason([DRY_RUN, CONVERT]);
   const [file, setFile] = useState<File>();
   const [excluded, setExcluded] = useState('');
   const [keepsClosed, setKeepsClosed] = useState(false);
-  const reading = useAnswer<ConversionStatus>(sysStorageRaftConversion);
+  const reading = useTypedRead<ConversionStatus>(sysStorageRaftConversion);
   const isAbsent = reading.error instanceof ServerError && reading.error.status === 404;
   const status = isAbsent ? undefined : reading.data;
   const isRunning = status !== undefined && !hasEnded(status);
-  useAgainWhile(isRunning && status.keys === undefined, reading);
+  usePollWhile(isRunning && status.keys === undefined, reading);
   const exclude = pathsIn(excluded);
   const choices = { exclude, keep_closed: keepsClosed ? ['true'] : [] };
   const lacks = isRunning ? 'A dry run is in progress.' : file ? undefined : 'Choose a file.';
@@ -49,7 +49,7 @@ export default function Restore() {
         refresh().then(reading.again),
       );
     // With an auto seal, it may complete before any status shows it.
-    if (clusterStore.get().seal?.restore === undefined) saidStore.set([RESTORED]);
+    if (clusterStore.get().seal?.restore === undefined) warningsStore.set([RESTORED]);
   };
   return (
     <>

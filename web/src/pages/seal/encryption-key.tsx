@@ -2,9 +2,9 @@
 import { sysKeyStatus, sysRotate, sysRotateConfig, sysRotateRoot } from '@holdfast/api/endpoints/sys-seal';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
-import { list, number, text } from '../../cluster/members.ts';
+import { list, number, text } from '../../cluster/json-fields.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { CheckboxField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows, Warnings } from '../../components/page.tsx';
@@ -18,7 +18,7 @@ const EVERY_MS = 5_000;
 const CONFIG = 'sys/rotate/config';
 
 export default function EncryptionKey() {
-  const whyNot = useWhyNotMay([ROTATE, ROTATE_ROOT, CONFIG]);
+  const whyNot = useDenialReason([ROTATE, ROTATE_ROOT, CONFIG]);
   return (
     <SealLayout>
       {() => (

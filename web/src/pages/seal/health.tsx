@@ -4,13 +4,13 @@ import { sysSealwrapRewrap } from '@holdfast/api/endpoints/sys-sealwrap';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
-import { list, object, text } from '../../cluster/members.ts';
-import type { Words } from '../../cluster/words.ts';
+import { list, object, text } from '../../cluster/json-fields.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { type Finding, Findings } from '../dr/findings.tsx';
 
-const HEALTHY: Words = { text: 'Healthy', tone: 'success' };
+const HEALTHY: StatusLabel = { text: 'Healthy', tone: 'success' };
 
 export function SealHealth() {
   const { answer, error, again } = useRead(sysSealBackendStatus, {}, { everyMs: 5_000 });

@@ -1,8 +1,8 @@
 /** The frame of the pages about the seal and the keys of this cluster. */
 import type { ReactNode } from 'react';
 import type { Seal } from '../../cluster/facts.ts';
+import { keysPower } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { keysPower } from '../../cluster/words.ts';
 import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
 
 const TABS: readonly Tab[] = [

@@ -3,7 +3,7 @@ import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { useState } from 'react';
 import { useRead } from '../../api/use-read.ts';
 import type { Seal } from '../../cluster/facts.ts';
-import { keyName } from '../../cluster/words.ts';
+import { keyName } from '../../cluster/labels.ts';
 import { CommandBox } from '../../components/copy.tsx';
 import { SelectField } from '../../components/field.tsx';
 import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';

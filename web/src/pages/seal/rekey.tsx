@@ -4,19 +4,19 @@
  */
 import * as endpoints from '@holdfast/api/endpoints/sys-rekey';
 import { useState } from 'react';
-import { type Answer, call, type Json } from '../../api/call.ts';
+import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import type { Seal } from '../../cluster/facts.ts';
-import { list, number, text } from '../../cluster/members.ts';
-import { keyName } from '../../cluster/words.ts';
+import { list, number, text } from '../../cluster/json-fields.ts';
+import { keyName } from '../../cluster/labels.ts';
 import { Button } from '../../components/button.tsx';
 import { CopyButton, SecretValue } from '../../components/copy.tsx';
 import { TextField, TokenField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice, Progress, Warnings } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGuard } from '../../leaving/use-guard.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
 import { copiedStore, isCopied } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
 import { checkShares } from '../start/shares.ts';
@@ -120,7 +120,7 @@ function Rekey({ seal }: { readonly seal: Seal }) {
 }
 
 /** The last current key yields the new keys, and the last verified key activates them. */
-function outcomeOf({ data, warnings }: Answer, before: Outcome): Outcome {
+function outcomeOf({ data, warnings }: ApiResponse, before: Outcome): Outcome {
   const keys = list(data['keys_base64']).map(String);
   return {
     keys: keys.length > 0 ? keys : before.keys,
@@ -131,7 +131,7 @@ function outcomeOf({ data, warnings }: Answer, before: Outcome): Outcome {
 }
 
 function Start({ seal, start }: { readonly seal: Seal; readonly start: (fields: Json) => Promise<void> }) {
-  const typed = useTyped('rekey', { shares: String(seal.shares), threshold: String(seal.threshold) });
+  const typed = useDraft('rekey', { shares: String(seal.shares), threshold: String(seal.threshold) });
   const { shares, threshold } = typed.value;
   const errors = checkShares(shares, threshold);
   return (
@@ -145,11 +145,16 @@ function Start({ seal, start }: { readonly seal: Seal; readonly start: (fields: 
         replication set. The root key is replaced too. To encrypt the new keys with PGP, use{' '}
         <code>holdfast operator rekey</code>.
       </p>
-      <TextField label="Key shares" inputMode="numeric" {...member(typed, 'shares')} error={errors.shares} />
+      <TextField
+        label="Key shares"
+        inputMode="numeric"
+        {...bindField(typed, 'shares')}
+        error={errors.shares}
+      />
       <TextField
         label="Key threshold"
         inputMode="numeric"
-        {...member(typed, 'threshold')}
+        {...bindField(typed, 'threshold')}
         error={errors.threshold}
       />
     </Form>

@@ -2,13 +2,13 @@
 import { sysSeal } from '@holdfast/api/endpoints/sys-seal';
 import { sysHaStatus } from '@holdfast/api/endpoints/sys-status';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import type { Seal } from '../../cluster/facts.ts';
-import { list, object, text } from '../../cluster/members.ts';
+import { list, object, text } from '../../cluster/json-fields.ts';
+import { keyName } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { keyName } from '../../cluster/words.ts';
 import { Card, Table } from '../../components/page.tsx';
 import { countedText } from '../../components/time.ts';
 import { RoleButton } from '../replication/role-button.tsx';
@@ -16,7 +16,7 @@ import { RoleButton } from '../replication/role-button.tsx';
 const SEAL = 'sys/seal';
 
 export function SealNode({ seal }: { readonly seal: Seal }) {
-  const whyNot = useWhyNotMay([SEAL]);
+  const whyNot = useDenialReason([SEAL]);
   const isStandby = useCluster().health?.standby === true;
   const nodes = list(useRead(sysHaStatus).answer?.data['nodes']).map((node) => object(node) ?? {});
   const keys = countedText(seal.threshold, keyName(seal));

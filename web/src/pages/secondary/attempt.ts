@@ -1,7 +1,7 @@
 /** An attempt to generate an operation token, and what this browser shows of it. Pure. */
 
 import type { Json } from '../../api/call.ts';
-import { number, object, text } from '../../cluster/members.ts';
+import { number, object, text } from '../../cluster/json-fields.ts';
 
 export type Attempt = {
   readonly nonce: string;

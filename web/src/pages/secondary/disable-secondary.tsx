@@ -4,7 +4,7 @@ import { sysReplicationDrSecondaryDisable } from '@holdfast/api/endpoints/sys-re
 import { call } from '../../api/call.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { atStart, servingLabel } from '../../cluster/names.ts';
-import { useCluster, useOrder, useThisCluster } from '../../cluster/use-cluster.ts';
+import { useCluster, useCommandAvailability, useThisCluster } from '../../cluster/use-cluster.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -13,7 +13,7 @@ import { whyNoToken } from './operation-token-field.tsx';
 
 export function DisableSecondary({ token }: { readonly token: string }) {
   const { dr } = useCluster();
-  const { whyNot, needsForce } = useOrder('disable-secondary');
+  const { whyNot, needsForce } = useCommandAvailability('disable-secondary');
   const here = useThisCluster().label;
   const now = useNow();
   if (dr === undefined) return null;

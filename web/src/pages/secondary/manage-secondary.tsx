@@ -8,7 +8,7 @@ import {
   sysReplicationDrSecondaryReindex,
 } from '@holdfast/api/endpoints/sys-replication';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { refresh } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -22,7 +22,7 @@ import { OperationTokenField, useOperationToken, whyNoToken } from './operation-
 
 export default function ManageSecondary() {
   const [token, setToken] = useOperationToken();
-  const [answer, setAnswer] = useState<Answer | undefined>();
+  const [answer, setAnswer] = useState<ApiResponse | undefined>();
   const through = (endpoint: Endpoint) => ({
     why: whyNoToken(token),
     act: async () => {

@@ -7,7 +7,7 @@ import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-ge
 import { pgpKeyFromText } from '@holdfast/api/pgp-key';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { newOtp } from '../../api/operation-token.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -21,8 +21,8 @@ import { Card, ErrorNotice, Loading, Notice, Progress, Rows } from '../../compon
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { ask, type Loss } from '../../leaving/guards.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { copiedStore, dropSecrets, holdsTheOnly, keepSecret, secretsStore } from '../../session/secrets.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
+import { copiedStore, dropSecrets, holdsOnlyCopy, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { useSecret, useStore } from '../../session/use-store.ts';
 import { type Attempt, attemptStage, parseAttempt } from './attempt.ts';
 import { dropAttempt } from './attempt-secrets.ts';
@@ -41,7 +41,7 @@ export default function OperationToken() {
   const encoded = useSecret('encoded-token');
   const read = useRef(reading.answer);
   read.current = reading.answer;
-  const [begun, setBegun] = useState<{ readonly attempt: Attempt; readonly over: Answer | undefined }>();
+  const [begun, setBegun] = useState<{ readonly attempt: Attempt; readonly over: ApiResponse | undefined }>();
   if (reading.answer === undefined) {
     return reading.error === undefined ? (
       <Loading what="Loading the attempt" />
@@ -147,7 +147,7 @@ function Start({
 }) {
   const otp = useSecret('otp');
   const [pgp, setPgp] = useState(false);
-  const pgpKey = useTyped('pgp-key', '');
+  const pgpKey = useDraft('pgp-key', '');
   const { busy, failure, send } = useSending();
   const ready = pgp ? pgpKey.value.trim() !== '' : otp !== undefined;
 
@@ -338,7 +338,7 @@ const UNCOPIED: Loss = {
 };
 
 function ClearButton() {
-  const uncopied = holdsTheOnly(useStore(secretsStore), useStore(copiedStore));
+  const uncopied = holdsOnlyCopy(useStore(secretsStore), useStore(copiedStore));
   return (
     <div className="form-actions">
       <Button onClick={() => (uncopied ? ask(UNCOPIED, dropAttempt) : dropAttempt())}>Clear Token</Button>

@@ -3,7 +3,7 @@ import { sysReplicationDrFailover } from '@holdfast/api/endpoints/sys-replicatio
 import type { Plan } from '@holdfast/api/failover';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
@@ -12,7 +12,7 @@ import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { agreementTo, doubtsAbout } from '../dr/doubts.ts';
 import { CheckList } from '../dr/findings.tsx';
 import { Doubts } from '../dr/sightings.tsx';
@@ -26,9 +26,9 @@ export default function Promote() {
   const here = useThisCluster().label;
   const now = useNow();
   const [token, setToken] = useOperationToken();
-  const typed = useTyped('promotion', { address: '', force: false, withoutWitness: false });
+  const typed = useDraft('promotion', { address: '', force: false, withoutWitness: false });
   const who = useWhoServes().data;
-  const plan = useAnswer<Plan>(
+  const plan = useTypedRead<Plan>(
     sysReplicationDrFailover,
     {},
     { token: null, everyMs: 3_000, when: dr?.autoFailover !== undefined },
@@ -69,19 +69,19 @@ export default function Promote() {
         <TextField
           label="Primary cluster address"
           optional
-          {...member(typed, 'address')}
+          {...bindField(typed, 'address')}
           help="Address (host:port) at which secondaries reach this cluster, when it differs from its own."
         />
         {needsForce && (
           <CheckboxField
             label="Force promotion of this cluster"
             checked={force}
-            onChange={member(typed, 'force').onChange}
+            onChange={bindField(typed, 'force').onChange}
             help={forceText}
           />
         )}
         {lacksWitness && (
-          <WithoutWitness checked={withoutWitness} onChange={member(typed, 'withoutWitness').onChange} />
+          <WithoutWitness checked={withoutWitness} onChange={bindField(typed, 'withoutWitness').onChange} />
         )}
         <div className="form-actions">
           <RoleButton

@@ -1,8 +1,8 @@
 /** What a promotion does to the other cluster and to the writes, said before it is ordered. Pure. */
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
+import { NO_FENCING } from '../../cluster/labels.ts';
 import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
-import { NO_FENCING } from '../../cluster/words.ts';
 import { clockText, countedText, durationText, numberText } from '../../components/time.ts';
 import type { Tone } from '../../components/tone.ts';
 

@@ -2,9 +2,9 @@
 
 import { useParams } from 'wouter';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { fetched } from '../../fetched.tsx';
+import { lazyPage } from '../../lazy-page.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
-import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
+import { copiedStore, holdsOnlyCopy, secretsStore } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
 import { NotFound } from '../not-found.tsx';
 import { Deployment } from '../overview/deployment.tsx';
@@ -14,15 +14,15 @@ import { usePagesOf } from '../replication/use-pages-of.ts';
 import type { SourceProps } from '../source/status.tsx';
 
 /** Not what one comes for in the first minute. */
-const OperationToken = fetched(() => import('./operation-token.tsx'));
-const Promote = fetched(() => import('./promote.tsx'));
-const ManageSecondary = fetched(() => import('./manage-secondary.tsx'));
-const Stranded = fetched(() => import('./stranded.tsx'));
-const UpdatePrimary = fetched(() => import('./update-primary.tsx'));
-const SecondaryRaft = fetched(() => import('./raft.tsx'));
-const WarmStandbyDetails = fetched<SourceProps>(() => import('../source/status.tsx'));
+const OperationToken = lazyPage(() => import('./operation-token.tsx'));
+const Promote = lazyPage(() => import('./promote.tsx'));
+const ManageSecondary = lazyPage(() => import('./manage-secondary.tsx'));
+const Stranded = lazyPage(() => import('./stranded.tsx'));
+const UpdatePrimary = lazyPage(() => import('./update-primary.tsx'));
+const SecondaryRaft = lazyPage(() => import('./raft.tsx'));
+const WarmStandbyDetails = lazyPage<SourceProps>(() => import('../source/status.tsx'));
 
-const LostRekeyCard = fetched(() =>
+const LostRekeyCard = lazyPage(() =>
   import('../dr/lost-rekey.tsx').then((module) => ({ default: module.LostRekeyCard })),
 );
 
@@ -31,7 +31,7 @@ export default function Secondary() {
   const pages = usePagesOf()('dr');
   const { tab } = useParams<{ readonly tab?: string }>();
   // Going from tab to tab keeps them, closing the browser does not.
-  useUnloadWarning(holdsTheOnly(useStore(secretsStore), useStore(copiedStore)));
+  useUnloadWarning(holdsOnlyCopy(useStore(secretsStore), useStore(copiedStore)));
   if (dr === undefined) return null;
   if (tab !== undefined && !pages.some(({ to }) => to === `/dr-secondary/${tab}`)) return <NotFound />;
   return (

@@ -6,7 +6,7 @@ import { useAcl } from '../../api/use-acl.ts';
 import { NameList } from '../../components/name-list.tsx';
 import { OpenByName } from '../../components/open-by-name.tsx';
 import { Empty } from '../../components/page.tsx';
-import { segmentInUrl } from '../../places.ts';
+import { segmentInUrl } from '../../route-paths.ts';
 import type { Collection } from './collections.ts';
 import { checkPath } from './path.ts';
 

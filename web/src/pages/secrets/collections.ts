@@ -6,23 +6,23 @@ import { grantedNames, isPattern, type Use, usesOf, viewing } from '../../api/gr
 import { ANY_REST, ANY_SEGMENT, type Area, grantsBelow, listing, reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 import {
-  authMountPlace,
-  awsPlace,
-  createTokenPlace,
-  databasePlace,
-  entryPlace,
-  keyPlace,
-  keyUsePlace,
-  ldapPlace,
-  mountPlace,
-  pkiPlace,
+  authMountRoute,
+  awsRoute,
+  createTokenRoute,
+  databaseRoute,
+  entryRoute,
+  keyRoute,
+  keyUseRoute,
+  ldapRoute,
+  mountRoute,
+  pkiRoute,
   segmentInUrl,
-  sshPlace,
-  sshRolePlace,
-  totpKeyPlace,
-  totpPlace,
-  transitPlace,
-} from '../../places.ts';
+  sshRoleRoute,
+  sshRoute,
+  totpKeyRoute,
+  totpRoute,
+  transitRoute,
+} from '../../route-paths.ts';
 import { type Mount, settingsArea } from './mounts.ts';
 
 export type Collection = {
@@ -72,23 +72,23 @@ export function collectionsOf(
   switch (type) {
     case 'database':
       return [
-        accounts('connection', 'config', databasePlace(mount)),
-        accounts('role', 'roles', databasePlace(mount, 'roles'), generating),
-        accounts('static role', 'static-roles', databasePlace(mount, 'static-roles'), getting, rotating),
+        accounts('connection', 'config', databaseRoute(mount)),
+        accounts('role', 'roles', databaseRoute(mount, 'roles'), generating),
+        accounts('static role', 'static-roles', databaseRoute(mount, 'static-roles'), getting, rotating),
       ];
     case 'aws':
       return [
         accounts(
           'role',
           'roles',
-          awsPlace(mount),
+          awsRoute(mount),
           ...['creds', 'sts'].map((folder) => ({
             ...generating,
             path: `${mount}${folder}/`,
             can: ['read', 'update'],
           })),
         ),
-        accounts('static role', 'static-roles', awsPlace(mount, 'static-roles'), getting),
+        accounts('static role', 'static-roles', awsRoute(mount, 'static-roles'), getting),
       ];
     case 'ldap':
     case 'openldap':
@@ -96,12 +96,12 @@ export function collectionsOf(
         accounts(
           'static role',
           'static-role',
-          ldapPlace(mount),
+          ldapRoute(mount),
           { ...getting, path: `${mount}static-cred/` },
           rotating,
         ),
-        accounts('dynamic role', 'role', ldapPlace(mount, 'roles'), generating),
-        accounts('library set', 'library', ldapPlace(mount, 'libraries'), {
+        accounts('dynamic role', 'role', ldapRoute(mount, 'roles'), generating),
+        accounts('library set', 'library', ldapRoute(mount, 'libraries'), {
           ...writing('Check out', `${mount}library/`),
           suffix: '/check-out',
         }),
@@ -127,8 +127,8 @@ function methodCollectionsOf(mount: string, type: string): readonly Collection[]
       one,
       path,
       uses: parts.map((part) => ({ ...part, path })),
-      listPlace: authMountPlace(mount, tab),
-      place: (name) => entryPlace(mount, tab, name),
+      listPlace: authMountRoute(mount, tab),
+      place: (name) => entryRoute(mount, tab, name),
     };
   };
   switch (type) {
@@ -160,8 +160,8 @@ export const TOKEN_ROLES: Collection = {
   one: 'role',
   path: 'auth/token/roles/',
   uses: [writing('Create tokens', 'auth/token/create/')],
-  listPlace: createTokenPlace(),
-  place: (name) => createTokenPlace(name),
+  listPlace: createTokenRoute(),
+  place: (name) => createTokenRoute(name),
 };
 
 /** The ways to issue or sign with a role: with the role's own issuer first, then with each issuer that a rule names. */
@@ -194,10 +194,10 @@ export function pkiRolesOf(mount: string, acl: Json): Collection {
       (action) => usesOf(acl, pkiUses(mount, acl, action), name).length > 0,
     );
     if (only === undefined || other !== undefined || reaches(acl, { path: path + name, can: 'read' }))
-      return pkiPlace(mount, 'role', name);
-    return pkiPlace(mount, 'new', only, name);
+      return pkiRoute(mount, 'role', name);
+    return pkiRoute(mount, 'new', only, name);
   };
-  return { one: 'role', path, uses, listPlace: pkiPlace(mount, 'roles'), place };
+  return { one: 'role', path, uses, listPlace: pkiRoute(mount, 'roles'), place };
 }
 
 export function sshRolesOf(mount: string): Collection {
@@ -210,8 +210,8 @@ export function sshRolesOf(mount: string): Collection {
     one: 'role',
     path: `${mount}roles/`,
     uses,
-    listPlace: sshPlace(mount),
-    place: (name) => sshRolePlace(mount, name),
+    listPlace: sshRoute(mount),
+    place: (name) => sshRoleRoute(mount, name),
   };
 }
 
@@ -225,10 +225,10 @@ export function transitKeysOf(mount: string): Collection {
   const place = (name: string, acl: Json): string => {
     const action = usesOf(acl, uses, name)[0]?.path.slice(mount.length).split('/')[0];
     return action === undefined || reaches(acl, { path: path + name, can: 'read' })
-      ? keyPlace(mount, name)
-      : keyUsePlace(mount, name, action);
+      ? keyRoute(mount, name)
+      : keyUseRoute(mount, name, action);
   };
-  return { one: 'key', path, uses, listPlace: transitPlace(mount), place };
+  return { one: 'key', path, uses, listPlace: transitRoute(mount), place };
 }
 
 export function totpKeysOf(mount: string): Collection {
@@ -237,8 +237,8 @@ export function totpKeysOf(mount: string): Collection {
     one: 'key',
     path: `${mount}keys/`,
     uses,
-    listPlace: totpPlace(mount),
-    place: (name) => totpKeyPlace(mount, name),
+    listPlace: totpRoute(mount),
+    place: (name) => totpKeyRoute(mount, name),
   };
 }
 
@@ -251,7 +251,7 @@ export function areasOf({ path, uses }: Pick<Collection, 'path' | 'uses'>): read
 export function entranceOf(acl: Json, mount: Mount): string | undefined {
   const hasHelp = mount.plugin !== undefined && reaches(acl, settingsArea(mount.path));
   const usual =
-    mountType(mount.type).contents?.(mount.path) ?? (hasHelp ? mountPlace(mount.path) : undefined);
+    mountType(mount.type).contents?.(mount.path) ?? (hasHelp ? mountRoute(mount.path) : undefined);
   if (reaches(acl, { path: `${mount.path}config`, change: true })) return usual;
   const own = collectionsOf(mount, acl).find(
     ({ path, uses, isNested }) => grantedNames(acl, [...uses, viewing(path)], isNested).length > 0,

@@ -6,10 +6,10 @@ import { useAcl } from '../../api/use-acl.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { folderPlace, secretPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { folderRoute, secretRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { kvCrumbs } from './crumbs.ts';
 import { creatableFolder, isFolder, lackText } from './granted-paths.ts';
 import type { Mount } from './mounts.ts';
@@ -19,10 +19,10 @@ import { useMount } from './use-mount.ts';
 import { storedV1, writeSecret } from './write.ts';
 
 export default function CreateSecret() {
-  const { mount: mountPath, path: folder } = usePlace();
+  const { mount: mountPath, path: folder } = useRouteParams();
   const { mount, error } = useMount(mountPath);
   const go = useGo();
-  const typed = useTyped('path', folder === '' ? '' : `${folder}/`);
+  const typed = useDraft('path', folder === '' ? '' : `${folder}/`);
   const path = typed.value;
   const wrong = path === `${folder}/` ? 'Add a name to the folder.' : checkPath(path);
   /** A path that the token cannot read, and whether the user agreed to replace what may be there. */
@@ -58,7 +58,7 @@ export default function CreateSecret() {
             initial={{}}
             submit="Create"
             why={wrong}
-            cancel={<ButtonLink to={folderPlace(mount.path, folder)}>Cancel</ButtonLink>}
+            cancel={<ButtonLink to={folderRoute(mount.path, folder)}>Cancel</ButtonLink>}
             act={async (document) => {
               const refusal = lackText(acl, mount, path, 'create');
               try {
@@ -67,7 +67,7 @@ export default function CreateSecret() {
               } catch (failure) {
                 throw isDenied(failure) && refusal !== undefined ? new Error(refusal) : failure;
               }
-              go(secretPlace(mount.path, path));
+              go(secretRoute(mount.path, path));
             }}
           >
             <TextField

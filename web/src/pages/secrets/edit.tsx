@@ -10,7 +10,7 @@ import { Button, ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { secretPlace } from '../../places.ts';
+import { secretRoute } from '../../route-paths.ts';
 import { Comparison } from './comparison.tsx';
 import { patchBetween } from './document.ts';
 import { kvPrefixes, lackText } from './granted-paths.ts';
@@ -50,7 +50,7 @@ function Edit({ mount, path, version, may }: Props) {
 
   const { current } = secret;
   const two = mount.version === 2;
-  const back = secretPlace(mount.path, path);
+  const back = secretRoute(mount.path, path);
   const exists = secret.document !== undefined || secret.history !== undefined;
   const mayReplace = may('data', 'update') || (!exists && may('data', 'create'));
   const mayPatch = may('data', 'patch') && (isBlind ? current.number !== 0 : current.document !== undefined);

@@ -1,14 +1,14 @@
 /** Mounting a secrets engine of any type that the server has. */
 import { sysMount } from '@holdfast/api/endpoints/sys-mounts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
 import { mountType } from '../../mount-types.ts';
-import { mountPlace } from '../../places.ts';
+import { mountRoute } from '../../route-paths.ts';
 import { pluginChoice } from '../plugins/catalog.ts';
 import { LOCAL_HELP } from './mounts.ts';
 import { checkPath } from './path.ts';
@@ -18,14 +18,14 @@ export default function EnableEngine() {
   const go = useGo();
   const { types, plugins, fieldsOf } = useMountable('secret');
   const choices = [...types.flatMap(choicesOf), ...plugins.map(pluginChoice)];
-  const typed = useTyped('engine', { path: '', choice: 'kv-2' });
+  const typed = useDraft('engine', { path: '', choice: 'kv-2' });
   const { path, choice } = typed.value;
   const version = /^kv-(\d)$/.exec(choice)?.[1];
   const type = version === undefined ? choice : 'kv';
   const place = path.trim().replace(/\/+$/, '');
   const wrong = checkPath(place);
   const request = `sys/mounts/${place}`;
-  const whyNot = useWhyNotMay(wrong === undefined ? [request] : []);
+  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   return (
     <>
       <PageHeader title="Enable a secrets engine" crumbs={[{ to: '/secrets', label: 'Secrets' }]}>
@@ -41,13 +41,13 @@ export default function EnableEngine() {
           values={{ path: place, ...fieldsOf(type), ...(version !== undefined && { options: { version } }) }}
           why={wrong ?? whyNot(request, 'update', 'create')}
           submit="Enable engine"
-          onDone={() => go(mountType(type).contents?.(place) ?? mountPlace(place))}
+          onDone={() => go(mountType(type).contents?.(place) ?? mountRoute(place))}
           cancel={<ButtonLink to="/secrets">Cancel</ButtonLink>}
         >
-          <RadioCards label="Type" {...member(typed, 'choice')} options={choices} />
+          <RadioCards label="Type" {...bindField(typed, 'choice')} options={choices} />
           <TextField
             label="Path"
-            {...member(typed, 'path')}
+            {...bindField(typed, 'path')}
             error={path === '' ? undefined : wrong}
             help="Where it is mounted, for example secret or team/keys."
           />

@@ -11,8 +11,8 @@ import { type ButtonKind, ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { OpenByName } from '../../components/open-by-name.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
-import { createSecretPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { createSecretRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { kvCrumbs } from './crumbs.ts';
 import {
   creatableFolder,
@@ -33,7 +33,7 @@ import { useMount } from './use-mount.ts';
 const NAMES_PER_PAGE = 500;
 
 export default function Folder() {
-  const { mount: path, path: folder } = usePlace();
+  const { mount: path, path: folder } = useRouteParams();
   const { mount, error } = useMount(path);
   return (
     <>
@@ -170,7 +170,7 @@ function CreateLink({ mount, folder, kind }: Props & { readonly kind: ButtonKind
   const own = creatableFolder(useAcl(), mount, joinPath(folder, ''));
   return (
     own !== undefined && (
-      <ButtonLink to={createSecretPlace(mount.path, own)} kind={kind}>
+      <ButtonLink to={createSecretRoute(mount.path, own)} kind={kind}>
         Create secret
       </ButtonLink>
     )

@@ -4,7 +4,7 @@ import { lackingText } from '../../api/denied.ts';
 import { isPattern, patternText } from '../../api/granted-names.ts';
 import { ANY_REST, ANY_SEGMENT, CHANGING, capabilitiesOn, grantsBelow, reaches } from '../../api/reach.ts';
 import type { Match } from '../../api/use-search.ts';
-import { folderPlace, secretPlace } from '../../places.ts';
+import { folderRoute, secretRoute } from '../../route-paths.ts';
 import type { Mount } from './mounts.ts';
 import { leafOf, parentOf } from './path.ts';
 
@@ -145,7 +145,7 @@ export function literalPart(path: string): string {
 }
 
 export function placeOf(mount: Kv, path: string): string {
-  return isFolder(path) ? folderPlace(mount.path, path) : secretPlace(mount.path, path);
+  return isFolder(path) ? folderRoute(mount.path, path) : secretRoute(mount.path, path);
 }
 
 export function isFolder(path: string): boolean {

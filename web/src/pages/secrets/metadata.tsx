@@ -1,19 +1,19 @@
 /** Settings of one secret and what people note about it. */
 import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
-import { checkPairs, membersOf, type PairErrors, pairsOf, samePairs } from '../../components/pairs.ts';
+import { checkPairs, objectOfPairs, type PairErrors, pairsOf, samePairs } from '../../components/pairs.ts';
 import { utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
-import { useSettled } from '../../leaving/use-settled.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
+import { useLatestWhenSaved } from '../../leaving/use-latest-when-saved.ts';
 import { parseHistory } from './history.ts';
 import type { Mount } from './mounts.ts';
 import { SecretLayout } from './secret-layout.tsx';
@@ -26,10 +26,10 @@ export default function Metadata() {
 
 function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }) {
   const request = `${mount.path}metadata/${path}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { answer, error, loading, again } = useRead(kvV2Metadata, { path }, { mount: mount.path });
-  const settled = useSettled(answer);
-  const [saved, setSaved] = useState<Answer>();
+  const settled = useLatestWhenSaved(answer);
+  const [saved, setSaved] = useState<ApiResponse>();
   if (loading) return <Loading what="Loading the metadata" />;
   // Metadata can be written before there is any version.
   const nothing = error instanceof ServerError && error.status === 404;
@@ -37,7 +37,7 @@ function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }
     return <ErrorNotice error={error} title="The metadata cannot be read" />;
   const data = settled?.data ?? {};
   const why = whyNot(request, 'update');
-  const done = (result: Answer): void => {
+  const done = (result: ApiResponse): void => {
     setSaved(result);
     again();
   };
@@ -101,7 +101,7 @@ function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }
 }
 
 /** Adds `metadata_cas` only when the server asks for it: a policy may forbid the field, or hide the mount's settings. */
-function senderFor(shown: Answer['data']): typeof call {
+function senderFor(shown: ApiResponse['data']): typeof call {
   return (endpoint, operation, values, options) =>
     call(endpoint, operation, values, options).catch((error: unknown) => {
       if (!(error instanceof ServerError && error.message.includes('check-and-set parameter required')))
@@ -127,13 +127,13 @@ function Custom({
   readonly initial: Readonly<Record<string, string>>;
   readonly save: (members: Readonly<Record<string, string>>) => Promise<void>;
 }) {
-  const typed = useTyped('pairs', () => pairsOf(initial), samePairs);
+  const typed = useDraft('pairs', () => pairsOf(initial), samePairs);
   const [errors, setErrors] = useState<PairErrors>({});
   const send = async (): Promise<void> => {
     const wrong = checkPairs(typed.value);
     setErrors(wrong);
     if (Object.keys(wrong).length > 0) return;
-    await save(membersOf(typed.value));
+    await save(objectOfPairs(typed.value));
     typed.saved();
   };
   return (

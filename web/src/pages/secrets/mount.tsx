@@ -2,7 +2,7 @@
 
 import { sysMount, sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -12,7 +12,7 @@ import { settingsTitle } from '../../declared.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { mountType } from '../../mount-types.ts';
 import { useDeclared } from '../../use-declared.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { PluginHelp } from '../plugins/help.tsx';
 import { mountFacts } from './mount-facts.tsx';
 import { type Mount, typeWords } from './mounts.ts';
@@ -21,7 +21,7 @@ import { SettingsCard } from './settings-card.tsx';
 import { useMount } from './use-mount.ts';
 
 export default function MountSettings() {
-  const { mount: path } = usePlace();
+  const { mount: path } = useRouteParams();
   const { mount, error } = useMount(path);
   const contents = mount && mountType(mount.type).contents;
   return (
@@ -47,7 +47,7 @@ function Settings({ mount }: { readonly mount: Mount }) {
   // Version 1 of KV has no settings of its own.
   const { declared } = useDeclared(mount.type === 'kv' && mount.version === 1 ? undefined : mount.type);
   const configs = declared?.settings ?? [];
-  const whyNot = useWhyNotMay([
+  const whyNot = useDenialReason([
     tunePath,
     `sys/mounts/${place}`,
     ...configs.map(({ path }) => `${mount.path}${path}`),

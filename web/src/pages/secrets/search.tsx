@@ -7,14 +7,14 @@ import { isPattern } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
-import { type Match, type Searching, useSearch } from '../../api/use-search.ts';
+import { type Match, type SearchState, useSearch } from '../../api/use-search.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { matcher, pageRange } from '../../components/filter.ts';
 import { Card, Empty, ErrorNotice, PageHeader, Table, Tag } from '../../components/page.tsx';
 import { Pager } from '../../components/pager.tsx';
 import { countedText } from '../../components/time.ts';
-import { folderPlace, secretPlace } from '../../places.ts';
+import { folderRoute, secretRoute } from '../../route-paths.ts';
 import { grantedPaths, isFolder, kvPrefixes, mayOpenMatch } from './granted-paths.ts';
 import { parseMounts } from './mounts.ts';
 import { joinPath, leafOf, parentOf } from './path.ts';
@@ -68,7 +68,7 @@ export default function Search() {
 }
 
 /** The server finds what can be listed. A policy may also name a single secret in a folder that cannot. */
-function useWithGranted(found: Searching, query: string, below: string): Searching {
+function useWithGranted(found: SearchState, query: string, below: string): SearchState {
   const acl = useAcl();
   const { answer, error, loading } = useRead(
     sysInternalUiMounts,
@@ -96,7 +96,7 @@ function useWithGranted(found: Searching, query: string, below: string): Searchi
   return { ...found, matches: [...found.matches, ...named] };
 }
 
-function progressText({ state, matches }: Searching): string {
+function progressText({ state, matches }: SearchState): string {
   const count = countedText(matches.length, 'secret');
   return {
     idle: '',
@@ -117,7 +117,7 @@ function Matches({ matches }: { readonly matches: readonly Match[] }) {
           <tr key={mount + path}>
             <td>
               {mayOpenMatch(acl, { mount, path }) ? (
-                <Link href={secretPlace(mount, path)} className="wide-name">
+                <Link href={secretRoute(mount, path)} className="wide-name">
                   <strong>{leafOf(path)}</strong>
                 </Link>
               ) : (
@@ -127,7 +127,7 @@ function Matches({ matches }: { readonly matches: readonly Match[] }) {
               )}
             </td>
             <td>
-              <Link href={folderPlace(mount, parentOf(path))} className="wide-name">
+              <Link href={folderRoute(mount, parentOf(path))} className="wide-name">
                 {mount}
                 {parentOf(path)}
               </Link>

@@ -2,8 +2,8 @@
 import '../../components/daily.css';
 import type { ReactNode } from 'react';
 import { ErrorNotice, Loading, PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { secretPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { secretRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { kvCrumbs } from './crumbs.ts';
 import type { Mount } from './mounts.ts';
 import { leafOf } from './path.ts';
@@ -18,21 +18,21 @@ export function SecretLayout({
   readonly actions?: (mount: Mount, path: string, may: May) => ReactNode;
   readonly children: (mount: Mount, path: string, may: May) => ReactNode;
 }) {
-  const { mount: mountPath, path } = usePlace();
+  const { mount: mountPath, path } = useRouteParams();
   const { mount, error } = useMount(mountPath);
   const may = useRights(mountPath, path, mount?.version);
   // For a token that may not ask for its capabilities, which `may` takes to have them all.
   const needs = [{ path: `${mountPath}metadata/${path}`, can: 'read' }] as const;
   const tabs = [
     {
-      to: secretPlace(mountPath, path),
-      also: secretPlace(mountPath, path, 'edit'),
+      to: secretRoute(mountPath, path),
+      also: secretRoute(mountPath, path, 'edit'),
       label: 'Secret',
       needs: [{ path: `${mountPath}data/${path}` }],
     },
-    { to: secretPlace(mountPath, path, 'versions'), label: 'Versions', needs },
-    { to: secretPlace(mountPath, path, 'diff'), label: 'Compare', needs },
-    { to: secretPlace(mountPath, path, 'metadata'), label: 'Metadata', needs },
+    { to: secretRoute(mountPath, path, 'versions'), label: 'Versions', needs },
+    { to: secretRoute(mountPath, path, 'diff'), label: 'Compare', needs },
+    { to: secretRoute(mountPath, path, 'metadata'), label: 'Metadata', needs },
   ];
   const part = useOpenTab(tabs);
   return (

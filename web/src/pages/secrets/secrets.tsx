@@ -6,7 +6,7 @@ import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { mountPlace } from '../../places.ts';
+import { mountRoute } from '../../route-paths.ts';
 import { entranceOf } from './collections.ts';
 import { MountTable } from './mount-table.tsx';
 import { isBuiltIn, parseMounts, settingsArea } from './mounts.ts';
@@ -54,7 +54,7 @@ export default function Secrets() {
               : mounts.filter(({ type }) => type !== 'system' && type !== 'identity')
           }
           to={(mount) => (reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined)}
-          settings={(path) => (reaches(acl, settingsArea(path)) ? mountPlace(path) : undefined)}
+          settings={(path) => (reaches(acl, settingsArea(path)) ? mountRoute(path) : undefined)}
         />
       )}
     </>

@@ -1,7 +1,7 @@
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { mountPlace } from '../../places.ts';
+import { mountRoute } from '../../route-paths.ts';
 import { settingsArea } from './mounts.ts';
 
 /** `config` is a path in the engine that the settings page shows too. */
@@ -16,5 +16,5 @@ export function SettingsLink({
   const isOffered =
     reaches(acl, settingsArea(mount)) ||
     (config !== undefined && reaches(acl, { path: mount + config, can: 'read' }));
-  return isOffered && <ButtonLink to={mountPlace(mount)}>Settings</ButtonLink>;
+  return isOffered && <ButtonLink to={mountRoute(mount)}>Settings</ButtonLink>;
 }

@@ -19,7 +19,7 @@ import { Card, Empty, ErrorNotice, Loading, Notice, Rows, Tag } from '../../comp
 import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { folderPlace, secretPlace } from '../../places.ts';
+import { folderRoute, secretRoute } from '../../route-paths.ts';
 import type { SecretAddress } from './calls.ts';
 import { CopyAsCall } from './copy-as-call.tsx';
 import { lackText } from './granted-paths.ts';
@@ -42,7 +42,7 @@ export default function ShowSecret() {
       actions={(mount, path, may) =>
         version === 0 &&
         may('data', 'update', 'patch') && (
-          <ButtonLink to={secretPlace(mount.path, path, 'edit')} kind="primary">
+          <ButtonLink to={secretRoute(mount.path, path, 'edit')} kind="primary">
             {mount.version === 2 ? 'Create new version' : 'Edit'}
           </ButtonLink>
         )
@@ -80,7 +80,7 @@ function Shown({
         <Empty
           title="The values are hidden from you"
           action={
-            isNew && <ButtonLink to={secretPlace(mount.path, path, 'edit')}>Create a secret</ButtonLink>
+            isNew && <ButtonLink to={secretRoute(mount.path, path, 'edit')}>Create a secret</ButtonLink>
           }
         >
           Your token can write to this path, but cannot read it.
@@ -109,11 +109,11 @@ function Shown({
         >
           <span className="row-actions">
             {secret.document !== undefined && may('data', 'update', 'patch') && (
-              <ButtonLink to={secretPlace(mount.path, path, 'edit', { version })} kind="primary">
+              <ButtonLink to={secretRoute(mount.path, path, 'edit', { version })} kind="primary">
                 Edit from this version
               </ButtonLink>
             )}
-            {!current && <ButtonLink to={secretPlace(mount.path, path)}>Show the current version</ButtonLink>}
+            {!current && <ButtonLink to={secretRoute(mount.path, path)}>Show the current version</ButtonLink>}
           </span>
         </Notice>
       )}
@@ -168,7 +168,7 @@ function Missing({
         title="There is nothing at this path"
         action={
           may('data', 'create') && (
-            <ButtonLink to={secretPlace(mount.path, path, 'edit')}>Create a secret</ButtonLink>
+            <ButtonLink to={secretRoute(mount.path, path, 'edit')}>Create a secret</ButtonLink>
           )
         }
       >
@@ -294,7 +294,7 @@ function DeleteSecret({
         act={async () => {
           await call(two ? kvV2Data : kvV1Secret, 'delete', { path }, { mount: mount.path });
           if (two) onDone();
-          else go(folderPlace(mount.path, parentOf(path)));
+          else go(folderRoute(mount.path, parentOf(path)));
         }}
       >
         {two ? (

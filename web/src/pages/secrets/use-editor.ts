@@ -5,7 +5,7 @@ import type { Json } from '../../api/call.ts';
 import { jsonText, sameJson } from '../../api/exact-json.ts';
 import { LineError } from '../../api/line-error.ts';
 import { checkPairs, type Pair, type PairErrors, samePairs } from '../../components/pairs.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { parseDocument, readRows, rowsOf } from './document.ts';
 import { parsePasted, type Remark } from './pasted-keys.ts';
 import type { View } from './value-tools.tsx';
@@ -37,7 +37,7 @@ export type PasteReport = {
 };
 
 export function useEditor(initial: Json, base: number | undefined) {
-  const typed = useTyped<Typing>(
+  const typed = useDraft<Typing>(
     'secret',
     () => ({ ...showing(initial, 'Rows'), pasted: undefined, base }),
     same,

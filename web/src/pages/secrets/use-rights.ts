@@ -1,6 +1,6 @@
 /** What the token may do with one secret, so that its pages offer nothing that would be refused. */
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
-import type { Capability } from '../../api/use-may.ts';
+import type { Capability } from '../../api/use-denial-reason.ts';
 import { useOwnRights } from '../../api/use-own-rights.ts';
 import type { Mount } from './mounts.ts';
 

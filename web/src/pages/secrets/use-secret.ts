@@ -2,7 +2,7 @@
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { useMemo } from 'react';
-import type { Answer, Json } from '../../api/call.ts';
+import type { ApiResponse, Json } from '../../api/call.ts';
 import { exactData } from '../../api/exact-json.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -73,7 +73,7 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
 
 /** What a read of the secret's data holds. */
 export function versionIn(
-  answer: Answer | undefined,
+  answer: ApiResponse | undefined,
   isVersioned: boolean,
 ): Pick<Secret, 'document' | 'version' | 'created' | 'custom'> {
   const data = answer && exactData(answer);

@@ -12,7 +12,7 @@ import { Card, Empty, ErrorNotice, Loading, Table, Tag, type Tone } from '../../
 import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { folderPlace, secretPlace } from '../../places.ts';
+import { folderRoute, secretRoute } from '../../route-paths.ts';
 import { type History, parseHistory, type Version, type VersionState, versionState } from './history.ts';
 import type { Mount } from './mounts.ts';
 import { parentOf } from './path.ts';
@@ -89,7 +89,7 @@ function VersionTable({
               <tr key={version.number} className="version-row">
                 <td>
                   {may('data', 'read') ? (
-                    <Link href={secretPlace(mount.path, path, 'show', { version: version.number })}>
+                    <Link href={secretRoute(mount.path, path, 'show', { version: version.number })}>
                       {name}
                     </Link>
                   ) : (
@@ -106,7 +106,7 @@ function VersionTable({
                 </td>
                 <td>
                   {before !== undefined && may('data', 'read') ? (
-                    <Link href={secretPlace(mount.path, path, 'diff', { from: before, to: version.number })}>
+                    <Link href={secretRoute(mount.path, path, 'diff', { from: before, to: version.number })}>
                       Compare with {before}
                     </Link>
                   ) : (
@@ -224,7 +224,7 @@ function DeleteAll({ mount, path }: { readonly mount: Mount; readonly path: stri
             typed={confirmWord(path)}
             act={async () => {
               await call(kvV2Metadata, 'delete', { path }, { mount: mount.path });
-              go(folderPlace(mount.path, parentOf(path)));
+              go(folderRoute(mount.path, parentOf(path)));
             }}
           >
             <p>

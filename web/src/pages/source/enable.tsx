@@ -1,7 +1,7 @@
 /** Makes this cluster the warm standby of a Vault or OpenBao cluster. */
 import { sysReplicationDrSourceEnable } from '@holdfast/api/endpoints/sys-replication-source';
-import { useWhyNotMay } from '../../api/use-may.ts';
-import { refresh, saidStore } from '../../cluster/watch.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { refresh, warningsStore } from '../../cluster/watch.ts';
 import { Notice } from '../../components/page.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
@@ -13,7 +13,7 @@ import { SOURCE_FIELDS, SOURCE_WORDS } from './fields.ts';
 const ENABLE = `sys/${sysReplicationDrSourceEnable.path}`;
 
 export function EnableWarmStandby() {
-  const whyNot = useWhyNotMay([ENABLE]);
+  const whyNot = useDenialReason([ENABLE]);
   const go = useGo();
   const form = useEndpointForm({
     endpoint: sysReplicationDrSourceEnable,
@@ -42,7 +42,7 @@ export function EnableWarmStandby() {
           confirm="Enable warm standby"
           act={async () => {
             // The first warning repeats this dialog.
-            saidStore.set((await form.send()).warnings.slice(1));
+            warningsStore.set((await form.send()).warnings.slice(1));
             go('/dr/source');
             await refresh();
           }}

@@ -1,5 +1,5 @@
 /** The form of a warm standby's settings. */
-import type { FieldWords } from '../../forms/form-fields.tsx';
+import type { FieldLayout } from '../../forms/form-fields.tsx';
 
 const APPROLE = ['role_id', 'secret_id', 'approle_mount'];
 const TLS = ['tls_server_name', 'client_cert_pem', 'client_key_pem'];
@@ -14,7 +14,7 @@ export const SOURCE_FIELDS: readonly string[] = [
   ...TLS,
 ];
 
-export const SOURCE_WORDS: FieldWords = {
+export const SOURCE_WORDS: FieldLayout = {
   required: ['addresses'],
   labels: {
     addresses: 'Source addresses',

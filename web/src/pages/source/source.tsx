@@ -3,7 +3,7 @@ import { sysReplicationDrSource } from '@holdfast/api/endpoints/sys-replication-
 import type { SourceDetails, SourceFinding } from '@holdfast/api/warm-standby';
 import { useEffect, useState } from 'react';
 import type { CallOptions, Json } from '../../api/call.ts';
-import { useAnswer } from '../../api/use-answer.ts';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
@@ -87,7 +87,7 @@ function InitialSync({ source }: SourceProps) {
 }
 
 function Settings({ source, options }: SourceProps & Authority) {
-  const { data, error, loading, again } = useAnswer<SourceDetails>(sysReplicationDrSource, {}, options);
+  const { data, error, loading, again } = useTypedRead<SourceDetails>(sysReplicationDrSource, {}, options);
   // biome-ignore lint/correctness/useExhaustiveDependencies: each read is audited, so only news in the status causes one
   useEffect(again, [source.summary]);
   return (

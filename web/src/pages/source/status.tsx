@@ -4,10 +4,10 @@ import type { SourceState, SourceStatus } from '@holdfast/api/warm-standby';
 import type { ReactNode } from 'react';
 import { Link, useLocation } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
+import type { StatusLabel } from '../../cluster/labels.ts';
 import { OWN_LAG } from '../../cluster/lag.ts';
 import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
-import type { Words } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { CommandBox } from '../../components/copy.tsx';
 import { Card, Notice, Progress, Rows, Tag } from '../../components/page.tsx';
@@ -20,7 +20,7 @@ import { LagCharts } from '../replication/lag-chart.tsx';
 export type SourceProps = { readonly source: SourceStatus };
 
 /** `remedy` is what to do in the settings. The server's own names commands. */
-const STATES: Readonly<Record<SourceState, Words & { readonly remedy?: string }>> = {
+const STATES: Readonly<Record<SourceState, StatusLabel & { readonly remedy?: string }>> = {
   starting: { text: 'Starting', tone: 'info' },
   following: { text: 'Following', tone: 'success' },
   'needs-keys': { text: 'Needs key shares', tone: 'warning' },

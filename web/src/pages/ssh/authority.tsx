@@ -3,7 +3,7 @@ import { sshConfigIssuers, sshIssuer, sshIssuers, sshIssuersImport } from '@hold
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { SecretValue } from '../../components/copy.tsx';
@@ -12,7 +12,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { RadioCards } from '../../components/field.tsx';
 import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { EngineHeader } from './headers.tsx';
 
 type Changing = { readonly mount: string; readonly onChange: () => void };
@@ -24,7 +24,7 @@ const SOURCES = [
 const HALVES = ['private_key', 'public_key'];
 
 export default function Authority() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const { answer, error, loading, again } = useRead(sshIssuers, {}, { mount, operation: 'list' });
   const isEmpty = error instanceof ServerError && error.status === 404;
   const issuers = isEmpty ? [] : Object.entries<Json>(Object(answer?.data['key_info']));
@@ -47,7 +47,7 @@ export default function Authority() {
 function Issuer({ mount, id, facts, onChange }: Changing & { readonly id: string; readonly facts: Json }) {
   const name = String(facts['issuer_name'] || id.slice(0, 8));
   const isDefault = facts['is_default'] === true;
-  const whyNot = useWhyNotMay([`${mount}config/issuers`, `${mount}issuer/${id}`]);
+  const whyNot = useDenialReason([`${mount}config/issuers`, `${mount}issuer/${id}`]);
   return (
     <Card title={`Key ${name}`} actions={isDefault && <Tag tone="success">Default</Tag>}>
       <SecretValue label="Public key" value={String(facts['public_key'])} startShown />
@@ -87,7 +87,7 @@ function Issuer({ mount, id, facts, onChange }: Changing & { readonly id: string
 function NewIssuer({ mount, onChange }: Changing) {
   const [source, setSource] = useState('new');
   const path = `${mount}issuers/import`;
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   return (
     <Card title="Add a key">
       <RadioCards label="Key source" value={source} onChange={setSource} options={SOURCES} />

@@ -1,14 +1,14 @@
 /** A new role of an SSH engine. */
 import { sshRole } from '@holdfast/api/endpoints/ssh';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
-import { sshPlace, sshRolePlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { sshRoleRoute, sshRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { EngineHeader } from './headers.tsx';
 import { roleForm } from './role-form.ts';
 
@@ -29,9 +29,9 @@ const TYPES = [
 const USUAL = { allow_user_certificates: true, ttl: '30m', default_extensions: { 'permit-pty': '' } };
 
 export default function CreateRole() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const go = useGo();
-  const typed = useTyped('role', { name: '', type: 'ca' });
+  const typed = useDraft('role', { name: '', type: 'ca' });
   const { type } = typed.value;
   const role = typed.value.name.trim();
   return (
@@ -49,14 +49,18 @@ export default function CreateRole() {
           submit="Create role"
           why={role === '' ? 'Enter a name.' : undefined}
           before={async () => {
-            if (await isThere(sshRole, { role }, { mount }))
+            if (await itemExists(sshRole, { role }, { mount }))
               throw new Error(`A role named "${role}" already exists.`);
           }}
-          onDone={() => go(sshRolePlace(mount, role))}
-          cancel={<ButtonLink to={sshPlace(mount)}>Cancel</ButtonLink>}
+          onDone={() => go(sshRoleRoute(mount, role))}
+          cancel={<ButtonLink to={sshRoute(mount)}>Cancel</ButtonLink>}
         >
-          <RadioCards label="Credential type" {...member(typed, 'type')} options={TYPES} />
-          <TextField label="Name" {...member(typed, 'name')} help="Letters, digits, “_”, “-”, “.” and “@”." />
+          <RadioCards label="Credential type" {...bindField(typed, 'type')} options={TYPES} />
+          <TextField
+            label="Name"
+            {...bindField(typed, 'name')}
+            help="Letters, digits, “_”, “-”, “.” and “@”."
+          />
         </EndpointForm>
       </Card>
     </>

@@ -1,7 +1,7 @@
 /** A certificate or a one-time password of a role. */
 import { sshCreds, sshIssue, sshRole, sshSign } from '@holdfast/api/endpoints/ssh';
 import { useState } from 'react';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -10,7 +10,7 @@ import { downloadText, SecretValue } from '../../components/copy.tsx';
 import { RadioCards } from '../../components/field.tsx';
 import { Card, Loading, Rows, Warnings } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { RoleHeader } from './headers.tsx';
 
 const more = ['key_bits', 'key_id', 'critical_options', 'extensions'];
@@ -40,7 +40,7 @@ const WAYS = [
 ];
 
 export default function CredentialsPage() {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   return (
     <>
       <RoleHeader mount={mount} name={name} />
@@ -52,7 +52,7 @@ export default function CredentialsPage() {
 function Credentials({ mount, role }: { readonly mount: string; readonly role: string }) {
   const { answer: settings, loading } = useRead(sshRole, { role }, { mount });
   const [chosen, setChosen] = useState('');
-  const [made, setMade] = useState<Answer>();
+  const [made, setMade] = useState<ApiResponse>();
   const acl = useAcl();
   // Many may use a role that they may not read, so its type may be unknown.
   const fitting = WAYS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
@@ -88,7 +88,7 @@ function Credentials({ mount, role }: { readonly mount: string; readonly role: s
   );
 }
 
-function Made({ answer: { data, warnings }, file }: { readonly answer: Answer; readonly file: string }) {
+function Made({ answer: { data, warnings }, file }: { readonly answer: ApiResponse; readonly file: string }) {
   const text = (name: string): string => String(data[name] ?? '');
   if (text('key') !== '') {
     return (

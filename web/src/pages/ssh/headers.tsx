@@ -1,6 +1,6 @@
 import { listing } from '../../api/reach.ts';
 import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
-import { sshPlace, sshRolePlace } from '../../places.ts';
+import { sshRoleRoute, sshRoute } from '../../route-paths.ts';
 import { areasOf, sshRolesOf } from '../secrets/collections.ts';
 import { SettingsLink } from '../secrets/settings-link.tsx';
 
@@ -8,8 +8,8 @@ const SECRETS = { to: '/secrets', label: 'Secrets' };
 
 export function EngineHeader({ mount }: { readonly mount: string }) {
   const tabs: readonly Tab[] = [
-    { to: sshPlace(mount), label: 'Roles', needs: areasOf(sshRolesOf(mount)) },
-    { to: `${sshPlace(mount)}/authority`, label: 'CA keys', needs: listing(`${mount}issuers/`) },
+    { to: sshRoute(mount), label: 'Roles', needs: areasOf(sshRolesOf(mount)) },
+    { to: `${sshRoute(mount)}/authority`, label: 'CA keys', needs: listing(`${mount}issuers/`) },
   ];
   return (
     <>
@@ -27,7 +27,7 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
 }
 
 export function RoleHeader({ mount, name }: { readonly mount: string; readonly name: string }) {
-  const place = sshRolePlace(mount, name);
+  const place = sshRoleRoute(mount, name);
   const tabs: readonly Tab[] = [
     {
       to: place,
@@ -41,7 +41,7 @@ export function RoleHeader({ mount, name }: { readonly mount: string; readonly n
       <PageHeader
         title={name}
         part={useOpenTab(tabs)}
-        crumbs={[SECRETS, { to: sshPlace(mount), label: mount }]}
+        crumbs={[SECRETS, { to: sshRoute(mount), label: mount }]}
       />
       <Tabs label={`Parts of ${name}`} tabs={tabs} />
     </>

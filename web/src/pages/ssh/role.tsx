@@ -1,21 +1,21 @@
 /** One role of an SSH engine: change and delete. */
 import { sshRole } from '@holdfast/api/endpoints/ssh';
 import { call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { sshPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { sshRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { SettingsCard } from '../secrets/settings-card.tsx';
 import { RoleHeader } from './headers.tsx';
 import { roleForm } from './role-form.ts';
 
 export default function Role() {
-  const { mount, name: role } = usePlace();
+  const { mount, name: role } = useRouteParams();
   const go = useGo();
   const path = `${mount}roles/${role}`;
-  const whyNot = useWhyNotMay([path]);
+  const whyNot = useDenialReason([path]);
   return (
     <>
       <RoleHeader mount={mount} name={role} />
@@ -41,7 +41,7 @@ export default function Role() {
             why={whyNot(path, 'delete')}
             act={async () => {
               await call(sshRole, 'delete', { role }, { mount });
-              go(sshPlace(mount));
+              go(sshRoute(mount));
             }}
           >
             Its certificates and passwords stay valid until they expire.

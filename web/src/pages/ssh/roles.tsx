@@ -4,8 +4,8 @@ import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { sshPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { sshRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { sshRolesOf } from '../secrets/collections.ts';
 import { EngineHeader } from './headers.tsx';
@@ -13,10 +13,10 @@ import { EngineHeader } from './headers.tsx';
 const NAMES_PER_PAGE = 500;
 
 export default function Roles() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const list = useNames(sshRoles, {}, { mount, pageSize: NAMES_PER_PAGE });
   const create = (
-    <ButtonLink to={`${sshPlace(mount)}/create`} kind="primary" needs={creating(`${mount}roles/`)}>
+    <ButtonLink to={`${sshRoute(mount)}/create`} kind="primary" needs={creating(`${mount}roles/`)}>
       Create role
     </ButtonLink>
   );

@@ -3,13 +3,13 @@ import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { pgpKeyFromText } from '@holdfast/api/pgp-key';
 import { messageOf } from '@holdfast/api/values';
 import { call } from '../../api/call.ts';
+import { keysPower } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { keysPower } from '../../cluster/words.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
-import { member, useTyped } from '../../leaving/use-typed.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { initialisingStore, initialKeysStore } from '../../session/initial-keys.ts';
 import { JoinOffer } from './join-offer.tsx';
 import { checkShares } from './shares.ts';
@@ -25,7 +25,7 @@ function readKey(label: string, text: string): string {
 
 export default function Init() {
   const auto = useCluster().seal?.auto;
-  const typed = useTyped('keys', {
+  const typed = useDraft('keys', {
     shares: '5',
     threshold: '3',
     strict: false,
@@ -99,14 +99,14 @@ export default function Init() {
           <TextField
             label={auto ? 'Recovery key shares' : 'Key shares'}
             inputMode="numeric"
-            {...member(typed, 'shares')}
+            {...bindField(typed, 'shares')}
             error={errors.shares}
             help="Number of shares to generate. Give each to a different person."
           />
           <TextField
             label={auto ? 'Recovery key threshold' : 'Key threshold'}
             inputMode="numeric"
-            {...member(typed, 'threshold')}
+            {...bindField(typed, 'threshold')}
             error={errors.threshold}
             help={`Number of shares required ${auto ? 'for a quorum' : 'to unseal'}.`}
           />
@@ -114,7 +114,7 @@ export default function Init() {
             <CheckboxField
               label="Strict recovery keys"
               checked={strict}
-              onChange={member(typed, 'strict').onChange}
+              onChange={bindField(typed, 'strict').onChange}
               help="As in Vault, only the key service can then decrypt the data. This cannot be turned on later."
             />
           )}
@@ -126,7 +126,7 @@ export default function Init() {
           <CheckboxField
             label="Encrypt the shares with PGP"
             checked={encrypt}
-            onChange={member(typed, 'encrypt').onChange}
+            onChange={bindField(typed, 'encrypt').onChange}
             help="Each share is encrypted for one person. Only that person can read it."
           />
           {encrypt &&
@@ -137,7 +137,7 @@ export default function Init() {
                 label={`PGP key ${at + 1}`}
                 value={pgpKeys[at] ?? ''}
                 onChange={(value) =>
-                  member(typed, 'pgpKeys').onChange(
+                  bindField(typed, 'pgpKeys').onChange(
                     Array.from({ length: count }, (_, other) =>
                       other === at ? value : (pgpKeys[other] ?? ''),
                     ),
@@ -148,9 +148,9 @@ export default function Init() {
           <CheckboxField
             label="Encrypt the root token with PGP"
             checked={encryptRoot}
-            onChange={member(typed, 'encryptRoot').onChange}
+            onChange={bindField(typed, 'encryptRoot').onChange}
           />
-          {encryptRoot && <PgpKeyField label="PGP key for the root token" {...member(typed, 'rootKey')} />}
+          {encryptRoot && <PgpKeyField label="PGP key for the root token" {...bindField(typed, 'rootKey')} />}
         </Form>
       </Card>
     </div>

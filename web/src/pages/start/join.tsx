@@ -7,10 +7,10 @@ import { CheckboxField, TextArea, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
-import { member, useTyped } from '../../leaving/use-typed.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 
 export default function Join() {
-  const typed = useTyped('join', { address: '', ca: '', certificate: '', key: '', nonVoter: false });
+  const typed = useDraft('join', { address: '', ca: '', certificate: '', key: '', nonVoter: false });
   const { address, ca, certificate, key, nonVoter } = typed.value;
   const join = async (): Promise<void> => {
     const values = {
@@ -41,25 +41,25 @@ export default function Join() {
           <TextField
             label="Leader API address"
             placeholder="https://10.0.0.1:8200"
-            {...member(typed, 'address')}
+            {...bindField(typed, 'address')}
           />
           <TextArea
             label="Leader CA certificate"
             optional
-            {...member(typed, 'ca')}
+            {...bindField(typed, 'ca')}
             help="PEM. Needed unless this host already trusts the leader's certificate."
           />
           <details className="more">
             <summary>The leader requires a client certificate</summary>
             <div className="stack">
-              <TextArea label="Client certificate" {...member(typed, 'certificate')} />
-              <SecretArea label="Client key" rows={4} {...member(typed, 'key')} />
+              <TextArea label="Client certificate" {...bindField(typed, 'certificate')} />
+              <SecretArea label="Client key" rows={4} {...bindField(typed, 'key')} />
             </div>
           </details>
           <CheckboxField
             label="Join as a permanent non-voter"
             checked={nonVoter}
-            onChange={member(typed, 'nonVoter').onChange}
+            onChange={bindField(typed, 'nonVoter').onChange}
             help="A non-voter does not count towards the quorum, and never becomes active."
           />
         </Form>

@@ -1,8 +1,8 @@
 /** The namespace of the login page. It decides which auth methods are listed, and where the login is sent. */
 import { useEffect, useState } from 'react';
 import { useSearchParams } from 'wouter';
-import { namespaceTrouble } from '../../api/namespace-trouble.ts';
-import type { Reading } from '../../api/use-read.ts';
+import { namespaceProblem } from '../../api/namespace-problem.ts';
+import type { ReadResult } from '../../api/use-read.ts';
 import { TextField } from '../../components/field.tsx';
 import {
   chrootStore,
@@ -20,7 +20,7 @@ const TROUBLE = {
 
 type Props = {
   /** The auth methods of the namespace. */
-  readonly listing: Pick<Reading, 'answer' | 'error'>;
+  readonly listing: Pick<ReadResult, 'answer' | 'error'>;
   /** No other one can be typed. */
   readonly fixed: string | undefined;
 };
@@ -33,7 +33,7 @@ export function LoginNamespace({ listing, fixed }: Props) {
   const [search, setSearch] = useSearchParams();
   const [typed, setTyped] = useState(namespace);
   const chroot = useStore(chrootStore);
-  const trouble = namespace + chroot === '' ? undefined : namespaceTrouble(listing);
+  const trouble = namespace + chroot === '' ? undefined : namespaceProblem(listing);
   const change = (text: string): void => {
     setTyped(text);
     namespaceStore.set(parseNamespace(text));

@@ -9,8 +9,8 @@ import { CheckboxField, SelectField, TextField, TokenField } from '../../compone
 import { Card, ErrorNotice, Notice, PageHeader } from '../../components/page.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { authName, mountType } from '../../mount-types.ts';
-import { dropDrafts, keptStore } from '../../session/drafts.ts';
-import { keepLogin, type LastLogin, lastLogin } from '../../session/last-login.ts';
+import { dropDrafts, savedDraftsStore } from '../../session/drafts.ts';
+import { type LastLogin, lastLogin, saveLastLogin } from '../../session/last-login.ts';
 import { type LoginOutcome, loginAt, loginWithToken } from '../../session/login.ts';
 import { namespaceLabel, namespaceStore } from '../../session/namespace.ts';
 import { logInAtIssuer, oidcRedirectUri } from '../../session/oidc.ts';
@@ -49,7 +49,7 @@ type Props = {
 export default function Login({ children, namespace }: Props) {
   const cluster = useCluster();
   const { ended } = useSession();
-  const kept = useStore(keptStore);
+  const kept = useStore(savedDraftsStore);
   useUnloadWarning(kept !== undefined);
   const [search, setSearch] = useSearchParams();
   const [last, setLast] = useState(lastLogin);
@@ -166,7 +166,7 @@ function LoginForm({
   const begin = async (granted: string): Promise<void> => {
     await loginWithToken(granted, keep);
     if (share) shareSession();
-    keepLogin({ type, mount }, hasListed);
+    saveLastLogin({ type, mount }, hasListed);
   };
   const submit = async (event: FormEvent): Promise<void> => {
     event.preventDefault();

@@ -5,12 +5,12 @@
 import { useEffect, useState } from 'react';
 import { ButtonLink } from '../../components/button.tsx';
 import { Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { handBack, type Returned } from '../../session/oidc.ts';
+import { deliverCallback, type OidcCallbackParams } from '../../session/oidc.ts';
 
 /** A page that is there answers at once. */
 const ANSWER_MS_MAX = 5_000;
 
-function returnedIn(search: string): Returned {
+function returnedIn(search: string): OidcCallbackParams {
   const given = new URLSearchParams(search);
   const error = given.get('error');
   const details = given.get('error_description');
@@ -31,7 +31,7 @@ export default function OidcCallback() {
     // The code is good once, and stays in no history.
     history.replaceState(history.state, '', location.pathname);
     const timer = setTimeout(() => setState((now) => (now === 'waiting' ? 'alone' : now)), ANSWER_MS_MAX);
-    const stop = handBack(returned, () => {
+    const stop = deliverCallback(returned, () => {
       setState('taken');
       window.close();
     });

@@ -12,14 +12,16 @@ import { CheckboxField, TokenField } from '../../components/field.tsx';
 import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, Notice, PageHeader, Progress } from '../../components/page.tsx';
-import { fetched } from '../../fetched.tsx';
+import { lazyPage } from '../../lazy-page.tsx';
 import { Deployment } from '../overview/deployment.tsx';
 import { type SealedWords, sealedWords } from './sealed-words.ts';
 
 /** How the keys are used: `migrate` approves a pending migration, and `recover` does without the key service. */
 type Purpose = { readonly migrate?: true; readonly recover?: true };
 
-const PendingRestore = fetched<{ readonly restore: RestoreProgress }>(() => import('../restore/pending.tsx'));
+const PendingRestore = lazyPage<{ readonly restore: RestoreProgress }>(
+  () => import('../restore/pending.tsx'),
+);
 
 export default function Unseal() {
   const restore = pendingRestore(useCluster().seal);

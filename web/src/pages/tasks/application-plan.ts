@@ -11,7 +11,7 @@ import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { call } from '../../api/call.ts';
-import { authMountPlace, entryPlace, folderPlace, policyPlace, secretPlace } from '../../places.ts';
+import { authMountRoute, entryRoute, folderRoute, policyRoute, secretRoute } from '../../route-paths.ts';
 import { dataPath, type Folder, folderPolicy } from './application-policy.ts';
 import { checkFolder, checkMount, checkName, durationWords, usualPath } from './input.ts';
 import { type Action, inMount, type Mounts, mountAt, mounting, type Plan, presenceOf } from './plan.ts';
@@ -68,26 +68,26 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
       'secret',
       mount,
       { type: 'kv', options: { version: '2' } },
-      { title: `KV engine, version ${place.version}`, to: folderPlace(mount) },
+      { title: `KV engine, version ${place.version}`, to: folderRoute(mount) },
     ),
     firstSecret(place, values.secret),
     {
       path: `sys/policies/acl/${name}`,
       title: 'Policy',
       detail: `${mayWrite ? 'Reads and writes' : 'Reads'} the secrets below ${mount}/${folder}/.`,
-      to: policyPlace(name),
+      to: policyRoute(name),
       existing: {
         find: () => presenceOf(call(sysPoliciesAclName, 'read', { name })),
         replacing: 'every token that has this policy gets the new rules at once.',
       },
       run: () => call(sysPoliciesAclName, 'update', { name, policy: folderPolicy(place, mayWrite) }),
     },
-    mounting('auth', auth, { type: 'approle' }, { title: 'AppRole auth method', to: authMountPlace(auth) }),
+    mounting('auth', auth, { type: 'approle' }, { title: 'AppRole auth method', to: authMountRoute(auth) }),
     {
       path: `${method.mount}role/${name}`,
       title: 'Role',
       detail: `Its tokens have the policies ${name} and default, and last ${durationWords(ttl)} between renewals.`,
-      to: entryPlace(auth, 'role', name),
+      to: entryRoute(auth, 'role', name),
       existing: {
         find: inMount('auth', auth, () => presenceOf(call(approleRole, 'read', role, method))),
         replacing:
@@ -142,7 +142,7 @@ function firstSecret(place: Folder, name: string): Action {
     path: dataPath(place, name),
     title: 'First secret',
     detail: 'Holds an example value for the test.',
-    to: secretPlace(mount, path),
+    to: secretRoute(mount, path),
     existing: { find: inMount('secret', place.mount, find) },
     run: () =>
       place.version === 2

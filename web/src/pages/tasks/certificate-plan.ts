@@ -1,9 +1,9 @@
 /** From an empty path to a first certificate. */
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
-import { type Answer, call, type Json } from '../../api/call.ts';
+import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';
 import type { Target } from '../../components/call-text.ts';
-import { mountPlace, pkiPlace } from '../../places.ts';
+import { mountRoute, pkiRoute } from '../../route-paths.ts';
 import { pki } from '../pki/endpoints.ts';
 import { PROPOSED } from '../pki/orders.ts';
 import { checkMount, checkName, durationWords, freePath } from './input.ts';
@@ -20,7 +20,7 @@ const DNS_NAME = /^(?:[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.(?!$)|$))+$/i;
 export function certificateTask(
   { mounts, wanted }: Start,
   target: Target,
-): TaskSetup<CertificateValues, Answer> {
+): TaskSetup<CertificateValues, ApiResponse> {
   return {
     propose: ({ domain = PROPOSED.domain, ...typed }) => ({
       domain,
@@ -58,7 +58,7 @@ function hoursOf(ttl: string): number {
   return Number.parseInt(ttl, 10);
 }
 
-function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
+function planOf(values: CertificateValues, namespace: string): Plan<ApiResponse> {
   const { domain, host, ttl, mount: path, ca, caTtl, role, keyType } = values;
   const mount = `${path}/`;
   const write = (endpoint: string, body: Json) => call(pki(endpoint), 'update', body, { mount });
@@ -71,12 +71,12 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
     });
   const base = `${values.address.replace(/\/+$/, '')}/v1/${encodePath(namespace === '' ? path : `${namespace}/${path}`)}`;
   return [
-    mounting('secret', path, { type: 'pki' }, { title: 'PKI engine', to: pkiPlace(mount) }),
+    mounting('secret', path, { type: 'pki' }, { title: 'PKI engine', to: pkiRoute(mount) }),
     {
       path: `sys/mounts/${path}/tune`,
       title: 'Maximum TTL',
       detail: `Raised to ${durationWords(caTtl)}, because it limits the lifetime of the CA.`,
-      to: mountPlace(mount),
+      to: mountRoute(mount),
       existing: {
         find: beforeIssuer(() =>
           presenceOf(
@@ -109,7 +109,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
       path: `${mount}root/generate/internal`,
       title: 'Root CA',
       detail: `${ca}, valid for ${durationWords(caTtl)}. Its key never leaves the server.`,
-      to: pkiPlace(mount, 'issuer', 'default'),
+      to: pkiRoute(mount, 'issuer', 'default'),
       existing: { find: inMount('secret', path, findIssuer) },
       run: () =>
         write('root/generate/{exported}', {
@@ -124,7 +124,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
       path: `${mount}roles/${role}`,
       title: 'Role',
       detail: `Issues certificates for ${domain} and its subdomains, valid for up to ${durationWords(ttl)}.`,
-      to: pkiPlace(mount, 'role', role),
+      to: pkiRoute(mount, 'role', role),
       existing: {
         find: inMount('secret', path, () =>
           presenceOf(call(pki('roles/{name}'), 'read', { name: role }, { mount })),
@@ -148,7 +148,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<Answer> {
       path: `${mount}issue/${role}`,
       title: 'First certificate',
       detail: `For ${host}, with a new private key.`,
-      to: pkiPlace(mount, 'certificates'),
+      to: pkiRoute(mount, 'certificates'),
       run: () => write('issue/{role}', { role, common_name: host }),
     },
   ];

@@ -1,8 +1,8 @@
 /** From the address of a database to its first dynamic credentials. */
 import { databaseConnection, databaseCreds, databaseRole } from '@holdfast/api/endpoints/database';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { databasePlace, leasesPlace, segmentInUrl } from '../../places.ts';
+import { databaseRoute, leasesRoute, segmentInUrl } from '../../route-paths.ts';
 import { allowedRolesOf, withRole } from '../database/allowed-roles.ts';
 import { familyOf } from '../database/families.ts';
 import { type Address, checkHost, databaseType, isLoopback, TLS_CHOICES } from './database-connection.ts';
@@ -26,7 +26,7 @@ const REQUIRED = 'This field is required.';
 /** None of these characters ends a quoted identifier or a part of a URL. */
 const DATABASE_NAME = /^[\p{L}\p{N}_$. -]+$/u;
 
-export function databaseTask({ mounts, wanted }: Start): TaskSetup<DatabaseValues, Answer> {
+export function databaseTask({ mounts, wanted }: Start): TaskSetup<DatabaseValues, ApiResponse> {
   return {
     propose: (typed) => {
       const type = databaseType(typed.plugin);
@@ -69,19 +69,19 @@ export function databaseTask({ mounts, wanted }: Start): TaskSetup<DatabaseValue
   };
 }
 
-function planOf(values: DatabaseValues): Plan<Answer> {
+function planOf(values: DatabaseValues): Plan<ApiResponse> {
   const { plugin, host, port, username, password, mount: path, name, role, ttl, statements } = values;
   const mount = `${path}/`;
   const type = databaseType(plugin);
   const tls = TLS_CHOICES.find(({ value }) => value === values.tls)?.label;
   const readConnection = () => call(databaseConnection, 'read', { name }, { mount });
   return [
-    mounting('secret', path, { type: 'database' }, { title: 'Database engine', to: databasePlace(mount) }),
+    mounting('secret', path, { type: 'database' }, { title: 'Database engine', to: databaseRoute(mount) }),
     {
       path: `${mount}config/${name}`,
       title: 'Connection',
       detail: `${type.label}${host && ` at ${host}, port ${port}`}. ${tls}. Saved only if the login works.`,
-      to: `${databasePlace(mount)}/show/${segmentInUrl(name)}`,
+      to: `${databaseRoute(mount)}/show/${segmentInUrl(name)}`,
       existing: {
         find: inMount('secret', path, () => presenceOf(readConnection())),
         replacing: 'its roles use the new address and login, and a rotated root password is lost.',
@@ -108,7 +108,7 @@ function planOf(values: DatabaseValues): Plan<Answer> {
       path: `${mount}roles/${role}`,
       title: 'Role',
       detail: `Creates users that expire after ${durationWords(ttl)}, or ${durationWords(MAX_TTL)} with renewals.`,
-      to: `${databasePlace(mount, 'roles')}/show/${segmentInUrl(role)}`,
+      to: `${databaseRoute(mount, 'roles')}/show/${segmentInUrl(role)}`,
       existing: {
         find: inMount('secret', path, () =>
           presenceOf(call(databaseRole, 'read', { name: role }, { mount })),
@@ -134,7 +134,7 @@ function planOf(values: DatabaseValues): Plan<Answer> {
       path: `${mount}creds/${role}`,
       title: 'First credentials',
       detail: 'Creates one user in the database.',
-      to: leasesPlace(`${mount}creds/${role}/`),
+      to: leasesRoute(`${mount}creds/${role}/`),
       run: () => call(databaseCreds, 'read', { name: role }, { mount }),
     },
   ];

@@ -5,7 +5,7 @@
 import { sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { sysMount } from '@holdfast/api/endpoints/sys-mounts';
-import { type Answer, call, type Json } from '../../api/call.ts';
+import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { type Mount, parseMounts } from '../secrets/mounts.ts';
 
@@ -39,7 +39,7 @@ export type Survey = ReadonlyMap<string, Presence>;
 
 export type Effect = 'create' | 'keep' | 'replace';
 
-export function mountsOf({ data }: Answer): Mounts {
+export function mountsOf({ data }: ApiResponse): Mounts {
   return { secret: parseMounts(data['secret']), auth: parseMounts(data['auth']) };
 }
 
@@ -64,7 +64,7 @@ export function effectOf({ existing }: Action, presence: Presence, isOwn: boolea
 
 /** @param counts whether an answer shows the thing; by default any answer does. */
 export async function presenceOf(
-  reading: Promise<Answer>,
+  reading: Promise<ApiResponse>,
   counts: (data: Json) => boolean = () => true,
 ): Promise<Presence> {
   try {

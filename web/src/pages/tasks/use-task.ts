@@ -1,6 +1,6 @@
 /** The state of a task: what is typed, what its plan would change, and how far the plan has run. */
 import { useEffect, useState } from 'react';
-import { useTyped } from '../../leaving/use-typed.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import type { Faults, Values } from './input.ts';
 import { type Action, type Effect, effectOf, type Plan, type Survey, survey } from './plan.ts';
 
@@ -49,7 +49,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
     ]);
     return setup.propose(Object.fromEntries(trimmed));
   };
-  const typed = useTyped<Partial<V>>(
+  const typed = useDraft<Partial<V>>(
     'task',
     {},
     (now, before) => JSON.stringify(valuesOf(now)) === JSON.stringify(valuesOf(before)),

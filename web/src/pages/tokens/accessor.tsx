@@ -4,12 +4,12 @@ import { useState } from 'react';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { parseToken } from './facts.ts';
 import { TokenCards } from './token-facts.tsx';
 
 export default function Accessor() {
-  const { name: accessor } = usePlace();
+  const { name: accessor } = useRouteParams();
   const [revoked, setRevoked] = useState(false);
   const { answer, error, loading, again } = useRead(
     tokenLookupAccessor,

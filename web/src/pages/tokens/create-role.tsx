@@ -1,23 +1,23 @@
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
 import { call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { useTyped } from '../../leaving/use-typed.ts';
-import { rolePlace } from '../../places.ts';
+import { roleRoute } from '../../route-paths.ts';
 import { ROLE_FIELDS, ROLE_LABELS, ROLE_MORE } from './role-fields.ts';
 
 export default function CreateRole() {
   const go = useGo();
-  const typed = useTyped('name', '');
+  const typed = useDraft('name', '');
   const name = typed.value.trim();
   const request = `auth/token/roles/${name}`;
-  const whyNot = useWhyNotMay(name === '' ? [] : [request]);
+  const whyNot = useDenialReason(name === '' ? [] : [request]);
   const form = useEndpointForm({
     endpoint: tokenRole,
     operation: 'update',
@@ -44,7 +44,7 @@ export default function CreateRole() {
             if (await isThere(name))
               throw new Error(`A role named "${name}" already exists. Open it to edit it.`);
           }}
-          onDone={() => go(rolePlace(name))}
+          onDone={() => go(roleRoute(name))}
           cancel={<ButtonLink to="/tokens/roles">Cancel</ButtonLink>}
         >
           <TextField label="Name" value={typed.value} onChange={typed.set} />

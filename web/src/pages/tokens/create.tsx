@@ -8,12 +8,12 @@ import {
 } from '@holdfast/api/endpoints/auth-token';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
 import { grantedNames, isPattern, patternText, usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
@@ -23,9 +23,9 @@ import { Card, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { durationText } from '../../components/time.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
-import { askBefore } from '../../leaving/guards.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
-import { accessorPlace } from '../../places.ts';
+import { confirmBeforeLeaving } from '../../leaving/guards.ts';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
+import { accessorRoute } from '../../route-paths.ts';
 import { useSession } from '../../session/use-store.ts';
 import { TOKEN_ROLES } from '../secrets/collections.ts';
 import { FIRST_VALUES, rootRisk } from './new-token.ts';
@@ -45,7 +45,7 @@ const FIELDS = [
 ];
 
 export default function CreateToken() {
-  const [made, setMade] = useState<Answer>();
+  const [made, setMade] = useState<ApiResponse>();
   return (
     <TokenTabs>
       {made === undefined ? (
@@ -59,7 +59,7 @@ export default function CreateToken() {
   );
 }
 
-function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
+function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }) {
   const roles = useNames(tokenRoles, {});
   const acl = useAcl();
   const [search] = useSearchParams();
@@ -71,7 +71,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
   const may = (path: string): boolean => reaches(acl, { path: `auth/token/${path}`, can: 'update' });
   const needsRole = granted.length > 0 && !may('create') && !may('create-orphan');
   const firstRole = search.get('role') ?? (needsRole ? (granted.find((name) => !isPattern(name)) ?? '') : '');
-  const kind = useTyped('kind', {
+  const kind = useDraft('kind', {
     role: firstRole,
     type: '',
     orphan: !may('create') && may('create-orphan'),
@@ -79,7 +79,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
   const { role, type, orphan } = kind.value;
   const endpoint = role !== '' ? tokenCreateWithRole : orphan ? tokenCreateOrphan : tokenCreate;
   const request = `auth/token/${endpoint.path.replace('{role_name}', role)}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const { session } = useSession();
   const [agreed, setAgreed] = useState(false);
   const form = useEndpointForm({
@@ -102,7 +102,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
   const neverEnds = String(form.typed['ttl'] ?? '').trim() === '';
   /** A role has policies and times of its own: what only stood there at first gives way to them, and comes back. */
   const chooseRole = (next: string): void => {
-    member(kind, 'role').onChange(next);
+    bindField(kind, 'role').onChange(next);
     for (const [name, first] of Object.entries(FIRST_VALUES)) {
       if (form.typed[name] === (role === '' ? first : '')) form.type(name, next === '' ? first : '');
     }
@@ -175,7 +175,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
         )}
         <SelectField
           label="Type"
-          {...member(kind, 'type')}
+          {...bindField(kind, 'type')}
           options={[
             { value: '', label: 'Default' },
             { value: 'service', label: 'Service' },
@@ -188,7 +188,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
             label="Orphan token"
             help="It is not revoked with your current token. Requires a separate permission."
             checked={orphan}
-            onChange={member(kind, 'orphan').onChange}
+            onChange={bindField(kind, 'orphan').onChange}
           />
         )}
       </CheckedForm>
@@ -196,7 +196,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: Answer) => void }) {
   );
 }
 
-function Made({ answer, onAnother }: { readonly answer: Answer; readonly onAnother: () => void }) {
+function Made({ answer, onAnother }: { readonly answer: ApiResponse; readonly onAnother: () => void }) {
   const auth = answer.auth ?? {};
   const token = String(auth['client_token'] ?? '');
   useShownOnce(token, 'the token');
@@ -221,13 +221,13 @@ function Made({ answer, onAnother }: { readonly answer: Answer; readonly onAnoth
       <div className="form-actions">
         {accessor !== '' && (
           <ButtonLink
-            to={accessorPlace(accessor)}
+            to={accessorRoute(accessor)}
             needs={{ path: 'auth/token/lookup-accessor', can: 'update' }}
           >
             Details
           </ButtonLink>
         )}
-        <Button onClick={() => askBefore(onAnother)}>Create another</Button>
+        <Button onClick={() => confirmBeforeLeaving(onAnother)}>Create another</Button>
       </div>
     </Card>
   );

@@ -3,7 +3,7 @@
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
 import { shellWord } from '@holdfast/api/shell-word';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -13,11 +13,11 @@ import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { namespaceStore } from '../../session/namespace.ts';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { ROLE_FIELDS, ROLE_LABELS, ROLE_MORE } from './role-fields.ts';
 
 export default function Role() {
-  const { name } = usePlace();
+  const { name } = useRouteParams();
   const { answer, error, loading, again } = useRead(tokenRole, { role_name: name });
   return (
     <>
@@ -46,7 +46,7 @@ function Shown({
 }) {
   const go = useGo();
   const request = `auth/token/roles/${name}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   return (
     <>
       <Card title="Usage">

@@ -3,7 +3,7 @@ import { tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { rolePlace } from '../../places.ts';
+import { roleRoute } from '../../route-paths.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { TokenTabs } from './tabs.tsx';
 
@@ -30,7 +30,7 @@ export default function Roles() {
             path: 'auth/token/roles/',
             uses: [],
             listPlace: '/tokens/roles',
-            place: rolePlace,
+            place: roleRoute,
           }}
           empty={
             <Empty title="There is no role" action={create}>

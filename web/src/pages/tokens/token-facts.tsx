@@ -3,14 +3,14 @@ import '../../components/daily.css';
 import { tokenRenewAccessor, tokenRevokeAccessor } from '@holdfast/api/endpoints/auth-token';
 import { useState } from 'react';
 import { Link } from 'wouter';
-import { type Answer, call } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, Notice, type Row, Rows, Tag, Warnings } from '../../components/page.tsx';
 import { durationText, numberText, utcText } from '../../components/time.ts';
-import { policyPlace } from '../../places.ts';
+import { policyRoute } from '../../route-paths.ts';
 import type { TokenFacts } from './facts.ts';
 
 export function TokenCards({
@@ -42,7 +42,7 @@ function rowsOf(token: TokenFacts): readonly Row[] {
       value: (
         <span className="row-actions">
           {token.policies.map((name) => (
-            <Link key={name} href={policyPlace(name)}>
+            <Link key={name} href={policyRoute(name)}>
               {name}
             </Link>
           ))}
@@ -73,9 +73,9 @@ function Actions({
   readonly onChange: () => void;
   readonly onRevoked: () => void;
 }) {
-  const whyNot = useWhyNotMay([RENEW, REVOKE]);
+  const whyNot = useDenialReason([RENEW, REVOKE]);
   const [increment, setIncrement] = useState('');
-  const [renewed, setRenewed] = useState<Answer>();
+  const [renewed, setRenewed] = useState<ApiResponse>();
   const { accessor } = token;
   const typed = accessor.slice(0, 6);
   return (

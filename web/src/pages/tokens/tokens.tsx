@@ -7,7 +7,7 @@ import { useRead } from '../../api/use-read.ts';
 import { NamePages } from '../../components/name-list.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { durationText } from '../../components/time.ts';
-import { accessorPlace } from '../../places.ts';
+import { accessorRoute } from '../../route-paths.ts';
 import { parseToken } from './facts.ts';
 import { TokenTabs } from './tabs.tsx';
 
@@ -41,7 +41,7 @@ function TokenRow({ accessor }: { readonly accessor: string }) {
   return (
     <tr>
       <td>
-        <Link href={accessorPlace(accessor)}>
+        <Link href={accessorRoute(accessor)}>
           <code>{accessor}</code>
         </Link>
       </td>

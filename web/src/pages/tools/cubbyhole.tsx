@@ -1,7 +1,7 @@
 /** The top folder of the cubbyhole. Its API is that of KV version 1, whose pages show everything below. */
 import { ButtonLink } from '../../components/button.tsx';
 import { PageHeader } from '../../components/page.tsx';
-import { createSecretPlace } from '../../places.ts';
+import { createSecretRoute } from '../../route-paths.ts';
 import { Contents } from '../secrets/folder.tsx';
 import { parseMount, writingArea } from '../secrets/mounts.ts';
 
@@ -13,7 +13,7 @@ export default function Cubbyhole() {
       <PageHeader
         title="Cubbyhole"
         actions={
-          <ButtonLink to={createSecretPlace(MOUNT.path)} kind="primary" needs={writingArea(MOUNT)}>
+          <ButtonLink to={createSecretRoute(MOUNT.path)} kind="primary" needs={writingArea(MOUNT)}>
             Create secret
           </ButtonLink>
         }

@@ -1,6 +1,6 @@
 /** Shows the properties of a wrapping token without consuming it. */
 import { sysWrappingLookup } from '@holdfast/api/endpoints/sys-wrapping';
-import { number } from '../../cluster/members.ts';
+import { number } from '../../cluster/json-fields.ts';
 import { Button } from '../../components/button.tsx';
 import { WrappingLayout } from './layout.tsx';
 import { Result } from './result.tsx';

@@ -2,7 +2,7 @@
 
 import type { Json } from '../../api/call.ts';
 import { isJsonObject, jsonText, parseJson } from '../../api/exact-json.ts';
-import { list, object } from '../../cluster/members.ts';
+import { list, object } from '../../cluster/json-fields.ts';
 import { shownText } from '../secrets/document.ts';
 import type { ApiCommand } from './command.ts';
 

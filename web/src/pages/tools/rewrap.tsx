@@ -1,6 +1,6 @@
 /** Moves wrapped data into a new token. */
 import { sysWrappingRewrap } from '@holdfast/api/endpoints/sys-wrapping';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { WrappingLayout } from './layout.tsx';
 import { TokenForm } from './token-form.tsx';
 import { Wrapped } from './wrapped.tsx';
@@ -8,7 +8,7 @@ import { Wrapped } from './wrapped.tsx';
 const REWRAP = 'sys/wrapping/rewrap';
 
 export default function Rewrap() {
-  const whyNot = useWhyNotMay([REWRAP]);
+  const whyNot = useDenialReason([REWRAP]);
   return (
     <WrappingLayout>
       <TokenForm

@@ -3,7 +3,7 @@ import { tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
 import { sysInternalUiMount } from '@holdfast/api/endpoints/sys-internal';
 import { call, callPath } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
-import { text } from '../../cluster/members.ts';
+import { text } from '../../cluster/json-fields.ts';
 import { currentToken } from '../../session/session.ts';
 import { parseMount } from '../secrets/mounts.ts';
 import { type ApiCommand, requestOf } from './command.ts';

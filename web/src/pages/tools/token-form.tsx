@@ -1,7 +1,7 @@
 /** Sends a wrapping token, and shows the response in place of the form. */
 import type { Endpoint } from '@holdfast/api';
 import { type ReactNode, useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { TokenField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card } from '../../components/page.tsx';
@@ -21,10 +21,10 @@ export function TokenForm({
   readonly help: string;
   readonly why?: string | undefined;
   /** `reset` drops the response and returns to the empty form. */
-  readonly children: (answer: Answer, reset: () => void) => ReactNode;
+  readonly children: (answer: ApiResponse, reset: () => void) => ReactNode;
 }) {
   const [token, setToken] = useState('');
-  const [answer, setAnswer] = useState<Answer>();
+  const [answer, setAnswer] = useState<ApiResponse>();
   if (answer !== undefined) return children(answer, () => setAnswer(undefined));
   const send = async (): Promise<void> => {
     // With an explicit token, no refusal ends the session: it may be about the wrapping token.

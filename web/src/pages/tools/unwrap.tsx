@@ -1,7 +1,7 @@
 /** Consumes a wrapping token. The page then holds the only copy of the data. */
 import '../../components/daily.css';
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
-import type { Answer } from '../../api/call.ts';
+import type { ApiResponse } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { CopyButton, SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { Notice, Warnings } from '../../components/page.tsx';
@@ -27,7 +27,7 @@ export default function Unwrap() {
   );
 }
 
-function Unwrapped({ answer, reset }: { readonly answer: Answer; readonly reset: () => void }) {
+function Unwrapped({ answer, reset }: { readonly answer: ApiResponse; readonly reset: () => void }) {
   const fields = fieldsOf(answer.text);
   const json = payloadText(answer.text);
   const copied = useStore(copiedStore);

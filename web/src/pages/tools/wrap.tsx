@@ -3,10 +3,10 @@ import { sysWrappingWrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { jsonBody } from '../../api/exact-json.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { TextField } from '../../components/field.tsx';
 import { Card } from '../../components/page.tsx';
-import { useTyped } from '../../leaving/use-typed.ts';
+import { useDraft } from '../../leaving/use-draft.ts';
 import { SecretForm } from '../secrets/secret-form.tsx';
 import { isWrapTtl } from './command.ts';
 import { WrappingLayout } from './layout.tsx';
@@ -28,8 +28,8 @@ export default function Wrap() {
 }
 
 function WrapForm({ onDone }: { readonly onDone: (info: Json | undefined) => void }) {
-  const whyNot = useWhyNotMay([WRAP]);
-  const ttl = useTyped('ttl', '30m');
+  const whyNot = useDenialReason([WRAP]);
+  const ttl = useDraft('ttl', '30m');
   const wrapTtl = ttl.value.trim();
   const wrong = isWrapTtl(wrapTtl) ? undefined : 'Enter a duration, such as 30m or 24h.';
   const wrap = async (document: Json): Promise<void> => {

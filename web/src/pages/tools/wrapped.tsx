@@ -1,6 +1,6 @@
 /** A new wrapping token, and how its recipient unwraps it. */
 import type { Json } from '../../api/call.ts';
-import { number, text } from '../../cluster/members.ts';
+import { number, text } from '../../cluster/json-fields.ts';
 import { Button } from '../../components/button.tsx';
 import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';

@@ -2,16 +2,16 @@
 import { totpKey } from '@holdfast/api/endpoints/totp';
 import { useState } from 'react';
 import type { Json } from '../../api/call.ts';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { TotpSecret } from '../../components/totp-secret.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
-import { totpKeyPlace, totpPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { totpKeyRoute, totpRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 
 const SOURCES = [
   {
@@ -32,17 +32,17 @@ const QR_PIXELS = 256;
 type Made = { readonly name: string; readonly data: Json };
 
 export default function CreateKey() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const go = useGo();
   const [made, setMade] = useState<Made>();
-  const open = ({ name }: Made) => go(totpKeyPlace(mount, name));
+  const open = ({ name }: Made) => go(totpKeyRoute(mount, name));
   return (
     <>
       <PageHeader
         title="Create a key"
         crumbs={[
           { to: '/secrets', label: 'Secrets' },
-          { to: totpPlace(mount), label: mount },
+          { to: totpRoute(mount), label: mount },
         ]}
       />
       {made === undefined ? (
@@ -63,7 +63,7 @@ export default function CreateKey() {
 }
 
 function NewKey({ mount, onDone }: { readonly mount: string; readonly onDone: (made: Made) => void }) {
-  const typed = useTyped('key', { name: '', source: 'new' });
+  const typed = useDraft('key', { name: '', source: 'new' });
   const name = typed.value.name.trim();
   const generate = typed.value.source === 'new';
   return (
@@ -80,14 +80,18 @@ function NewKey({ mount, onDone }: { readonly mount: string; readonly onDone: (m
         submit="Create key"
         why={name === '' ? 'Enter a name.' : undefined}
         before={async () => {
-          if (await isThere(totpKey, { name }, { mount }))
+          if (await itemExists(totpKey, { name }, { mount }))
             throw new Error(`A key named "${name}" already exists.`);
         }}
         onDone={({ data }) => onDone({ name, data })}
-        cancel={<ButtonLink to={totpPlace(mount)}>Cancel</ButtonLink>}
+        cancel={<ButtonLink to={totpRoute(mount)}>Cancel</ButtonLink>}
       >
-        <RadioCards label="Key source" {...member(typed, 'source')} options={SOURCES} />
-        <TextField label="Name" {...member(typed, 'name')} help="Letters, digits, “_”, “-”, “.” and “@”." />
+        <RadioCards label="Key source" {...bindField(typed, 'source')} options={SOURCES} />
+        <TextField
+          label="Name"
+          {...bindField(typed, 'name')}
+          help="Letters, digits, “_”, “-”, “.” and “@”."
+        />
       </EndpointForm>
     </Card>
   );

@@ -5,7 +5,7 @@ import { call } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { SecretValue } from '../../components/copy.tsx';
@@ -15,8 +15,8 @@ import { useNow } from '../../components/use-now.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { totpPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { totpRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 
 type Named = { readonly mount: string; readonly name: string };
 
@@ -25,14 +25,14 @@ const USUAL_PERIOD_S = 30;
 const CLOCK_DOUBT_S = 4;
 
 export default function KeyPage() {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   return <Key key={mount + name} mount={mount} name={name} />;
 }
 
 function Key({ mount, name }: Named) {
   const go = useGo();
   const { answer, error } = useRead(totpKey, { name }, { mount });
-  const whyNot = useWhyNotMay([`${mount}keys/${name}`, `${mount}code/${name}`]);
+  const whyNot = useDenialReason([`${mount}keys/${name}`, `${mount}code/${name}`]);
   const mayValidate = reaches(useAcl(), { path: `${mount}code/${name}`, can: 'update' });
   // Each read of a code stands in the audit log, so the page reads none unasked.
   const [isShown, setShown] = useState(false);
@@ -42,7 +42,7 @@ function Key({ mount, name }: Named) {
         title={name}
         crumbs={[
           { to: '/secrets', label: 'Secrets' },
-          { to: totpPlace(mount), label: mount },
+          { to: totpRoute(mount), label: mount },
         ]}
       />
       <Card
@@ -79,7 +79,7 @@ function Key({ mount, name }: Named) {
               why={whyNot(`${mount}keys/${name}`, 'delete')}
               act={async () => {
                 await call(totpKey, 'delete', { name }, { mount });
-                go(totpPlace(mount));
+                go(totpRoute(mount));
               }}
             >
               An account that asks for these codes needs another second factor first.

@@ -5,8 +5,8 @@ import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, PageHeader } from '../../components/page.tsx';
-import { totpPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { totpRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { totpKeysOf } from '../secrets/collections.ts';
 import { SettingsLink } from '../secrets/settings-link.tsx';
@@ -14,10 +14,10 @@ import { SettingsLink } from '../secrets/settings-link.tsx';
 const NAMES_PER_PAGE = 500;
 
 export default function Keys() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const list = useNames(totpKeys, {}, { mount, pageSize: NAMES_PER_PAGE });
   const create = (
-    <ButtonLink to={`${totpPlace(mount)}/create`} kind="primary" needs={creating(`${mount}keys/`)}>
+    <ButtonLink to={`${totpRoute(mount)}/create`} kind="primary" needs={creating(`${mount}keys/`)}>
       Create key
     </ButtonLink>
   );

@@ -1,15 +1,15 @@
 /** A form for something that a transit engine does with data, and what came of it. */
 import { useState } from 'react';
-import { type Answer, call } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card } from '../../components/page.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
 import { FieldInput } from '../../forms/field-input.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
-import { checkTyped, formFields, initialTyped, type Typed, typedValues } from '../../forms/model.ts';
+import { type FormInput, formFields, initialInput, validateInput, valuesToSend } from '../../forms/model.ts';
 import { ActionResult } from './action-result.tsx';
 import { type Action, requestOf, variantsOf } from './actions.ts';
 import { toBase64 } from './data.ts';
@@ -32,13 +32,13 @@ export function ActionForm({
   const withAlgorithm = variant === '' ? undefined : action.withAlgorithm;
   const more = action.more.filter((field) => !withAlgorithm || !/^(?:hash_)?algorithm$/.test(field));
   const fields = formFields(action.endpoint, [...action.fields, ...more]);
-  const [initial] = useState(() => initialTyped(fields));
-  const [typed, setTyped] = useState<Typed>(initial);
+  const [initial] = useState(() => initialInput(fields));
+  const [typed, setTyped] = useState<FormInput>(initial);
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [isBase64, setBase64] = useState(false);
-  const [answer, setAnswer] = useState<Answer>();
+  const [answer, setAnswer] = useState<ApiResponse>();
   const request = requestOf(action, mount, name, variant);
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const dataFields = [...action.data, ...(isDerived ? ['context'] : [])];
   const needed = [...action.needed, ...(isDerived === true ? ['context'] : [])];
   const isEmpty = (field: string): boolean => (texts[field] ?? typed[field] ?? '') === '';
@@ -74,14 +74,14 @@ export function ActionForm({
             : `Enter the ${missing === 'input' ? 'data' : fieldLabel(missing).toLowerCase()}.`)
         }
         act={async () => {
-          const [wrong] = Object.entries(checkTyped(fields, typed));
+          const [wrong] = Object.entries(validateInput(fields, typed));
           if (wrong !== undefined) throw new Error(`${fieldLabel(wrong[0])}: ${wrong[1]}`);
           const coded = dataFields.map((field) => {
             const text = texts[field] ?? '';
             return [field, isBase64 ? text.trim() : toBase64(text)] as const;
           });
           const values = {
-            ...typedValues(fields, typed, initial),
+            ...valuesToSend(fields, typed, initial),
             ...Object.fromEntries(coded),
             ...(name !== undefined && { name }),
             ...(action.name === 'datakey' && { plaintext: variant }),

@@ -1,39 +1,39 @@
 /** A new key of a transit engine, made here or restored from a backup. */
 import { transitKey, transitRestoreNamed } from '@holdfast/api/endpoints/transit-keys';
-import { isThere } from '../../api/is-there.ts';
+import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
+import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { member, useTyped } from '../../leaving/use-typed.ts';
-import { keyPlace, transitPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { keyRoute, transitRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 
 const MORE = ['derived', 'convergent_encryption', 'exportable', 'allow_plaintext_backup', 'key_size'];
 
 export default function CreateKey() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const go = useGo();
-  const typed = useTyped('key', { name: '', from: 'new' });
+  const typed = useDraft('key', { name: '', from: 'new' });
   const name = typed.value.name.trim();
   const shared = {
     values: { name },
     options: { mount },
     why: name === '' ? 'Enter a name.' : undefined,
-    onDone: () => go(keyPlace(mount, name)),
-    cancel: <ButtonLink to={transitPlace(mount)}>Cancel</ButtonLink>,
+    onDone: () => go(keyRoute(mount, name)),
+    cancel: <ButtonLink to={transitRoute(mount)}>Cancel</ButtonLink>,
     children: (
       <>
         <RadioCards
           label="Key source"
-          {...member(typed, 'from')}
+          {...bindField(typed, 'from')}
           options={[
             { value: 'new', label: 'A new key', text: 'Generated here, and never leaves the server.' },
             { value: 'backup', label: 'A backup', text: 'From here, from Vault or from OpenBao.' },
           ]}
         />
-        <TextField label="Name" {...member(typed, 'name')} help="Letters, digits, “_”, “-” and “.”." />
+        <TextField label="Name" {...bindField(typed, 'name')} help="Letters, digits, “_”, “-” and “.”." />
       </>
     ),
   };
@@ -43,7 +43,7 @@ export default function CreateKey() {
         title="Create a key"
         crumbs={[
           { to: '/secrets', label: 'Secrets' },
-          { to: transitPlace(mount), label: mount },
+          { to: transitRoute(mount), label: mount },
         ]}
       />
       <Card title="New key">
@@ -56,7 +56,7 @@ export default function CreateKey() {
             fields={['type', 'auto_rotate_period', ...MORE]}
             more={MORE}
             before={async () => {
-              if (await isThere(transitKey, { name }, { mount })) {
+              if (await itemExists(transitKey, { name }, { mount })) {
                 throw new Error(`A key named "${name}" already exists.`);
               }
             }}

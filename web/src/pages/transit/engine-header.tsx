@@ -1,14 +1,14 @@
 import { PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { transitPlace, transitToolPlace } from '../../places.ts';
+import { transitRoute, transitToolRoute } from '../../route-paths.ts';
 import { areasOf, transitKeysOf } from '../secrets/collections.ts';
 import { SettingsLink } from '../secrets/settings-link.tsx';
 import { TOOLS } from './actions.ts';
 
 export function EngineHeader({ mount }: { readonly mount: string }) {
   const tabs = [
-    { to: transitPlace(mount), label: 'Keys', needs: areasOf(transitKeysOf(mount)) },
+    { to: transitRoute(mount), label: 'Keys', needs: areasOf(transitKeysOf(mount)) },
     ...TOOLS.map(({ name, label }) => ({
-      to: transitToolPlace(mount, name),
+      to: transitToolRoute(mount, name),
       label,
       needs: [{ path: mount + name, can: 'update' as const }],
     })),

@@ -2,7 +2,7 @@
 import { transitExport } from '@holdfast/api/endpoints/transit-keys';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Button } from '../../components/button.tsx';
 import { SecretValue } from '../../components/copy.tsx';
@@ -30,7 +30,7 @@ export function ExportKey({
   const [part, setPart] = useState<string>(parts[0]?.value ?? 'hmac-key');
   const [keys, setKeys] = useState<readonly (readonly [string, string])[]>();
   const request = `${mount}export/${part}/${name}`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   const close = (): void => {
     setKeys(undefined);
     setOpen(false);

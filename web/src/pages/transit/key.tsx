@@ -10,7 +10,7 @@ import {
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useWhyNotMay } from '../../api/use-may.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
@@ -24,8 +24,8 @@ import { durationText, utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
-import { keyUsePlace, transitPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { keyUseRoute, transitRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { actionsOf, variantsOf } from './actions.ts';
 import { ExportKey } from './export-key.tsx';
 import { versionsOf } from './versions.ts';
@@ -33,7 +33,7 @@ import { versionsOf } from './versions.ts';
 const SETTINGS_MORE = ['exportable', 'allow_plaintext_backup'];
 
 export default function KeyPage() {
-  const { mount, name } = usePlace();
+  const { mount, name } = useRouteParams();
   const { answer, error, loading, again } = useRead(transitKey, { name }, { mount });
   const acl = useAcl();
   const first =
@@ -44,12 +44,12 @@ export default function KeyPage() {
         title={name}
         crumbs={[
           { to: '/secrets', label: 'Secrets' },
-          { to: transitPlace(mount), label: mount },
+          { to: transitRoute(mount), label: mount },
         ]}
         tags={answer !== undefined && <Tag tone="info">{String(answer.data['type'])}</Tag>}
         actions={
           first !== undefined && (
-            <ButtonLink to={keyUsePlace(mount, name, first.name)} kind="primary">
+            <ButtonLink to={keyUseRoute(mount, name, first.name)} kind="primary">
               Use the key
             </ButtonLink>
           )
@@ -74,7 +74,7 @@ type KeyProps = {
 
 function Versions({ mount, name, data, onChange }: KeyProps) {
   const rotate = `${mount}keys/${name}/rotate`;
-  const whyNot = useWhyNotMay([rotate]);
+  const whyNot = useDenialReason([rotate]);
   const versions = versionsOf(data);
   const period = Number(data['auto_rotate_period'] ?? 0);
   return (
@@ -130,7 +130,7 @@ function Versions({ mount, name, data, onChange }: KeyProps) {
 
 function Settings({ mount, name, data, onChange }: KeyProps) {
   const request = `${mount}keys/${name}/config`;
-  const whyNot = useWhyNotMay([request]);
+  const whyNot = useDenialReason([request]);
   return (
     <SummaryCard
       endpoint={transitKeyConfig}
@@ -168,7 +168,7 @@ function Whole({ mount, name, data, onChange }: KeyProps) {
     backup: `${mount}backup/${name}`,
     key: `${mount}keys/${name}`,
   };
-  const whyNot = useWhyNotMay(Object.values(paths));
+  const whyNot = useDenialReason(Object.values(paths));
   const decryptsFrom = Number(data['min_decryption_version'] ?? 1);
   const encryptsFrom = Number(data['min_encryption_version'] ?? 0);
   return (
@@ -241,7 +241,7 @@ function Whole({ mount, name, data, onChange }: KeyProps) {
           }
           act={async () => {
             await call(transitKey, 'delete', { name }, { mount });
-            go(transitPlace(mount));
+            go(transitRoute(mount));
           }}
         >
           Everything that was encrypted with <strong>{name}</strong> is permanently lost, on all clusters.

@@ -5,8 +5,8 @@ import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty } from '../../components/page.tsx';
-import { createKeyPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { createKeyRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { transitKeysOf } from '../secrets/collections.ts';
 import { EngineHeader } from './engine-header.tsx';
@@ -14,10 +14,10 @@ import { EngineHeader } from './engine-header.tsx';
 const NAMES_PER_PAGE = 500;
 
 export default function Keys() {
-  const { mount } = usePlace();
+  const { mount } = useRouteParams();
   const list = useNames(transitKeys, {}, { mount, pageSize: NAMES_PER_PAGE });
   const create = (
-    <ButtonLink to={createKeyPlace(mount)} kind="primary" needs={creating(`${mount}keys/`)}>
+    <ButtonLink to={createKeyRoute(mount)} kind="primary" needs={creating(`${mount}keys/`)}>
       Create key
     </ButtonLink>
   );

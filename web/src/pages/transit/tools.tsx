@@ -1,13 +1,13 @@
 /** What a transit engine does without a key. */
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { Notice } from '../../components/page.tsx';
-import { usePlace } from '../../use-place.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { ActionForm } from './action-form.tsx';
 import { TOOLS } from './actions.ts';
 import { EngineHeader } from './engine-header.tsx';
 
 export default function Tools() {
-  const { mount, tab } = usePlace();
+  const { mount, tab } = useRouteParams();
   const tool = TOOLS.find(({ name }) => name === tab);
   return (
     <>

@@ -6,20 +6,20 @@ import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
-import { keyPlace, keyUsePlace, transitPlace } from '../../places.ts';
-import { usePlace } from '../../use-place.ts';
+import { keyRoute, keyUseRoute, transitRoute } from '../../route-paths.ts';
+import { useRouteParams } from '../../use-route-params.ts';
 import { ActionForm } from './action-form.tsx';
 import { ACTIONS, actionsOf, requestOf, variantsOf } from './actions.ts';
 
 export default function UseKey() {
-  const { mount, name, tab } = usePlace();
+  const { mount, name, tab } = useRouteParams();
   const { answer, error, loading } = useRead(transitKey, { name }, { mount });
   const acl = useAcl();
   // Many may use a key that they may not read.
   const actions = isDenied(error) ? ACTIONS : answer === undefined ? [] : actionsOf(answer.data);
   const action = actions.find((one) => one.name === tab);
   const tabs = actions.map((one) => ({
-    to: keyUsePlace(mount, name, one.name),
+    to: keyUseRoute(mount, name, one.name),
     label: one.label,
     needs: variantsOf(acl, one, mount, name).map((variant) => ({
       path: requestOf(one, mount, name, variant),
@@ -33,8 +33,8 @@ export default function UseKey() {
         part={part}
         crumbs={[
           { to: '/secrets', label: 'Secrets' },
-          { to: transitPlace(mount), label: mount },
-          { to: keyPlace(mount, name), label: name, needs: { path: `${mount}keys/${name}`, can: 'read' } },
+          { to: transitRoute(mount), label: mount },
+          { to: keyRoute(mount, name), label: name, needs: { path: `${mount}keys/${name}`, can: 'read' } },
         ]}
       />
       {tabs.length > 0 && <Tabs label="Operations" tabs={tabs} />}

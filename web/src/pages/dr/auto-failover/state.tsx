@@ -7,7 +7,7 @@ import {
   sysReplicationDrAutoFailoverResume,
 } from '@holdfast/api/endpoints/sys-replication-auto-failover';
 import { call } from '../../../api/call.ts';
-import { useWhyNotMay } from '../../../api/use-may.ts';
+import { useDenialReason } from '../../../api/use-denial-reason.ts';
 import { useCluster, useUnknownSince } from '../../../cluster/use-cluster.ts';
 import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
@@ -71,7 +71,7 @@ function useAction(
 ) {
   const path = `sys/${endpoint.path}`;
   return {
-    why: useWhyNotMay([path])(path, 'update', 'sudo'),
+    why: useDenialReason([path])(path, 'update', 'sudo'),
     act: async () => {
       await call(endpoint, 'update');
       await refresh();

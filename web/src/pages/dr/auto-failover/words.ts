@@ -1,9 +1,9 @@
 /** The state of automatic failover in words. Pure. */
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
-import type { Words } from '../../../cluster/words.ts';
+import type { StatusLabel } from '../../../cluster/labels.ts';
 import { durationText } from '../../../components/time.ts';
 
-export function stateWords({ mode, paused, armed }: AutoFailoverStatus): Words {
+export function stateWords({ mode, paused, armed }: AutoFailoverStatus): StatusLabel {
   if (armed) return { text: 'armed', tone: 'success' };
   if (mode === 'off') return { text: 'off', tone: 'neutral' };
   if (paused) return { text: 'paused', tone: 'warning' };

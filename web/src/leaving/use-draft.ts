@@ -1,16 +1,16 @@
-/** What a person types into a form: a state that is not lost by a step aside, nor by the end of the session. */
+/** The state of a user's unsaved input, which is protected against navigating away and against session expiry. */
 import { createContext, useContext, useEffect, useState } from 'react';
-import { forgetDraft, keptDraft, noteDraft, returned } from '../session/drafts.ts';
+import { forgetDraft, markRestored, noteDraft, savedDraft } from '../session/drafts.ts';
 import { UNSAVED } from './guards.ts';
 import { currentPath } from './history.ts';
 import { useGuard } from './use-guard.ts';
 
-export type TypedState<T> = {
+export type DraftState<T> = {
   readonly value: T;
   readonly set: (change: T | ((before: T) => T)) => void;
   /** Whether it differs from what was there at first, or was saved. */
   readonly changed: boolean;
-  /** What is there now is saved. */
+  /** Marks the current value as saved. */
   readonly saved: () => void;
 };
 
@@ -18,24 +18,21 @@ export type TypedState<T> = {
 export const ChangesScope = createContext<Set<symbol> | undefined>(undefined);
 
 /**
- * Every field that a person fills to change something lives in one of these, so that all are guarded alike. Fields that
- * only lead somewhere (a look-up, a login) are plain states.
- *
- * @param name tells what is typed on one page apart.
- * @param initial what is there at first; only the first one counts. JSON.
- * @param same whether two values stand for the same; by their JSON when absent.
+ * Holds a form's unsaved input. Every field that changes something uses this hook, so that all are guarded alike; fields that
+ * only navigate (a lookup, a login) use plain state. `name` distinguishes the drafts on one page. `initial` must be JSON, and
+ * only its first value counts. `same` compares two values, by default by their JSON.
  */
-export function useTyped<T>(
+export function useDraft<T>(
   name: string,
   initial: T | (() => T),
   same: (now: T, before: T) => boolean = sameJson,
-): TypedState<T> {
+): DraftState<T> {
   const [place] = useState(currentPath);
   const [owner] = useState(() => Symbol(name));
   const [base, setBase] = useState(initial);
   const [value, set] = useState<T>(() => {
-    const draft = keptDraft(place, name);
-    // It was written by this very hook.
+    const draft = savedDraft(place, name);
+    // This same hook has written the draft, so the type holds.
     return draft === undefined ? base : (draft.value as T);
   });
   const changed = !same(value, base);
@@ -45,7 +42,7 @@ export function useTyped<T>(
     if (changed) scope?.add(owner);
     return () => void scope?.delete(owner);
   }, [scope, owner, changed]);
-  useEffect(() => returned(place, name), [place, name]);
+  useEffect(() => markRestored(place, name), [place, name]);
   useEffect(() => {
     noteDraft(owner, { place, name, value, changed });
     return () => forgetDraft(owner);
@@ -53,9 +50,9 @@ export function useTyped<T>(
   return { value, set, changed, saved: () => setBase(value) };
 }
 
-/** One member of what is typed, for a field. */
-export function member<T extends object, K extends keyof T & string>(
-  typed: TypedState<T>,
+/** Binds one property of the draft to a field. */
+export function bindField<T extends object, K extends keyof T & string>(
+  typed: DraftState<T>,
   name: K,
 ): { readonly value: T[K]; readonly onChange: (value: T[K]) => void } {
   return {

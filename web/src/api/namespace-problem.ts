@@ -1,11 +1,11 @@
-/** Why a namespace cannot be used, from any reading in it. Pure. */
+/** Derives why a namespace cannot be used from the result of any read in it. Pure. */
 import { ServerError } from './server-error.ts';
-import type { Reading } from './use-read.ts';
+import type { ReadResult } from './use-read.ts';
 
-export function namespaceTrouble({
+export function namespaceProblem({
   answer,
   error,
-}: Pick<Reading, 'answer' | 'error'>): 'unknown' | 'locked' | undefined {
+}: Pick<ReadResult, 'answer' | 'error'>): 'unknown' | 'locked' | undefined {
   if (error instanceof ServerError && error.status === 503 && error.message.includes('has been locked'))
     return 'locked';
   if (error instanceof ServerError && error.status === 404) return 'unknown';

@@ -1,10 +1,10 @@
 /**
- * Addresses of the pages about things whose names come from the server. Names may hold anything, so they are
- * written with `~` and two hexadecimal digits where they hold more than letters, digits and `-_.`: the router and the
- * browser leave that alone, while they would read `%`, `?`, `#` and `..` in their own ways. Pure.
+ * Builds the URLs of pages for items that the server names. A name may contain anything, so every character other than letters,
+ * digits and `-_.` is written as `~` and two hexadecimal digits. The router and the browser leave that alone, whereas they would
+ * interpret `%`, `?`, `#` and `..`. Pure.
  */
 
-/** A path with its slashes. */
+/** Encodes a path, keeping its slashes. */
 export function inUrl(path: string): string {
   return path
     .replace(/[^A-Za-z0-9_\-./\u0080-\uffff]/g, escaped)
@@ -13,7 +13,7 @@ export function inUrl(path: string): string {
     .join('/');
 }
 
-/** A name that is one segment of the address, slashes and all. */
+/** Encodes a name as one URL segment, including its slashes. */
 export function segmentInUrl(name: string): string {
   return inUrl(name).replaceAll('/', escaped);
 }
@@ -22,7 +22,7 @@ function escaped(letter: string): string {
   return `~${letter.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
 }
 
-/** The name that `inUrl` or `segmentInUrl` wrote. */
+/** Decodes what `inUrl` or `segmentInUrl` has encoded. */
 export function fromUrl(text: string): string {
   return text.replace(/~([0-9A-F]{2})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
 }
@@ -35,28 +35,28 @@ function mountInUrl(mount: string): string {
 export type SecretPage = 'show' | 'edit' | 'versions' | 'diff' | 'metadata';
 
 /** A child namespace, with or without its slash. */
-export function namespacePlace(name: string): string {
+export function namespaceRoute(name: string): string {
   return `/namespaces/show/${mountInUrl(name)}`;
 }
 
-export function mountPlace(mount: string): string {
+export function mountRoute(mount: string): string {
   return `/secrets/mount/${mountInUrl(mount)}`;
 }
 
 /** @param folder below the mount; empty for the mount itself. */
-export function folderPlace(mount: string, folder = ''): string {
+export function folderRoute(mount: string, folder = ''): string {
   if (folder === '' && mountInUrl(mount) === 'cubbyhole') return '/cubbyhole';
   const place = `/secrets/kv/${mountInUrl(mount)}/list`;
   return folder === '' ? place : `${place}/${inUrl(folder)}`;
 }
 
-export function createSecretPlace(mount: string, folder = ''): string {
+export function createSecretRoute(mount: string, folder = ''): string {
   const place = `/secrets/kv/${mountInUrl(mount)}/create`;
   return folder === '' ? place : `${place}/${inUrl(folder)}`;
 }
 
 /** @param query numbers only: versions. */
-export function secretPlace(
+export function secretRoute(
   mount: string,
   path: string,
   page: SecretPage = 'show',
@@ -67,135 +67,135 @@ export function secretPlace(
   return search.length === 0 ? place : `${place}?${search.join('&')}`;
 }
 
-export function awsPlace(mount: string, tab = 'roles'): string {
+export function awsRoute(mount: string, tab = 'roles'): string {
   return `/secrets/aws/${mountInUrl(mount)}/${tab}`;
 }
 
-export function ldapPlace(mount: string, tab = 'static-roles'): string {
+export function ldapRoute(mount: string, tab = 'static-roles'): string {
   return `/secrets/ldap/${mountInUrl(mount)}/${tab}`;
 }
 
-export function databasePlace(mount: string, tab = 'connections'): string {
+export function databaseRoute(mount: string, tab = 'connections'): string {
   return `/secrets/database/${mountInUrl(mount)}/${tab}`;
 }
 
 /** @param page a tab, or the kind of thing that `names` name. */
-export function pkiPlace(mount: string, page = 'issuers', ...names: readonly string[]): string {
+export function pkiRoute(mount: string, page = 'issuers', ...names: readonly string[]): string {
   return [`/secrets/pki/${mountInUrl(mount)}`, page, ...names.map(segmentInUrl)].join('/');
 }
 
-export function transitPlace(mount: string): string {
+export function transitRoute(mount: string): string {
   return `/secrets/transit/${mountInUrl(mount)}`;
 }
 
 /** @param tool such as `hash`. */
-export function transitToolPlace(mount: string, tool: string): string {
-  return `${transitPlace(mount)}/tools/${tool}`;
+export function transitToolRoute(mount: string, tool: string): string {
+  return `${transitRoute(mount)}/tools/${tool}`;
 }
 
-export function createKeyPlace(mount: string): string {
-  return `${transitPlace(mount)}/create`;
+export function createKeyRoute(mount: string): string {
+  return `${transitRoute(mount)}/create`;
 }
 
-export function keyPlace(mount: string, name: string): string {
-  return `${transitPlace(mount)}/key/${segmentInUrl(name)}`;
+export function keyRoute(mount: string, name: string): string {
+  return `${transitRoute(mount)}/key/${segmentInUrl(name)}`;
 }
 
 /** @param action such as `encrypt`. */
-export function keyUsePlace(mount: string, name: string, action: string): string {
-  return `${transitPlace(mount)}/use/${segmentInUrl(name)}/${action}`;
+export function keyUseRoute(mount: string, name: string, action: string): string {
+  return `${transitRoute(mount)}/use/${segmentInUrl(name)}/${action}`;
 }
 
-export function sshPlace(mount: string): string {
+export function sshRoute(mount: string): string {
   return `/secrets/ssh/${mountInUrl(mount)}`;
 }
 
-export function sshRolePlace(mount: string, name: string): string {
-  return `${sshPlace(mount)}/role/${segmentInUrl(name)}`;
+export function sshRoleRoute(mount: string, name: string): string {
+  return `${sshRoute(mount)}/role/${segmentInUrl(name)}`;
 }
 
-export function totpPlace(mount: string): string {
+export function totpRoute(mount: string): string {
   return `/secrets/totp/${mountInUrl(mount)}`;
 }
 
-export function totpKeyPlace(mount: string, name: string): string {
-  return `${totpPlace(mount)}/key/${segmentInUrl(name)}`;
+export function totpKeyRoute(mount: string, name: string): string {
+  return `${totpRoute(mount)}/key/${segmentInUrl(name)}`;
 }
 
 /**
  * @param mount below auth/, with its slash.
  * @param tab a list of the method, `config` or `settings`; the first one when absent.
  */
-export function authMountPlace(mount: string, tab?: string): string {
+export function authMountRoute(mount: string, tab?: string): string {
   const place = `/auth/mount/${mountInUrl(mount)}`;
   return tab === undefined ? place : `${place}/${segmentInUrl(tab)}`;
 }
 
-export function createEntryPlace(mount: string, tab: string): string {
-  return `${authMountPlace(mount, tab)}/create`;
+export function createEntryRoute(mount: string, tab: string): string {
+  return `${authMountRoute(mount, tab)}/create`;
 }
 
 /** One user, role or the like of an auth method. */
-export function entryPlace(mount: string, tab: string, name: string): string {
-  return `${authMountPlace(mount, tab)}/edit/${segmentInUrl(name)}`;
+export function entryRoute(mount: string, tab: string, name: string): string {
+  return `${authMountRoute(mount, tab)}/edit/${segmentInUrl(name)}`;
 }
 
 export type IdentityKind = 'entities' | 'groups';
 
-/** Entities are what the page begins with. */
-export function identityPlace(kind: IdentityKind | 'aliases'): string {
+/** Entities are the default tab. */
+export function identityRoute(kind: IdentityKind | 'aliases'): string {
   return kind === 'entities' ? '/identity' : `/identity/${kind}`;
 }
 
-export function createIdentityPlace(kind: IdentityKind): string {
+export function createIdentityRoute(kind: IdentityKind): string {
   return `/identity/${kind}/create`;
 }
 
 /** @param id of the entity or group. */
-export function memberPlace(kind: IdentityKind, id: string): string {
+export function memberRoute(kind: IdentityKind, id: string): string {
   return `/identity/${kind}/show/${segmentInUrl(id)}`;
 }
 
 /** @param name of an enforcement, or the ID of a method. */
-export function mfaPlace(kind: 'methods' | 'enforcements', name: string): string {
+export function mfaRoute(kind: 'methods' | 'enforcements', name: string): string {
   return `/mfa/${kind}/edit/${segmentInUrl(name)}`;
 }
 
-export function backupPlace(name: string): string {
+export function backupRoute(name: string): string {
   return `/backups/settings/${segmentInUrl(name)}`;
 }
 
 /** @param id of a performance secondary. */
-export function filterPlace(id: string): string {
+export function filterRoute(id: string): string {
   return `/replication/performance/secondaries/filter/${segmentInUrl(id)}`;
 }
 
 /** A guided task that starts with this mount. */
-export function taskPlace(task: 'certificate' | 'database', mount: string): string {
+export function taskRoute(task: 'certificate' | 'database', mount: string): string {
   return `/tasks/${task}?mount=${encodeURIComponent(mount.replace(/\/$/, ''))}`;
 }
 
-export function policyPlace(name: string, page: 'show' | 'edit' = 'show'): string {
+export function policyRoute(name: string, page: 'show' | 'edit' = 'show'): string {
   return `/policies/${page}/${inUrl(name)}`;
 }
 
-export function accessorPlace(accessor: string): string {
+export function accessorRoute(accessor: string): string {
   return `/tokens/accessor/${segmentInUrl(accessor)}`;
 }
 
-export function createTokenPlace(role = ''): string {
+export function createTokenRoute(role = ''): string {
   return role === '' ? '/tokens/create' : `/tokens/create?role=${encodeURIComponent(role)}`;
 }
 
-export function rolePlace(name: string): string {
+export function roleRoute(name: string): string {
   return `/tokens/roles/edit/${segmentInUrl(name)}`;
 }
 
 /** @param prefix of lease ids, with its slash; empty for all. */
-export function leasesPlace(prefix = ''): string {
+export function leasesRoute(prefix = ''): string {
   return prefix === '' ? '/leases' : `/leases/list/${inUrl(prefix)}`;
 }
 
-export function leasePlace(id: string): string {
+export function leaseRoute(id: string): string {
   return `/leases/show/${inUrl(id)}`;
 }

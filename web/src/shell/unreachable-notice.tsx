@@ -1,9 +1,9 @@
 /** While the server does not respond: how old the page is, and links to the other clusters, whose first pages have the next step. */
 
 import type { WhoServes } from '@holdfast/api/failover';
+import { CLUSTER_STATE_LABELS } from '../cluster/labels.ts';
 import { clusterLabel, otherClusters, thisCluster } from '../cluster/names.ts';
 import { useCluster, useUnknownSince } from '../cluster/use-cluster.ts';
-import { SIGHTING } from '../cluster/words.ts';
 import { Notice } from '../components/page.tsx';
 import { durationText } from '../components/time.ts';
 import { UiLink } from '../components/ui-link.tsx';
@@ -11,7 +11,7 @@ import { useNow } from '../components/use-now.ts';
 
 const UNKNOWN = 'State unknown';
 
-export function Silent({ who }: { readonly who: WhoServes | undefined }) {
+export function UnreachableNotice({ who }: { readonly who: WhoServes | undefined }) {
   const { seal, at, dr } = useCluster();
   useNow();
   const since = useUnknownSince();
@@ -21,11 +21,11 @@ export function Silent({ who }: { readonly who: WhoServes | undefined }) {
       label: clusterLabel(seen),
       apiAddress: seen.api_address,
       // A peer may also refuse this browser, or have a certificate that it does not trust.
-      state: seen.state === 'unreachable' ? UNKNOWN : SIGHTING[seen.state].text,
+      state: seen.state === 'unreachable' ? UNKNOWN : CLUSTER_STATE_LABELS[seen.state].text,
     })) ?? otherClusters(dr).map((other) => ({ ...other, state: UNKNOWN }));
   return (
     <Notice tone="danger" runbook="a-node-is-down">
-      {/* Read out once; the seconds below go on. */}
+      {/* Announced once by screen readers, while the seconds below keep counting. */}
       <strong role="alert">{thisCluster(seal, location.origin).label} is not responding.</strong>
       {seal !== undefined && (
         <p>

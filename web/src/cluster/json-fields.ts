@@ -1,4 +1,4 @@
-/** Members of JSON answers, each as the type that is wanted or as nothing. Pure. */
+/** Reads the fields of JSON responses as the expected type, or as an empty value. Pure. */
 
 import { isObject } from '@holdfast/api/values';
 import type { Json } from '../api/call.ts';

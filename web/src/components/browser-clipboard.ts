@@ -1,10 +1,10 @@
 /**
- * The clipboard of the browser. It is lent to pages of this machine or over TLS only; elsewhere a page can still order to
- * copy, and answer that order itself.
+ * Access to the browser's clipboard. The Clipboard API is available only on localhost or over TLS. Elsewhere a page can still
+ * issue a copy command, and handle the resulting event itself.
  */
-import type { Board } from './clipboard.ts';
+import type { ClipboardAccess } from './clipboard.ts';
 
-const answeringBoard: Board = {
+const fallbackClipboard: ClipboardAccess = {
   async writeText(text) {
     const answer = (event: ClipboardEvent): void => {
       event.clipboardData?.setData('text/plain', text);
@@ -20,7 +20,7 @@ const answeringBoard: Board = {
   },
 };
 
-export function browserBoard(): Board {
-  const board: Board | undefined = navigator.clipboard;
-  return board ?? answeringBoard;
+export function browserClipboard(): ClipboardAccess {
+  const board: ClipboardAccess | undefined = navigator.clipboard;
+  return board ?? fallbackClipboard;
 }

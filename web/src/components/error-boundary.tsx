@@ -1,17 +1,17 @@
-/** What shows in place of a page that broke, so that the frame and the way out stay. */
+/** The error boundary. It replaces a page that has crashed, so that the frame and the navigation keep working. */
 import { Component, type ReactNode } from 'react';
 import { Button } from './button.tsx';
 import { Notice } from './page.tsx';
 
 type Props = {
-  /** Another one is another page: it is tried anew. */
+  /** Identifies the page. When it changes, rendering is tried again. */
   readonly place: string;
   readonly children: ReactNode;
 };
 
 type State = { readonly error: unknown; readonly place: string };
 
-export class Fault extends Component<Props, State> {
+export class ErrorBoundary extends Component<Props, State> {
   override state: State = { error: undefined, place: this.props.place };
 
   static getDerivedStateFromError(error: unknown): Partial<State> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nextPatience, PATIENCE_MS_MAX, PATIENCE_MS_MIN, pauseMs, unknownSince } from './patience.ts';
+import { nextTimeout, pauseMs, TIMEOUT_MS_MAX, TIMEOUT_MS_MIN, unknownSince } from './poll-timing.ts';
 
 test('a page that is looked at asks again within a second, so that a role shows within two', () => {
   assert.ok(pauseMs(false, false) <= 1_000);
@@ -10,11 +10,11 @@ test('a page that is looked at asks again within a second, so that a role shows 
 
 test('answers that take longer than the first patience are waited for in the end, and from then on', () => {
   for (const tookMs of [10, 3_999, 5_000, 15_000]) {
-    let patience = PATIENCE_MS_MIN;
+    let patience = TIMEOUT_MS_MIN;
     let unheard = 0;
     for (let question = 0; question < 20; question += 1) {
       const answered = tookMs < patience;
-      patience = nextPatience(patience, Math.min(tookMs, patience), answered);
+      patience = nextTimeout(patience, Math.min(tookMs, patience), answered);
       if (!answered) unheard += 1;
     }
     assert.ok(unheard <= 2, `${unheard} of 20 questions went unheard at ${tookMs} ms`);
@@ -22,12 +22,12 @@ test('answers that take longer than the first patience are waited for in the end
 });
 
 test('patience has bounds, a refused connection uses none up, and quick answers bring back the first one', () => {
-  let patience = PATIENCE_MS_MIN;
-  for (let i = 0; i < 10; i += 1) patience = nextPatience(patience, 1, false);
-  assert.equal(patience, PATIENCE_MS_MIN);
-  for (let i = 0; i < 10; i += 1) patience = nextPatience(patience, patience, false);
-  assert.equal(patience, PATIENCE_MS_MAX);
-  assert.equal(nextPatience(patience, 20, true), PATIENCE_MS_MIN);
+  let patience = TIMEOUT_MS_MIN;
+  for (let i = 0; i < 10; i += 1) patience = nextTimeout(patience, 1, false);
+  assert.equal(patience, TIMEOUT_MS_MIN);
+  for (let i = 0; i < 10; i += 1) patience = nextTimeout(patience, patience, false);
+  assert.equal(patience, TIMEOUT_MS_MAX);
+  assert.equal(nextTimeout(patience, 20, true), TIMEOUT_MS_MIN);
 });
 
 test('the state is unknown without a response, or after five seconds without a status', () => {

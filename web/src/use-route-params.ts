@@ -1,8 +1,8 @@
-/** What the address of a page names; the other side of `places.ts`. */
+/** Reads the parameters of the current route. It decodes what `route-paths.ts` encodes. */
 import { useParams } from 'wouter';
-import { fromUrl } from './places.ts';
+import { fromUrl } from './route-paths.ts';
 
-export type Place = {
+export type RouteParams = {
   /** With its slash at the end; without `auth/` for auth methods. */
   readonly mount: string;
   /** What `*` in the route matched, without slashes around it. */
@@ -13,7 +13,7 @@ export type Place = {
   readonly tab: string;
 };
 
-export function usePlace(): Place {
+export function useRouteParams(): RouteParams {
   const params: Readonly<Record<string, string | undefined>> = useParams();
   return {
     mount: `${fromUrl(params['mount'] ?? '')}/`,

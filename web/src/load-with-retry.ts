@@ -1,14 +1,14 @@
 import { RETRY_MS } from './api/server-error.ts';
 import { clusterStore } from './cluster/watch.ts';
 
-/** How often a server that answers is asked for code that it does not give: it may serve another version by now. */
+/** How often a responding server is asked again for a chunk that it does not have. It may serve another version by now. */
 const REFUSALS_MAX = 2;
 
 /**
- * Fetches code for `lazy`, which remembers a failure for good. So it goes on trying while the server is away: the only
- * other way would be to load the page anew, and that ends the session.
+ * Loads a code chunk for `lazy`, which caches a failure forever. It keeps retrying while the server is down, because the only
+ * alternative is a page reload, which ends the session.
  */
-export async function patiently<T>(load: () => Promise<T>): Promise<T> {
+export async function loadWithRetry<T>(load: () => Promise<T>): Promise<T> {
   for (let refusals = 0; ; ) {
     try {
       return await load();
@@ -25,5 +25,5 @@ export function refetchStylesheet({ target }: Event): void {
   if (!(target instanceof HTMLLinkElement) || target.rel !== 'stylesheet' || target.onerror) return;
   const refetch = () =>
     new Promise((onload, onerror) => document.head.append(Object.assign(target, { onload, onerror })));
-  patiently(refetch).catch(() => undefined);
+  loadWithRetry(refetch).catch(() => undefined);
 }

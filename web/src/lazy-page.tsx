@@ -1,19 +1,19 @@
-/** Pages whose code is fetched when they are opened, or ahead of that. */
+/** Lazily loaded pages, whose code is fetched when they are opened or prefetched. */
 import { type ComponentType, useEffect, useState } from 'react';
 import { Loading } from './components/page.tsx';
-import { patiently } from './patiently.ts';
+import { loadWithRetry } from './load-with-retry.ts';
 
-export type Fetched<P = object> = ComponentType<P> & { readonly fetch: () => Promise<unknown> };
+export type LazyPage<P = object> = ComponentType<P> & { readonly fetch: () => Promise<unknown> };
 
 type Load<P> = () => Promise<{ readonly default: ComponentType<P> }>;
 
 /**
- * In place of React's `lazy`: that one shows what it had to wait for 300 ms later than it could, and keeps the page that
- * was left alive until then, timers and all.
+ * Replaces React's `lazy`, which shows a loaded page 300 ms later than it could, and keeps the previous page and its timers alive
+ * until then.
  */
-export function fetched(load: Load<object>): Fetched;
-export function fetched<P extends object>(load: Load<P>): Fetched<P>;
-export function fetched<P extends object>(load: Load<P>): Fetched<P> {
+export function lazyPage(load: Load<object>): LazyPage;
+export function lazyPage<P extends object>(load: Load<P>): LazyPage<P>;
+export function lazyPage<P extends object>(load: Load<P>): LazyPage<P> {
   let here: ComponentType<P> | undefined;
   const fetch = async (): Promise<ComponentType<P>> => {
     here ??= (await load()).default;
@@ -25,7 +25,7 @@ export function fetched<P extends object>(load: Load<P>): Fetched<P> {
     useEffect(() => {
       if (Shown !== undefined) return;
       let left = false;
-      patiently(fetch).then(
+      loadWithRetry(fetch).then(
         (page) => !left && show(() => page),
         (error: unknown) => !left && fail({ error }),
       );

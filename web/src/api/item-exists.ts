@@ -3,8 +3,8 @@ import { type CallOptions, call } from './call.ts';
 import type { FieldValues } from './endpoint-request.ts';
 import { ServerError } from './server-error.ts';
 
-/** Whether something has this name already: a write would change it, and nobody who creates something means that. */
-export async function isThere(
+/** Whether an item of this name already exists. Forms check this before they create one, because the write would overwrite it. */
+export async function itemExists(
   endpoint: Endpoint,
   values: FieldValues,
   options: CallOptions = {},

@@ -1,4 +1,4 @@
-/** What roles and states are called on the screen. */
+/** The display names of roles and states. */
 
 import type { DrRole } from '@holdfast/api/dr-status';
 import type { ObservedCluster } from '@holdfast/api/failover';
@@ -6,7 +6,8 @@ import type { Tone } from '../components/tone.ts';
 import type { DrStatus, Seal } from './facts.ts';
 import type { Locked } from './screen.ts';
 
-export type Words = { readonly text: string; readonly tone: Tone };
+/** A status text with its colour. */
+export type StatusLabel = { readonly text: string; readonly tone: Tone };
 
 export const RESTORED = 'The snapshot is restored. Log in with a credential of its source.';
 
@@ -32,9 +33,9 @@ export function roleText(seal: Seal, dr: DrStatus | undefined, locked?: Locked):
   return dr?.source ? 'Warm standby' : ROLE[(dr ?? locked)?.role ?? 'other'];
 }
 
-export type StateWords = Words & { readonly help: string };
+export type StateLabel = StatusLabel & { readonly help: string };
 
-const STATE: Readonly<Record<string, StateWords>> = {
+const STATE: Readonly<Record<string, StateLabel>> = {
   running: {
     text: 'Running',
     tone: 'neutral',
@@ -60,12 +61,12 @@ const STATE: Readonly<Record<string, StateWords>> = {
 };
 
 /** Unknown states show as the server names them. */
-export function stateWords(state: string): StateWords {
+export function stateLabel(state: string): StateLabel {
   const known = Object.hasOwn(STATE, state) ? STATE[state] : undefined;
   return known ?? { text: state === '' ? 'Starting' : state, tone: 'neutral', help: '' };
 }
 
-const CONNECTION: Readonly<Record<string, StateWords>> = {
+const CONNECTION: Readonly<Record<string, StateLabel>> = {
   ready: { text: 'Connected', tone: 'success', help: '' },
   connecting: { text: 'Connecting', tone: 'warning', help: 'Connecting to the primary.' },
   idle: { text: 'Not connected', tone: 'warning', help: 'No connection to a primary is configured.' },
@@ -81,12 +82,12 @@ const CONNECTION: Readonly<Record<string, StateWords>> = {
   },
 };
 
-export function connectionWords(state: string): StateWords {
+export function connectionLabel(state: string): StateLabel {
   const known = Object.hasOwn(CONNECTION, state) ? CONNECTION[state] : undefined;
   return known ?? { text: state === '' ? 'Unknown' : state, tone: 'neutral', help: '' };
 }
 
-export const SIGHTING: Readonly<Record<ObservedCluster['state'], Words>> = {
+export const CLUSTER_STATE_LABELS: Readonly<Record<ObservedCluster['state'], StatusLabel>> = {
   serving: { text: 'Primary, serving', tone: 'success' },
   standby: { text: 'DR secondary', tone: 'info' },
   replaced: { text: 'Must rejoin', tone: 'warning' },

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  entryPlace,
-  folderPlace,
+  entryRoute,
+  folderRoute,
   fromUrl,
   inUrl,
-  leasePlace,
-  secretPlace,
+  leaseRoute,
+  secretRoute,
   segmentInUrl,
-  transitPlace,
-} from './places.ts';
+  transitRoute,
+} from './route-paths.ts';
 
 const NAMES = [
   'plain-name_1.txt',
@@ -38,13 +38,13 @@ test('every name comes back as it was, after what the browser and the router do 
 });
 
 test('addresses of ordinary things read well', () => {
-  assert.equal(folderPlace('secret/'), '/secrets/kv/secret/list');
-  assert.equal(folderPlace('secret/', 'app/'), '/secrets/kv/secret/list/app/');
+  assert.equal(folderRoute('secret/'), '/secrets/kv/secret/list');
+  assert.equal(folderRoute('secret/', 'app/'), '/secrets/kv/secret/list/app/');
   assert.equal(
-    secretPlace('team/kv/', 'app/db', 'diff', { from: 1, to: 2 }),
+    secretRoute('team/kv/', 'app/db', 'diff', { from: 1, to: 2 }),
     '/secrets/kv/team~2Fkv/diff/app/db?from=1&to=2',
   );
-  assert.equal(entryPlace('userpass/', 'users', 'a.b'), '/auth/mount/userpass/users/edit/a.b');
-  assert.equal(transitPlace('team/keys/'), '/secrets/transit/team~2Fkeys');
-  assert.equal(leasePlace('auth/userpass/login/bob/h1'), '/leases/show/auth/userpass/login/bob/h1');
+  assert.equal(entryRoute('userpass/', 'users', 'a.b'), '/auth/mount/userpass/users/edit/a.b');
+  assert.equal(transitRoute('team/keys/'), '/secrets/transit/team~2Fkeys');
+  assert.equal(leaseRoute('auth/userpass/login/bob/h1'), '/leases/show/auth/userpass/login/bob/h1');
 });

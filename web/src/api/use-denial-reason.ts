@@ -5,12 +5,11 @@ import { useOwnRights } from './use-own-rights.ts';
 export type Capability = 'create' | 'read' | 'update' | 'delete' | 'list' | 'sudo' | 'patch';
 
 /**
- * Why the session's token may not do something, for `why` of buttons: undefined when it may, and while that is not
- * known, as the server refuses what it must.
- *
- * @param paths as the API names them, for example `secret/data/app`.
+ * Returns a function that says why the session's token may not do something, for the `why` of buttons. It returns undefined when
+ * the token may, and while that is unknown, because the server enforces the rules. `paths` are API paths, such as
+ * `secret/data/app`.
  */
-export function useWhyNotMay(
+export function useDenialReason(
   paths: readonly string[],
 ): (path: string, ...needed: readonly Capability[]) => string | undefined {
   const { answer } = useOwnRights(
