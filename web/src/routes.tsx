@@ -46,7 +46,7 @@ const mfaMethod = lazyPage(() => import('./pages/mfa/method.tsx'));
 const mfaEnforcement = lazyPage(() => import('./pages/mfa/enforcement.tsx'));
 const members = lazyPage(() => import('./pages/identity/members.tsx'));
 const oidcList = lazyPage(() => import('./pages/oidc/list.tsx'));
-const pkiOrder = lazyPage(() => import('./pages/pki/order.tsx'));
+const pkiOrder = lazyPage(() => import('./pages/pki/operation.tsx'));
 const quotas = lazyPage(() => import('./pages/quotas/quotas.tsx'));
 const leases = lazyPage(() => import('./pages/leases/leases.tsx'));
 const addSecondaryTask = lazyPage(() => import('./pages/replication/add-task.tsx'));

@@ -1,4 +1,4 @@
-/** Credentials of a role. The page asks for none before a click: each request makes a user or reveals a password. */
+/** Credentials of a role. The page requests none before a click, because each request creates a user or reveals a password. */
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import { Link } from 'wouter';
@@ -18,7 +18,7 @@ import type { Entry } from './engine.ts';
 
 type Source = Entry & { readonly endpoint: Endpoint };
 
-const MEMBERS = {
+const FIELDS = {
   username: 'Username',
   service_account_name: 'Username',
   password: 'Password',
@@ -49,7 +49,7 @@ export function NewUser(entry: Source) {
   return (
     <Card title="Credentials">
       {progress}
-      {answer !== undefined && <Made answer={answer} ending="deletes this user" />}
+      {answer !== undefined && <IssuedCredentials answer={answer} ending="deletes this user" />}
       <div className="form-actions">
         {answer === undefined ? (
           <Button kind="primary" why={why} onClick={read}>
@@ -69,8 +69,14 @@ export function NewUser(entry: Source) {
   );
 }
 
-/** `ending` is what the engine does when the lease ends. */
-export function Made({ answer, ending }: { readonly answer: ApiResponse; readonly ending: string }) {
+/** Shows newly issued credentials. `ending` says what the engine does when the lease ends. */
+export function IssuedCredentials({
+  answer,
+  ending,
+}: {
+  readonly answer: ApiResponse;
+  readonly ending: string;
+}) {
   const { password, private_key, rsa_private_key } = answer.data;
   const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
   useShownOnce(
@@ -139,7 +145,7 @@ function Values({ answer: { data, warnings } }: { readonly answer: ApiResponse }
   return (
     <>
       <Warnings lines={warnings} />
-      {Object.entries(MEMBERS)
+      {Object.entries(FIELDS)
         .filter(([member]) => member in data)
         .map(([member, label]) => (
           <SecretValue

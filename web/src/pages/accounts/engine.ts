@@ -36,7 +36,7 @@ export function kindOf<K extends Kind>({ kinds }: Engine<K>, tab: string): K {
   return kinds.find((kind) => kind.tab === tab) ?? kinds[0];
 }
 
-export function showPlace({ place }: Engine, { mount, name }: Entry, { tab }: Kind): string {
+export function showRoute({ place }: Engine, { mount, name }: Entry, { tab }: Kind): string {
   return `${place(mount, tab)}/show/${segmentInUrl(name)}`;
 }
 

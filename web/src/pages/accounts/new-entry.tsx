@@ -7,7 +7,7 @@ import { TextField } from '../../components/field.tsx';
 import { Warnings } from '../../components/page.tsx';
 import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
-import { type Engine, type EntryForm, type Kind, showPlace } from './engine.ts';
+import { type Engine, type EntryForm, type Kind, showRoute } from './engine.ts';
 
 type Props<K extends Kind> = {
   readonly engine: Engine<K>;
@@ -23,7 +23,7 @@ export function NewEntry<K extends Kind>({ engine, Form, mount, kind, data, chil
   const go = useGo();
   const typed = useDraft('name', '');
   const name = typed.value.trim();
-  const place = showPlace(engine, { mount, name }, kind);
+  const place = showRoute(engine, { mount, name }, kind);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   if (warnings.length > 0) {
     return (

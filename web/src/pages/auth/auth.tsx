@@ -1,4 +1,4 @@
-/** The auth methods: ways to log in. */
+/** The list of auth methods. */
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { mounting, reaches } from '../../api/reach.ts';

@@ -2,7 +2,7 @@
 import { declare } from '@holdfast/api';
 import * as aws from '@holdfast/api/endpoints/aws-auth';
 
-/** What people type. The browser signs with it, and sends the signature. */
+/** The fields that users type. The browser signs a request with them, and sends the signature. */
 const login = declare({
   ...aws.awsAuthLogin,
   fields: {

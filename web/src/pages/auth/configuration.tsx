@@ -1,4 +1,4 @@
-/** The configuration of an auth method: whose logins are good. */
+/** The configuration of an auth method. */
 
 import type { Endpoint } from '@holdfast/api';
 import { ServerError } from '../../api/server-error.ts';

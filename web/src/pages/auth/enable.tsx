@@ -43,7 +43,7 @@ export default function EnableMethod() {
             label="Type"
             value={type}
             onChange={(next) =>
-              // A path that nobody chose goes with the type.
+              // Unless the user has chosen a path, it follows the type.
               typed.set((now) => ({
                 type: next,
                 path: now.path === fieldsOf(now.type).type ? fieldsOf(next).type : now.path,

@@ -10,8 +10,8 @@ export type Layout = {
 };
 
 /**
- * Without these nothing can log in, though the server says so only when the whole is known: a user may have a hash instead
- * of a password, a role is also changed in parts.
+ * Fields without which no login works. They are not declared as required, because a user may have a hash instead of a password,
+ * and a role can be updated in part.
  */
 const NEEDED: ReadonlySet<string> = new Set(['password', 'user_claim', 'organization']);
 
@@ -19,7 +19,7 @@ export function neededFor(endpoint: Endpoint): readonly string[] {
   return Object.keys(endpoint.fields).filter((name) => NEEDED.has(name));
 }
 
-/** What the server takes for true when nobody says anything about it. */
+/** The fields that the server defaults to true. */
 export const FIRST_VALUES: Readonly<Record<string, boolean>> = {
   bind_secret_id: true,
   namespace_in_state: true,
@@ -30,9 +30,8 @@ export const FIRST_VALUES: Readonly<Record<string, boolean>> = {
 const CLI_REDIRECT_URI = 'http://localhost:8250/oidc/callback';
 
 /**
- * What stands in the form of a new role or user. Roles of the two types of token logins differ in how people arrive.
- *
- * @param redirectUri of logins in this interface.
+ * Returns the initial values for a new role or user. JWT and OIDC roles differ in how users log in. `redirectUri` is that of
+ * logins in this UI.
  */
 export function firstValues(type: string, redirectUri: string): Readonly<Record<string, unknown>> {
   return {
@@ -42,7 +41,7 @@ export function firstValues(type: string, redirectUri: string): Readonly<Record<
   };
 }
 
-/** What a role has from the beginning: its page shows the id by itself. */
+/** Fields that can be set only when a role is created. Its page shows the ID separately. */
 const NEW_ONLY: ReadonlySet<string> = new Set(['role_id', 'local_secret_ids']);
 
 /** @param kept what an empty secret does; undefined for something new. */

@@ -127,7 +127,7 @@ function Facts({ data }: { readonly data: Json }) {
   );
 }
 
-/** The path of the thing as the API names it. */
+/** The item's API path. */
 function requestOf({ method, list, name }: EntryProps): string {
   return `auth/${method.mount.path}${folderOf(list.item.path)}/${name}`;
 }
@@ -175,7 +175,7 @@ function Leave(entry: EntryProps) {
   const [ended, setEnded] = useState(false);
   const request = requestOf(entry);
   const whyNot = useDenialReason([request, `sys/leases/revoke-prefix/auth/${mount}login/${name}`]);
-  // Only where each has a login path of its own can its tokens be told from others.
+  // An item's tokens can be told from others only if it has its own login path.
   const prefix =
     method.declared.login?.path.includes('{') && !isMapping ? `auth/${mount}login/${name}` : undefined;
   return (

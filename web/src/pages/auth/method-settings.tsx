@@ -1,4 +1,4 @@
-/** Settings that every auth method has, and its end. */
+/** The settings that every auth method has, and the action that disables it. */
 
 import { sysAuthMount, sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
 import { call } from '../../api/call.ts';

@@ -1,4 +1,4 @@
-/** What an application logs in with: the id of its role, and secret ids, each shown once. */
+/** An application's login credentials: its role ID, and secret IDs, each shown once. */
 import '../../components/daily.css';
 import {
   approleRoleId,
@@ -22,7 +22,7 @@ import { durationText, numberText, utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 
-/** Long enough to hand it to a machine, too short to lie about. */
+/** Long enough to hand it to a machine, and too short to be left lying around. */
 const WRAPPED_FOR = '5m';
 
 const FIELDS = ['ttl', 'num_uses', 'metadata', 'cidr_list', 'token_bound_cidrs'];
@@ -84,7 +84,7 @@ export function SecretIds({ mount, role }: Role) {
           onCancel={() => setStep('list')}
         />
       )}
-      {typeof step === 'object' && <Made answer={step} onDone={() => setStep('list')} />}
+      {typeof step === 'object' && <CreatedSecretId answer={step} onDone={() => setStep('list')} />}
       {!isDenied(list.error) && <ErrorNotice error={list.error} title="The secret IDs cannot be listed" />}
       {list.loading && <Loading what="Loading the secret IDs" />}
       {!list.loading && list.error === undefined && list.names.length === 0 && (
@@ -147,7 +147,7 @@ function NewSecretId({
   );
 }
 
-function Made({ answer, onDone }: { readonly answer: ApiResponse; readonly onDone: () => void }) {
+function CreatedSecretId({ answer, onDone }: { readonly answer: ApiResponse; readonly onDone: () => void }) {
   const wrapping = answer.wrapInfo?.['token'];
   const isWrapped = typeof wrapping === 'string';
   const secret = isWrapped ? wrapping : String(answer.data['secret_id'] ?? '');

@@ -32,7 +32,7 @@ export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: nu
       {made === undefined ? (
         <Request key={saves} {...entry} onDone={setMade} />
       ) : (
-        <Made answer={made} forget={() => setMade(undefined)} />
+        <IssuedCredentials answer={made} forget={() => setMade(undefined)} />
       )}
     </Card>
   );
@@ -74,7 +74,13 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Ap
   );
 }
 
-function Made({ answer, forget }: { readonly answer: ApiResponse; readonly forget: () => void }) {
+function IssuedCredentials({
+  answer,
+  forget,
+}: {
+  readonly answer: ApiResponse;
+  readonly forget: () => void;
+}) {
   const envelope: { readonly lease_id: string; readonly lease_duration: number } = JSON.parse(answer.text);
   useShownOnce(String(answer.data['secret_key']), 'the secret access key');
   return (

@@ -1,3 +1,4 @@
+/** The backup schedules, each with its state and recovery window. */
 import type { Endpoint } from '@holdfast/api';
 import {
   type BackupRow,
@@ -32,7 +33,7 @@ import { Figures } from '../replication/figures.tsx';
 import { BackupCommands } from './commands.tsx';
 import { FirstBackup } from './first-backup.tsx';
 import { BACKUP_PATH, useBackups } from './use-backups.ts';
-import { backupWords, reachText, WINDOW_WARNINGS, windowsText } from './words.ts';
+import { backupStatusLabel, reachText, WINDOW_WARNINGS, windowsText } from './words.ts';
 
 const TASKS: Readonly<Record<BackupTask, string>> = {
   full: 'Taking a full backup',
@@ -97,7 +98,7 @@ export default function Backups() {
 function Backup({ row, again }: { readonly row: BackupRow; readonly again: () => void }) {
   const { name, running, proof } = row;
   const isUnknown = row.destination_state === 'unknown';
-  const { tone, text } = backupWords([row], useNow());
+  const { tone, text } = backupStatusLabel([row], useNow());
   const paths = { run: `${BACKUP_PATH}run/${name}`, verify: `${BACKUP_PATH}verify/${name}` };
   const whyNot = useDenialReason(Object.values(paths));
   const { failure, send } = useSending();
@@ -151,7 +152,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           { term: 'Recovery window', value: isUnknown ? 'unknown' : windowsText(row.windows) },
           ...(row.recovery_window ? windowRows(row.recovery_window) : []),
           { term: 'Next full backup', value: utcText(row.next_full) },
-          ...(proof?.passed ? [{ term: 'Restore test', value: proofText(proof) }] : []),
+          ...(proof?.passed ? [{ term: 'Restore test', value: restoreTestText(proof) }] : []),
         ]}
       />
       <ErrorNotice error={failure} />
@@ -204,6 +205,6 @@ function windowRows({ from, from_any_node, from_current_keys, nodes }: RecoveryW
   return [...(nodes.length > 0 ? ofNodes : []), ...(from_current_keys === from ? [] : [ofKeys])];
 }
 
-function proofText({ entries, duration_ms, root }: RestoreTestResult): string {
+function restoreTestText({ entries, duration_ms, root }: RestoreTestResult): string {
   return `A scratch server restored ${countedText(entries, 'entry', 'entries')} in ${msText(duration_ms)}. Merkle root ${root.slice(0, 12)} matches.`;
 }

@@ -1,4 +1,4 @@
-/** What monitoring and a runbook run for a backup. */
+/** The commands for a backup, for monitoring and runbooks. */
 
 import { shellWord } from '@holdfast/api/shell-word';
 import { callText } from '../../components/call-text.ts';

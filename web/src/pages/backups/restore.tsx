@@ -1,4 +1,4 @@
-/** A restore in two steps: a dry run says which moment the files reach, then the order names the cluster. */
+/** A restore in two steps: a dry run shows which point in time the files reach, then the user confirms with the cluster's name. */
 import type { BackupRestored, BackupRow } from '@holdfast/api/backup';
 import { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
 import { typedTime } from '@holdfast/api/typed-time';
@@ -146,18 +146,22 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
           />
         </Form>
       </Card>
-      {planned?.asked === asked && <Order plan={planned.plan} fields={fields} onDone={onDone} />}
+      {planned?.asked === asked && <ConfirmRestore plan={planned.plan} fields={fields} onDone={onDone} />}
     </>
   );
 }
 
-function Order({ plan, fields, onDone }: Done & { readonly plan: BackupRestored; readonly fields: Json }) {
+function ConfirmRestore({
+  plan,
+  fields,
+  onDone,
+}: Done & { readonly plan: BackupRestored; readonly fields: Json }) {
   const [running, setRunning] = useState(false);
   const progress = useBackups(running).data?.restoring;
   const moment = utcText(plan.restored_to);
   const restore = async (): Promise<void> => {
     setRunning(true);
-    // The newest backup may be another one by now: the order is for the moment that the plan showed.
+    // There may be a newer backup by now, so the request names the time that the plan showed.
     const answer = await call(
       sysBackupRestore,
       'update',

@@ -1,15 +1,15 @@
-/** For the first page: how long ago a restore last proved the backups. */
+/** For the overview page: how long ago a restore test last verified the backups. */
 import { Ago } from '../../components/ago.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { Figures } from '../replication/figures.tsx';
 import { BACKUP_PATH, useBackups } from './use-backups.ts';
-import { backupWords } from './words.ts';
+import { backupStatusLabel } from './words.ts';
 
 export function BackupSummary() {
   const { data, error, loading } = useBackups();
-  const { tone, text } = backupWords(data?.backups ?? [], useNow());
+  const { tone, text } = backupStatusLabel(data?.backups ?? [], useNow());
   const isUnknown = data?.backups.some((row) => row.destination_state === 'unknown');
   return (
     <Card title="Backups" actions={data !== undefined && <Tag tone={tone}>{text}</Tag>}>

@@ -1,9 +1,10 @@
+/** The status labels and texts of backups. */
 import type { BackupRow, BackupWindow, DestinationState, WindowWarning } from '@holdfast/api/backup';
 import type { StatusLabel } from '../../cluster/labels.ts';
 import { utcText } from '../../components/time.ts';
 
-/** A proof that is older says little about the files of today, ms. */
-const PROOF_AGE_MS_MAX: number = 8 * 86_400_000;
+/** A restore test older than this says little about the current files, in ms. */
+const RESTORE_TEST_AGE_MS_MAX: number = 8 * 86_400_000;
 
 export const WINDOW_WARNINGS: Readonly<Record<WindowWarning['kind'], string>> = {
   shrunk: 'Recovery window shrank',
@@ -11,8 +12,8 @@ export const WINDOW_WARNINGS: Readonly<Record<WindowWarning['kind'], string>> = 
   keys: 'Needs the old key shares',
 };
 
-/** The worst that can be said of any of `rows`. */
-export function backupWords(rows: readonly BackupRow[], now: number): StatusLabel {
+/** The worst status among `rows`. */
+export function backupStatusLabel(rows: readonly BackupRow[], now: number): StatusLabel {
   if (rows.length === 0) return { text: 'None', tone: 'warning' };
   const has = (state: DestinationState) => rows.some((row) => row.destination_state === state);
   if (has('incomplete')) return { text: 'Files missing', tone: 'danger' };
@@ -24,11 +25,11 @@ export function backupWords(rows: readonly BackupRow[], now: number): StatusLabe
   if (warning !== undefined) return { text: WINDOW_WARNINGS[warning.kind], tone: 'warning' };
   if (has('empty')) return { text: 'No backup yet', tone: 'warning' };
   if (rows.some((row) => row.last_verified === '')) return { text: 'Not verified yet', tone: 'warning' };
-  const isOld = rows.some((row) => now - Date.parse(row.last_verified) > PROOF_AGE_MS_MAX);
+  const isOld = rows.some((row) => now - Date.parse(row.last_verified) > RESTORE_TEST_AGE_MS_MAX);
   return isOld ? { text: 'Restore test overdue', tone: 'warning' } : { text: 'Verified', tone: 'success' };
 }
 
-/** One of the start times of a recovery window. */
+/** Formats one of the start times of a recovery window. */
 export function reachText(from: string): string {
   if (from === '') return 'Nothing can be recovered';
   return from === 'unknown' ? from : `From ${utcText(from)}`;

@@ -1,16 +1,16 @@
-/** An address of Vault's or OpenBao's UI. It is translated before the login, which then leads to a place of ours. */
+/** Redirects a URL of Vault's or OpenBao's UI. It is translated before the login, which then leads to our route. */
 import { useState } from 'react';
 import { Redirect } from 'wouter';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Empty, PageHeader } from '../../components/page.tsx';
-import { vaultPlace } from './vault-places.ts';
+import { vaultRoute } from './vault-routes.ts';
 
 export default function Bookmark() {
   const { screen } = useCluster();
   // The router has decoded the address in part, and cannot tell %2F from %252F any more.
   const [{ pathname, search, searchParams }] = useState(() => new URL(location.href));
-  const place = vaultPlace(pathname + search);
+  const place = vaultRoute(pathname + search);
   const method = searchParams.get('with');
   if (screen === 'login' && (method !== null || place === undefined)) {
     const query = new URLSearchParams({ next: place ?? '/', ...(method !== null && { with: method }) });

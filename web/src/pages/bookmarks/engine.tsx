@@ -6,7 +6,7 @@ import { AfterAcl } from '../../components/after-acl.tsx';
 import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useRouteParams } from '../../use-route-params.ts';
 import { useMount } from '../secrets/use-mount.ts';
-import { enginePlace } from './engine-places.ts';
+import { engineRoute } from './engine-routes.ts';
 
 export default function EngineBookmark() {
   const place = useRouteParams();
@@ -17,7 +17,7 @@ export default function EngineBookmark() {
   if (mount !== undefined) {
     return (
       <AfterAcl>
-        <Redirect replace to={enginePlace(mount, rest, query, acl)} />
+        <Redirect replace to={engineRoute(mount, rest, query, acl)} />
       </AfterAcl>
     );
   }

@@ -1,4 +1,4 @@
-/** Whether the database of a connection answers, its root password, and what a failover left there. */
+/** Whether the database of a connection responds, its root password, and what a failover left there. */
 import { databaseRotateRoot, databaseStatus } from '@holdfast/api/endpoints/database';
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';

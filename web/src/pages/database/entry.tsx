@@ -33,7 +33,7 @@ export default function Entry() {
   );
 }
 
-/** Nested settings stand beside the others, as in the form. */
+/** Nested settings are shown beside the others, as in the form. */
 function summaryOf({ item }: Kind, data: Json) {
   const fields = 'credential_config' in item.fields ? { ...item.fields, ...CREDENTIAL_FIELDS } : item.fields;
   return { endpoint: { ...item, fields }, data: flattened(data), labels: LABELS };

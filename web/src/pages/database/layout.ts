@@ -6,7 +6,7 @@ import type { FormInput } from '../../forms/model.ts';
 import { familyOf } from './families.ts';
 import type { Kind } from './kinds.ts';
 
-/** The statements for a read-only user of a connection, given as a read answers. */
+/** The statements for a read-only user of a connection, which is given as a read returns it. */
 export function readOnlyStatements(connection: Json): string {
   const database = /\)\/([^?]*)/.exec(String(flattened(connection)['connection_url']))?.[1];
   return familyOf(connection['plugin_name']).creation(database ?? '');
@@ -29,7 +29,7 @@ const CERTIFICATE_FIELDS: Readonly<Record<string, Field>> = {
   signature_bits: { type: 'int', description: '256, 384 or 512.' },
 };
 
-/** The members of `credential_config` of a role, each as a field of its own. */
+/** The fields inside a role's `credential_config`, each as a form field. */
 export const CREDENTIAL_FIELDS: Readonly<Record<string, Field>> = {
   password_policy: {
     type: 'string',
@@ -103,7 +103,7 @@ export function groupsOf({ tab }: Kind, typed: FormInput): readonly FieldGroup[]
   }[tab];
 }
 
-/** The answer of a read, by the names of the fields. */
+/** Flattens a read response into the form's field names. */
 export function flattened({ connection_details, credential_config, ...data }: Json): Json {
   // The command line stores details as texts.
   const details = Object.entries(connection_details ?? {}).map(([name, value]) => [

@@ -1,4 +1,4 @@
-/** The consent of the cluster that serves, to a new standby. */
+/** The form fields with which the serving cluster admits a new DR secondary. */
 import { readActivationToken } from '../../cluster/activation-token.ts';
 import { TextArea, TextField, TokenField } from '../../components/field.tsx';
 

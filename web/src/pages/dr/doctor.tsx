@@ -1,4 +1,4 @@
-/** Tries the way to a primary hop by hop, and changes nothing. */
+/** Diagnoses the connection to a primary hop by hop. It changes nothing. */
 
 import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
 import { useState } from 'react';

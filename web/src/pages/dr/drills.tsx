@@ -40,7 +40,7 @@ import { ReplicationFrame } from '../replication/frame.tsx';
 import { Authorised } from './authorised.tsx';
 import { checksOf, needsToken } from './drill-checks.ts';
 import { PrepareDrill } from './drill-prepare.tsx';
-import { CheckList, Findings, outcomeWords } from './findings.tsx';
+import { CheckList, Findings, outcomeLabel } from './findings.tsx';
 import { useReadiness } from './use-readiness.ts';
 
 type Access = { readonly options: CallOptions };
@@ -229,7 +229,7 @@ function DrillCommand() {
 }
 
 function Outcome({ passed }: { readonly passed: boolean }) {
-  const { tone, text } = outcomeWords(passed);
+  const { tone, text } = outcomeLabel(passed);
   return <Tag tone={tone}>{text}</Tag>;
 }
 
@@ -274,7 +274,7 @@ function OneDrill({ id, options }: Access & { readonly id: string }) {
       <Warnings lines={record.warnings} />
       <Findings
         findings={record.checks.map(({ name, passed, detail }) => ({
-          state: outcomeWords(passed),
+          state: outcomeLabel(passed),
           title: name,
           reason: detail,
         }))}

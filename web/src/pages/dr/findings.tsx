@@ -27,7 +27,7 @@ export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', StatusLabel>> 
   skipped: { text: 'Skipped', tone: 'neutral' },
 };
 
-export function outcomeWords(passed: boolean): StatusLabel {
+export function outcomeLabel(passed: boolean): StatusLabel {
   return passed ? { text: 'Passed', tone: 'success' } : { text: 'Failed', tone: 'danger' };
 }
 
@@ -54,7 +54,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
   );
 }
 
-/** To the page on which the next step of a condition is taken, or else to its section of the runbook. */
+/** Links to the page on which the next step of a condition is taken, or else to its section of the runbook. */
 function Links({ code }: { readonly code: Code }) {
   const condition = CONDITIONS[code];
   const [label, path] =

@@ -1,6 +1,6 @@
 /**
- * Failover, switchover, failback and follow, each as one page. The server plans, journals and resumes; the page shows the plan
- * and gives one order. It stays while the role of the cluster changes under it, and ends at the report.
+ * Failover, switchover, failback and rejoin, each as one page. The server plans, journals and resumes; the page shows the plan
+ * and sends one command. It stays open while the cluster's role changes, and ends at the report.
  */
 import './dr.css';
 import type { Endpoint } from '@holdfast/api';
@@ -38,12 +38,18 @@ import { Lines, RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
 import { promiseText } from './auto-failover/words.ts';
-import { agreementTo, type Doubt, doubtsAbout, NOBODY_ASKED, unaskedIn } from './doubts.ts';
+import { ClusterStates, FailoverWarnings } from './cluster-states.tsx';
+import {
+  ALL_STATES_UNKNOWN,
+  confirmationText,
+  type FailoverWarning,
+  failoverWarnings,
+  unknownStateWarnings,
+} from './failover-warnings.ts';
 import { CheckList, StepList } from './findings.tsx';
 import { LostRekeyCard } from './lost-rekey.tsx';
 import { PURPOSES } from './purposes.ts';
 import { RunsElsewhere } from './runs-elsewhere.tsx';
-import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReports } from './use-reports.ts';
 import { WithoutWitness, WitnessWarning } from './without-witness.tsx';
@@ -56,15 +62,15 @@ const ENDPOINTS: Readonly<Record<Workflow, Endpoint>> = {
   follow: sysReplicationDrFollow,
 };
 
-/** Steps 1 and 3 tell of link and lag themselves, and it is too late for a drill. */
-const TOLD_OR_LATE: readonly CheckName[] = ['link', 'lag', 'drill'];
+/** Checks that are not repeated: steps 1 and 3 cover the link and the lag, and it is too late for a drill. */
+const OMITTED_CHECKS: readonly CheckName[] = ['link', 'lag', 'drill'];
 
 export default function Guided() {
   const { tab } = useRouteParams();
   const verb = WORKFLOWS.find((name) => name === tab);
   const mode = useCluster().dr?.mode;
   if (verb === undefined) return <NotFound />;
-  if (mode !== 'disabled' && mode !== 'unsupported') return <Act key={verb} verb={verb} />;
+  if (mode !== 'disabled' && mode !== 'unsupported') return <WorkflowPage key={verb} verb={verb} />;
   return (
     <ReplicationFrame>
       <NotEnabled type="dr" />
@@ -72,7 +78,7 @@ export default function Guided() {
   );
 }
 
-function Act({ verb }: { readonly verb: Workflow }) {
+function WorkflowPage({ verb }: { readonly verb: Workflow }) {
   const [running, setRunning] = useState(false);
   const {
     data: plan,
@@ -187,11 +193,11 @@ function Steps(props: StepsProps) {
   const seen = who.data && who.error === undefined ? withOwnObservations(who.data, own) : undefined;
   const doubts =
     isFailover && seen !== undefined
-      ? [...doubtsAbout(seen, now, isWarmStandby), ...unaskedIn(seen, plan.other?.cluster_id)]
+      ? [...failoverWarnings(seen, now, isWarmStandby), ...unknownStateWarnings(seen, plan.other?.cluster_id)]
       : [];
-  if (isFailover && seen === undefined && !who.loading) doubts.push(NOBODY_ASKED);
+  if (isFailover && seen === undefined && !who.loading) doubts.push(ALL_STATES_UNKNOWN);
   const needsAdmission = plan.needs.includes('primary_token');
-  // A dry run passes the same authorisation as the order.
+  // A dry run needs the same authorisation as the command.
   const trial = useTypedRead(
     ENDPOINTS[plan.verb],
     { dr_operation_token: token, dry_run: true },
@@ -212,8 +218,8 @@ function Steps(props: StepsProps) {
       <Card title={words.question}>
         {who.loading && <Loading what="Querying the other clusters" />}
         <ErrorNotice error={who.error} title="The other clusters were not queried" />
-        <Doubts doubts={doubts} />
-        {seen !== undefined && <Sightings who={seen} />}
+        <FailoverWarnings doubts={doubts} />
+        {seen !== undefined && <ClusterStates who={seen} />}
         {isFailover && doubts.length === 0 && (
           <p className="help">
             This cluster cannot tell an outage from a network partition, so open the link to {there} in your
@@ -255,7 +261,7 @@ function Steps(props: StepsProps) {
         )}
       </Card>
       <Loss plan={plan} />
-      <Order
+      <ConfirmStep
         {...props}
         doubts={doubts}
         why={who.loading ? 'The other clusters have not responded yet.' : lacks}
@@ -266,7 +272,7 @@ function Steps(props: StepsProps) {
 }
 
 function Loss({ plan: { verb, loss, verdict } }: { readonly plan: Plan }) {
-  // A cluster that has yet to follow cannot take over, and its verdict says no more than that.
+  // A cluster that has yet to rejoin cannot take over, and its readiness says no more than that.
   const takesOverNow = verb === 'failover' || verb === 'switchover';
   return (
     <Card
@@ -279,14 +285,16 @@ function Loss({ plan: { verb, loss, verdict } }: { readonly plan: Plan }) {
       </p>
       {takesOverNow && (
         <CheckList
-          checks={verdict.checks.filter(({ name, state }) => state !== 'go' && !TOLD_OR_LATE.includes(name))}
+          checks={verdict.checks.filter(
+            ({ name, state }) => state !== 'go' && !OMITTED_CHECKS.includes(name),
+          )}
         />
       )}
     </Card>
   );
 }
 
-function Order({
+function ConfirmStep({
   plan,
   words,
   running,
@@ -296,7 +304,7 @@ function Order({
   why: lacks,
   fields,
 }: StepsProps & {
-  readonly doubts: readonly Doubt[];
+  readonly doubts: readonly FailoverWarning[];
   readonly why: string | undefined;
   readonly fields: Json;
 }) {
@@ -311,7 +319,7 @@ function Order({
     plan.resumes === null
       ? `${words.order}${force ? ' by force' : ''}`
       : `Continue the ${PURPOSES[plan.verb].noun}`;
-  const agree = agreementTo(plan, doubts);
+  const agree = confirmationText(plan, doubts);
   const objections = force && (
     <Notice tone="danger" title="Force overrides these blockers:">
       <Lines lines={plan.obstacles} />
@@ -357,7 +365,7 @@ function Order({
             <Journal plan={plan} waiting={waiting} />
           ) : (
             <>
-              <Doubts doubts={doubts} />
+              <FailoverWarnings doubts={doubts} />
               {objections}
               {withoutWitness && <WitnessWarning />}
               <p>{plan.summary}</p>

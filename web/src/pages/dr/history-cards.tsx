@@ -1,4 +1,4 @@
-/** What the server has kept: the lag of the last hours, and events in order. */
+/** The server's replication history: the lag of the last hours, and the events in order. */
 import './dr.css';
 import '../../components/plot.css';
 import type { Lag } from '@holdfast/api/history';

@@ -6,7 +6,7 @@ import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { WhichCluster } from '../replication/role-button.tsx';
-import { contactTitle } from '../secondary/promotion-words.ts';
+import { contactTitle } from '../secondary/promotion-texts.ts';
 import { needsToken, PreparedToken } from './authorise.tsx';
 import { KeyForm, useAttempt } from './key-form.tsx';
 

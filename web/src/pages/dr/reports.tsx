@@ -61,7 +61,7 @@ export default function Reports() {
   );
 }
 
-/** Green is for a result that stands and lost nothing. */
+/** Green is for a result that is still current and lost nothing. */
 function toneOf({ state, current, missing, next, source }: Report): Tone {
   if (!current) return 'neutral';
   if (source?.written_after === 'no') return TONES[state];

@@ -13,8 +13,8 @@ import { UiLink } from '../../components/ui-link.tsx';
 import { Site } from './site.tsx';
 import { Witness } from './witness.tsx';
 
-/** Each act runs on the cluster that it is for. */
-const ACTS = {
+/** Each operation runs on the cluster that it applies to. */
+const OPERATIONS = {
   switchover: { page: 'dr/switchover', label: 'Switch over' },
   follow: { page: 'dr/follow', label: 'Rejoin' },
 };
@@ -29,7 +29,7 @@ export function TopologyCard() {
   const since = useUnknownSince();
   const first = data?.clusters.find(({ primary }) => primary) ?? data?.clusters[0];
   // The line from the witness ends at the lowest cluster.
-  const place = ({ this_cluster, cluster_name }: TopologyCluster): number =>
+  const rankOf = ({ this_cluster, cluster_name }: TopologyCluster): number =>
     data?.auto_failover
       ? Number(first?.this_cluster ? cluster_name === data.auto_failover.secondary : this_cluster)
       : 0;
@@ -47,7 +47,7 @@ export function TopologyCard() {
           <ul>
             {data?.clusters
               .filter((cluster) => cluster !== first)
-              .toSorted((one, other) => place(one) - place(other))
+              .toSorted((one, other) => rankOf(one) - rankOf(other))
               .map((cluster) => (
                 <li key={cluster.api_address + cluster.cluster_name}>
                   <Line cluster={cluster} />
@@ -99,7 +99,11 @@ function Line({
 }
 
 function DrSite({ cluster }: { readonly cluster: TopologyCluster }) {
-  const act = cluster.connected ? ACTS.switchover : cluster.state === 'replaced' ? ACTS.follow : undefined;
+  const act = cluster.connected
+    ? OPERATIONS.switchover
+    : cluster.state === 'replaced'
+      ? OPERATIONS.follow
+      : undefined;
   const action = act !== undefined && !cluster.this_cluster && cluster.api_address !== '' && (
     <UiLink address={cluster.api_address} page={act.page}>
       {act.label}

@@ -2,7 +2,7 @@ import { sysReplicationDrReports } from '@holdfast/api/endpoints/sys-replication
 import type { Report } from '@holdfast/api/failover';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 
-/** Newest first. The first one is the journal of an act that runs. */
+/** Reads the reports, newest first. The first is the journal of a running operation, if there is one. */
 export function useReports(everyMs: number) {
   return useTypedRead<{ readonly reports: readonly Report[] }>(
     sysReplicationDrReports,

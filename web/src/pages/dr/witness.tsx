@@ -5,7 +5,7 @@ import { Link } from 'wouter';
 import { useCluster, useThisCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Tag } from '../../components/page.tsx';
-import { sentence, stateWords } from './auto-failover/words.ts';
+import { autoFailoverLabel, sentence } from './auto-failover/words.ts';
 
 const LINKS = {
   reachable: { look: 'up', text: 'Reachable', tone: 'success' },
@@ -40,7 +40,7 @@ export function Witness({
           <Tag>{type}</Tag>
         </div>
         <p className="help">
-          <Link href="/dr/auto-failover">Automatic failover: {stateWords(status).text}</Link>
+          <Link href="/dr/auto-failover">Automatic failover: {autoFailoverLabel(status).text}</Link>
         </p>
         <p className="site-node">
           <code>{location}</code>

@@ -1,4 +1,4 @@
-/** Who is in a group, as a part of its form. */
+/** The members of a group, as a part of its form. */
 import { useState } from 'react';
 import type { Json } from '../../api/call.ts';
 import { TextField } from '../../components/field.tsx';

@@ -26,7 +26,7 @@ export type Kind = {
   readonly create: Endpoint;
   readonly alias: Endpoint;
   readonly createAlias: Endpoint;
-  /** Path of requests about one of them. */
+  /** The API path of one of them. */
   readonly request: string;
 };
 
@@ -98,13 +98,13 @@ export function membersIn(data: Json | undefined): readonly Member[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Names that the server made say nothing: the users behind them do. */
+/** Describes an entity or group. A generated name is meaningless, so its aliases are shown instead. */
 export function memberText({ name, aliases, namespace }: Member): string {
   const text = aliases.length === 0 ? name : `${name} (${aliases.map((alias) => alias.name).join(', ')})`;
   return namespace === undefined ? text : `${text} in namespace ${namespaceLabel(namespace)}`;
 }
 
-/** Auth methods on which both have a user: only one of the two can stay. */
+/** Returns the auth methods on which both entities have an alias. Only one of the two can stay. */
 export function conflictsOf(
   one: readonly Alias[],
   other: readonly Alias[],

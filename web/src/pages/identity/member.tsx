@@ -1,4 +1,4 @@
-/** One entity or group: what it may do, which users it stands for, and its end. */
+/** One entity or group: its policies, its aliases, and its deletion. */
 
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';

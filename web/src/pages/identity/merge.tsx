@@ -1,4 +1,4 @@
-/** Making one entity of two: the same person or machine was met by two ways. */
+/** Merges two entities, for a person or machine that has logged in through two auth methods. */
 
 import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
 import { useState } from 'react';

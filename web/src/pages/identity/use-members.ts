@@ -11,7 +11,7 @@ export type Members = {
 /** All entities or all groups. */
 export function useMembers(kind: Kind): Members {
   const { answer, error, loading } = useRead(kind.ids, {}, { operation: 'list' });
-  // Nothing there is a 404.
+  // An empty list is a 404.
   const isNone = error instanceof ServerError && error.status === 404;
   return { members: membersIn(answer?.data), loading, error: isNone ? undefined : error };
 }

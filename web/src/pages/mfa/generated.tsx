@@ -1,4 +1,4 @@
-/** The answer to a request for a secret: the secret, or that the entity has one already. */
+/** The result of generating an MFA secret: the secret, or a notice that the entity has one already. */
 import type { ApiResponse } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { Warnings } from '../../components/page.tsx';

@@ -1,4 +1,4 @@
-/** In place of every page of a locked namespace. */
+/** Replaces every page of a locked namespace. */
 import { PageHeader } from '../../components/page.tsx';
 import { noteNamespaceChange } from '../../session/namespace.ts';
 import { useNamespace } from '../../session/use-store.ts';

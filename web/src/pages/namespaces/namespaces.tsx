@@ -1,4 +1,4 @@
-/** The children of the namespace that shows. */
+/** The children of the current namespace. */
 
 import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
 import { Link } from 'wouter';

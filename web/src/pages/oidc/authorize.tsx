@@ -124,7 +124,7 @@ function Frame({ children }: { readonly children: ReactNode }) {
   );
 }
 
-/** What the application is told; undefined when the user has to log in first. Throws what only the user is told. */
+/** Returns the result for the application; undefined when the user has to log in first. Throws errors that only the user sees. */
 async function resultOf(request: AuthorizationRequest, signal: AbortSignal): Promise<Result | undefined> {
   const { fields, namespace = '', prompt } = request;
   const isSilent = prompt === 'none';

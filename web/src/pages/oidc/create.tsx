@@ -10,7 +10,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
 import { ItemForm } from './form.tsx';
-import { crumbsOf, itemPlace, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
+import { crumbsOf, itemRoute, type Kind, kindAt, listRoute, pathOf } from './kinds.ts';
 
 export default function Create() {
   const kind = kindAt(useRouteParams().tab);
@@ -40,9 +40,9 @@ function New({ kind }: { readonly kind: Kind }) {
           }}
           onDone={({ warnings }) => {
             warningsStore.set(warnings);
-            go(itemPlace(kind, name));
+            go(itemRoute(kind, name));
           }}
-          cancel={<ButtonLink to={listPlace(kind)}>Cancel</ButtonLink>}
+          cancel={<ButtonLink to={listRoute(kind)}>Cancel</ButtonLink>}
         >
           <TextField label="Name" value={typed.value} onChange={typed.set} />
         </ItemForm>

@@ -25,7 +25,7 @@ import { KINDS as MEMBERS } from '../identity/kinds.ts';
 import { MemberLinks } from '../identity/member-links.tsx';
 import { NotFound } from '../not-found.tsx';
 import { FLOWS, ItemForm, LABELS } from './form.tsx';
-import { crumbsOf, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
+import { crumbsOf, type Kind, kindAt, listRoute, pathOf } from './kinds.ts';
 
 const SHOWN_APART = ['issuer', 'entity_ids', 'group_ids'];
 
@@ -87,7 +87,7 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
               why={whyNot(path, 'delete')}
               act={async () => {
                 await call(kind.item, 'delete', { name });
-                go(listPlace(kind));
+                go(listRoute(kind));
               }}
             >
               {kind.deletion}

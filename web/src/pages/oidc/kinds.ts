@@ -1,4 +1,4 @@
-/** The kinds of things that the OIDC provider is made of, one tab each. */
+/** The kinds of item that make up the OIDC provider, one tab each. */
 import type { Endpoint } from '@holdfast/api';
 import { identityOidcKey, identityOidcKeys } from '@holdfast/api/endpoints/identity-oidc';
 import {
@@ -79,20 +79,20 @@ export function kindAt(tab: string): Kind | undefined {
   return KINDS.find(({ one }) => `${one}s` === (tab || 'clients'));
 }
 
-export function listPlace({ one }: Kind): string {
+export function listRoute({ one }: Kind): string {
   return one === 'client' ? '/oidc' : `/oidc/${one}s`;
 }
 
-export function createPlace({ one }: Kind): string {
+export function createRoute({ one }: Kind): string {
   return `/oidc/${one}s/create`;
 }
 
-export function itemPlace({ one }: Kind, name: string): string {
+export function itemRoute({ one }: Kind, name: string): string {
   return `/oidc/${one}s/show/${segmentInUrl(name)}`;
 }
 
 export function crumbsOf(kind: Kind) {
-  return [{ to: listPlace(kind), label: `OIDC ${kind.one}s` }];
+  return [{ to: listRoute(kind), label: `OIDC ${kind.one}s` }];
 }
 
 /** The API path of one, or with no name the prefix of all. */

@@ -8,10 +8,10 @@ import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader, type Tab, Tabs, Tag } from '../../components/page.tsx';
 import { useRouteParams } from '../../use-route-params.ts';
 import { NotFound } from '../not-found.tsx';
-import { createPlace, itemPlace, KINDS, type Kind, kindAt, listPlace, pathOf } from './kinds.ts';
+import { createRoute, itemRoute, KINDS, type Kind, kindAt, listRoute, pathOf } from './kinds.ts';
 
 const TABS: readonly Tab[] = KINDS.map((kind) => ({
-  to: listPlace(kind),
+  to: listRoute(kind),
   label: kind.title,
   needs: listing(`identity/oidc/${kind.one}/`),
 }));
@@ -34,7 +34,7 @@ function Names({ kind }: { readonly kind: Kind }) {
   const acl = useAcl();
   const list = useNames(kind.list, {});
   const create = (
-    <ButtonLink to={createPlace(kind)} kind="primary" needs={creating(pathOf(kind))}>
+    <ButtonLink to={createRoute(kind)} kind="primary" needs={creating(pathOf(kind))}>
       Create {kind.one}
     </ButtonLink>
   );
@@ -46,7 +46,7 @@ function Names({ kind }: { readonly kind: Kind }) {
         list={list}
         to={(name) =>
           reaches(acl, { path: `identity/oidc/${kind.one}/${name}`, can: 'read' })
-            ? itemPlace(kind, name)
+            ? itemRoute(kind, name)
             : undefined
         }
         kind={(name) => name === kind.builtIn && <Tag>built-in</Tag>}

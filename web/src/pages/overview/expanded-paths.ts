@@ -25,7 +25,7 @@ export async function expandedPaths(
   const namesIn: Lister = async (folder) =>
     reaches(acl, { path: metadata + folder, can: 'list' }) ? lister(metadata + folder) : undefined;
 
-  /** A place that the token can write to is of use even while it is empty. */
+  /** A path that the token can write to is useful even while it is empty. */
   const isMissing = async ({ path, access }: GrantedPath): Promise<boolean> => {
     if (access === 'Write' || access === 'Read and write') return false;
     const folder = path.slice(0, path.lastIndexOf('/') + 1);

@@ -4,7 +4,7 @@ import { grantedNames, isPattern, usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 import { collectionsOf, entranceOf } from '../secrets/collections.ts';
-import { type GrantedPath, grantedPaths, isFolder, literalPart, placeOf } from '../secrets/granted-paths.ts';
+import { type GrantedPath, grantedPaths, isFolder, kvRoute, literalPart } from '../secrets/granted-paths.ts';
 import { isBuiltIn, type Mount, typeWords } from '../secrets/mounts.ts';
 
 export type GrantedItem = {
@@ -53,6 +53,6 @@ export function kvItem(mount: Mount, { path, access }: GrantedPath): GrantedItem
     name: path,
     kind: isPattern(path) ? 'Matching paths' : isFolder(path) ? 'Folder' : 'Secret',
     access: [access],
-    to: placeOf(mount, literalPart(path)),
+    to: kvRoute(mount, literalPart(path)),
   };
 }

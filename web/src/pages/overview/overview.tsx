@@ -40,7 +40,7 @@ const OPERATING = ['replication/', 'storage/raft/', 'rekey', 'rotate', 'seal', '
   (path): Area => ({ path: `sys/${path}`, change: true }),
 );
 
-/** Where one lands after login. */
+/** The landing page after login. */
 export default function Overview() {
   const acl = useStore(aclStore);
   const isOffered = useOffered();

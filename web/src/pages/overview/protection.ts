@@ -2,12 +2,12 @@
 import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
 import { countedText } from '../../components/time.ts';
 
-/** While both sides are compared its index says nothing of what it holds. */
+/** During a Merkle sync, its WAL index says nothing about the data that it holds. */
 function lagOf(row: SecondaryRow): number | undefined {
   return row.state === 'compare' || row.lagUnknownSince !== undefined ? undefined : row.lagRecords;
 }
 
-/** Of the secondaries that are connected: how far the others are behind is told beside each of them. */
+/** Describes the largest lag of the connected secondaries. The lag of the others is shown beside each of them. */
 export function furthestBehindText(dr: DrStatus): string {
   const lags = dr.secondaries.filter((row) => row.connected).map(lagOf);
   if (lags.length === 0) return 'No secondary is connected';

@@ -5,7 +5,7 @@ import { useTypedRead } from '../../api/use-typed-read.ts';
 import { Card, ErrorNotice, Loading, Tag } from '../../components/page.tsx';
 import { CHECK_STATE, CheckList } from '../dr/findings.tsx';
 
-/** `data` is undefined while the readiness cannot be read: an old answer must not pass for the current one. */
+/** `data` is undefined while the readiness cannot be read: an old response must not pass for the current one. */
 export function useReadiness() {
   const reading = useTypedRead<PerformanceReadiness>(
     sysReplicationPerformanceVerdict,

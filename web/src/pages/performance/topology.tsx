@@ -36,7 +36,7 @@ function Picture({ topology }: { readonly topology: ReplicationTopology }) {
   const rows = [...clusters.keys()].filter((at) => linkTo(at)?.kind !== 'dr');
   const own = clusters.findIndex(({ this_cluster }) => this_cluster);
   const ownRow = rows.includes(own) ? own : linkTo(own)?.from;
-  // Without DR links there is room for the performance secondaries beside their primary.
+  // Without DR links there is space for the performance secondaries beside their primary.
   const beside = links.some(({ kind }) => kind === 'dr') ? 'dr' : 'performance';
   return (
     <ul className="regions">

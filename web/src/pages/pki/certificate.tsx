@@ -6,7 +6,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
-import { crumbsOf, Details, Documents, Standing } from './parts.tsx';
+import { crumbsOf, Details, Documents, ValidityTag } from './parts.tsx';
 
 export default function CertificatePage() {
   const { mount, name: serial } = useRouteParams();
@@ -25,7 +25,7 @@ export default function CertificatePage() {
       <PageHeader
         title={title}
         crumbs={crumbsOf(mount, 'certificates')}
-        tags={details && <Standing details={details} />}
+        tags={details && <ValidityTag details={details} />}
       >
         <code>{serial}</code>
       </PageHeader>

@@ -6,7 +6,7 @@ import type { ReadResult } from '../../api/use-read.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useRouteParams } from '../../use-route-params.ts';
-import { layoutOf } from './orders.ts';
+import { layoutOf } from './operations.ts';
 
 type Props = {
   readonly endpoint: Endpoint;

@@ -12,7 +12,7 @@ import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { Changes } from './changes.tsx';
 import { pki } from './endpoints.ts';
-import { crumbsOf, Details, Documents, OrderLinks, Standing } from './parts.tsx';
+import { crumbsOf, Details, Documents, OperationLinks, ValidityTag } from './parts.tsx';
 
 const ISSUER = 'issuer/{issuer_ref}';
 
@@ -29,8 +29,8 @@ export default function IssuerPage() {
       <PageHeader
         title={title}
         crumbs={crumbsOf(mount, 'issuers')}
-        tags={details && <Standing details={details} />}
-        actions={<OrderLinks to={['sign-intermediate']} />}
+        tags={details && <ValidityTag details={details} />}
+        actions={<OperationLinks to={['sign-intermediate']} />}
       />
       <ErrorNotice error={reading.error} title="This issuer cannot be shown" />
       {reading.loading && <Loading what="Loading the issuer" />}

@@ -8,7 +8,7 @@ import { Card, Empty, ErrorNotice, Table } from '../../components/page.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
-import { OrderLinks, useListed } from './parts.tsx';
+import { OperationLinks, useListed } from './parts.tsx';
 
 const KINDS = {
   key: { title: 'Keys', list: 'keys', parameter: 'key_ref', column: 'key_name' },
@@ -22,7 +22,7 @@ function KeyList({ kind }: { readonly kind: keyof typeof KINDS }) {
   const endpoint = pki(`${kind}/{${parameter}}`);
   const remove = (id: string) => call(endpoint, 'delete', { [parameter]: id }, { mount }).then(again);
   return (
-    <Card title={title} actions={<OrderLinks to={[kind]} />}>
+    <Card title={title} actions={<OperationLinks to={[kind]} />}>
       {notice}
       {isEmpty && <Empty title="There are no keys" />}
       {rows.length > 0 && (

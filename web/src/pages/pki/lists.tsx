@@ -15,7 +15,7 @@ import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { pkiRolesOf } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
-import { OrderLinks, Standing, useListed } from './parts.tsx';
+import { OperationLinks, useListed, ValidityTag } from './parts.tsx';
 
 const ROWS_PER_PAGE = 100;
 
@@ -26,7 +26,7 @@ export function Issuers() {
   const { mount } = useRouteParams();
   const { rows, isEmpty, notice } = useListed('issuers');
   return (
-    <Card title="Issuers" actions={<OrderLinks to={['root', 'intermediate', 'import']} />}>
+    <Card title="Issuers" actions={<OperationLinks to={['root', 'intermediate', 'import']} />}>
       {notice}
       {isEmpty && (
         <Empty
@@ -69,7 +69,7 @@ function IssuerRow({ id, info }: { readonly id: string; readonly info: Json }) {
       </td>
       <td>{details && String(details['issuer'])}</td>
       <td>{details && utcText(String(details['not_after']))}</td>
-      <td>{details && <Standing details={details} />}</td>
+      <td>{details && <ValidityTag details={details} />}</td>
     </tr>
   );
 }
@@ -81,7 +81,7 @@ export function Roles() {
   // Without the Certificates tab, this is the way to a revocation.
   const hasCertificates = reaches(acl, { path: `${mount}certs/detailed/`, can: 'list' });
   return (
-    <Card title="Roles" actions={<OrderLinks to={hasCertificates ? ['role'] : ['role', 'revoke']} />}>
+    <Card title="Roles" actions={<OperationLinks to={hasCertificates ? ['role'] : ['role', 'revoke']} />}>
       <CollectionList
         label="Roles"
         list={list}
@@ -101,7 +101,7 @@ export function Certificates() {
   );
   const detailsOf = (serial: string): Json => list.infos.get(serial) ?? {};
   return (
-    <Card title="Certificates" actions={<OrderLinks to={['revoke']} />}>
+    <Card title="Certificates" actions={<OperationLinks to={['revoke']} />}>
       <NamePages
         label="Certificates"
         list={list}
@@ -134,7 +134,7 @@ function CertificateRow({ serial, details }: { readonly serial: string; readonly
       </td>
       <td>{utcText(String(details['not_after']))}</td>
       <td>
-        <Standing details={details} />
+        <ValidityTag details={details} />
       </td>
     </tr>
   );

@@ -12,7 +12,7 @@ import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { areasOf, pkiRolesOf, pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
-import { ORDERS } from './orders.ts';
+import { PKI_OPERATIONS } from './operations.ts';
 
 /** What each tab of the engine needs. */
 export function tabAreas(mount: string, tab: string, acl: Json): readonly Area[] {
@@ -39,13 +39,15 @@ export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
 }
 
 /** Links to forms, for the issuer or role of this page where it has one. The first is the usual one. */
-export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)[] }) {
+export function OperationLinks({ to }: { readonly to: readonly (keyof typeof PKI_OPERATIONS)[] }) {
   const { mount, name } = useRouteParams();
   const acl = useAcl();
-  const needsOf = (order: keyof typeof ORDERS): readonly Area[] => {
+  const needsOf = (order: keyof typeof PKI_OPERATIONS): readonly Area[] => {
     if (order === 'issue' || order === 'sign')
       return pkiUses(mount, acl, order).map(({ path }) => ({ path: path + name, can: 'update' }));
-    const path = ORDERS[order].path.replace(/\{(?:role|issuer_ref)\}/, () => name).replace(/\{\w+\}$/, '');
+    const path = PKI_OPERATIONS[order].path
+      .replace(/\{(?:role|issuer_ref)\}/, () => name)
+      .replace(/\{\w+\}$/, '');
     return [order === 'role' ? creating(mount + path) : { path: mount + path, change: true }];
   };
   return (
@@ -57,7 +59,7 @@ export function OrderLinks({ to }: { readonly to: readonly (keyof typeof ORDERS)
           to={pkiRoute(mount, 'new', order, ...(name === '' ? [] : [name]))}
           kind={at === 0 && order !== 'revoke' ? 'primary' : 'secondary'}
         >
-          {ORDERS[order].title}
+          {PKI_OPERATIONS[order].title}
         </ButtonLink>
       ))}
     </div>
@@ -84,7 +86,7 @@ export function useListed(path: string) {
 /** The last part of a lifetime, in which a successor is due. */
 const LATE_SHARE = 0.1;
 
-export function Standing({ details }: { readonly details: Json }) {
+export function ValidityTag({ details }: { readonly details: Json }) {
   const end = Date.parse(String(details['not_after']));
   const left = end - Date.now();
   if (details['revocation_time']) return <Tag tone="danger">Revoked</Tag>;
@@ -117,7 +119,7 @@ export function Details({ details }: { readonly details: Json }) {
 
 const DOCUMENTS = { certificate: 'certificate', csr: 'request', ca_chain: 'chain' };
 
-/** The public documents of an answer. */
+/** The public documents in a response. */
 export function Documents({ data }: { readonly data: Json }) {
   return Object.entries(DOCUMENTS).map(([member, noun]) => {
     const text = [data[member] ?? []]

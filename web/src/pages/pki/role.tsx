@@ -10,8 +10,8 @@ import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { Changes } from './changes.tsx';
 import { pki } from './endpoints.ts';
-import { ROLE_FIRST } from './orders.ts';
-import { crumbsOf, OrderLinks } from './parts.tsx';
+import { ROLE_FIRST } from './operations.ts';
+import { crumbsOf, OperationLinks } from './parts.tsx';
 
 export default function RolePage() {
   const { mount, name } = useRouteParams();
@@ -29,7 +29,7 @@ export default function RolePage() {
       <PageHeader
         title={name}
         crumbs={crumbsOf(mount, 'roles')}
-        actions={<OrderLinks to={['issue', 'sign', 'role-eab']} />}
+        actions={<OperationLinks to={['issue', 'sign', 'role-eab']} />}
       />
       {isDenied(reading.error) ? (
         <Empty title="Certificates of this role">

@@ -7,7 +7,7 @@ import { Card, ErrorNotice, Loading, Rows } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
-import { OrderLinks } from './parts.tsx';
+import { OperationLinks } from './parts.tsx';
 
 const POLL_MS = 1000;
 
@@ -46,7 +46,7 @@ export function Tidy() {
     </ActionButton>
   );
   return (
-    <Card title="Latest run" actions={running ? cancel : <OrderLinks to={['tidy']} />}>
+    <Card title="Latest run" actions={running ? cancel : <OperationLinks to={['tidy']} />}>
       <p className="help">Tidy removes expired certificates. Schedule it under Settings.</p>
       <ErrorNotice error={error} title="The status cannot be read" />
       {loading ? <Loading what="Loading the status" /> : <Rows rows={rows} />}

@@ -3,7 +3,7 @@ import type { Json } from '../../api/call.ts';
 import { list, object, text } from '../../cluster/json-fields.ts';
 
 export type Plugin = { readonly [field in 'type' | 'name' | 'version' | 'sha256' | 'state']: string } & {
-  /** Tells it from other versions, and from the built-in types in a choice. */
+  /** Distinguishes it from other versions, and from the built-in types in a choice. */
   readonly key: string;
   readonly isBuiltIn: boolean;
 };

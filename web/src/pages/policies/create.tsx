@@ -38,7 +38,7 @@ export default function CreatePolicy() {
         submit="Create policy"
         why={wrong ?? whyNot(request, 'update')}
         before={async () => {
-          if (await isThere(name))
+          if (await policyExists(name))
             throw new Error(`A policy named "${name}" already exists. Open it to edit it.`);
         }}
         onDone={() => go(policyRoute(name))}
@@ -57,7 +57,7 @@ export default function CreatePolicy() {
 }
 
 /** A write would replace a policy that is there already. */
-async function isThere(name: string): Promise<boolean> {
+async function policyExists(name: string): Promise<boolean> {
   try {
     await call(sysPoliciesAclName, 'read', { name });
     return true;

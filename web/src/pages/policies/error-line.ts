@@ -1,4 +1,4 @@
-/** The line of a policy's text that the server's words refer to. Pure. */
+/** Finds the line of a policy that a server error refers to. Pure. */
 
 /**
  * @param text of the policy as it was sent

@@ -1,4 +1,4 @@
-/** Writing a policy; a refusal is shown at the line it speaks of. */
+/** The form that writes a policy. A server error is shown at the line that it refers to. */
 import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { type ReactNode, useState } from 'react';

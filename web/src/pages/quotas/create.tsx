@@ -4,7 +4,7 @@ import { Card, PageHeader } from '../../components/page.tsx';
 import { useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useRouteParams } from '../../use-route-params.ts';
-import { quotaKind, quotaPlace, quotasPlace } from './kinds.ts';
+import { quotaKind, quotaRoute, quotasRoute } from './kinds.ts';
 import { QuotaForm } from './quota-form.tsx';
 
 export default function CreateQuota() {
@@ -14,7 +14,7 @@ export default function CreateQuota() {
   const name = typed.value.trim();
   return (
     <>
-      <PageHeader title={`Create ${kind.one}`} crumbs={[{ to: quotasPlace(kind), label: 'Quotas' }]} />
+      <PageHeader title={`Create ${kind.one}`} crumbs={[{ to: quotasRoute(kind), label: 'Quotas' }]} />
       <Card title="New quota">
         <QuotaForm
           kind={kind}
@@ -24,7 +24,7 @@ export default function CreateQuota() {
             if (await itemExists(kind.item, { name }))
               throw new Error(`A ${kind.one} named "${name}" already exists. Open it to edit it.`);
           }}
-          onDone={() => go(quotaPlace(kind, name))}
+          onDone={() => go(quotaRoute(kind, name))}
         >
           <TextField label="Name" value={typed.value} onChange={typed.set} />
         </QuotaForm>

@@ -56,10 +56,10 @@ export function quotaKind(tab: string): QuotaKind {
   return tab === LEASE_COUNT.type ? LEASE_COUNT : RATE_LIMIT;
 }
 
-export function quotasPlace(kind: QuotaKind): string {
+export function quotasRoute(kind: QuotaKind): string {
   return kind === RATE_LIMIT ? '/quotas' : `/quotas/${kind.type}`;
 }
 
-export function quotaPlace({ type }: QuotaKind, name: string): string {
+export function quotaRoute({ type }: QuotaKind, name: string): string {
   return `/quotas/${type}/edit/${segmentInUrl(name)}`;
 }

@@ -4,7 +4,7 @@ import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
-import { type QuotaKind, quotasPlace } from './kinds.ts';
+import { type QuotaKind, quotasRoute } from './kinds.ts';
 
 type Props = Pick<CheckedFormProps, 'submit' | 'before' | 'onDone' | 'cancel' | 'children'> & {
   readonly kind: QuotaKind;
@@ -35,7 +35,7 @@ export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
   });
   return (
     <CheckedForm
-      cancel={<ButtonLink to={quotasPlace(kind)}>Cancel</ButtonLink>}
+      cancel={<ButtonLink to={quotasRoute(kind)}>Cancel</ButtonLink>}
       {...rest}
       form={form}
       required={required}

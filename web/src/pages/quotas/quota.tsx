@@ -8,7 +8,7 @@ import { Card, ErrorNotice, Loading, PageHeader, Rows } from '../../components/p
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useRouteParams } from '../../use-route-params.ts';
-import { quotaKind, quotasPlace } from './kinds.ts';
+import { quotaKind, quotasRoute } from './kinds.ts';
 import { LABELS, QuotaForm } from './quota-form.tsx';
 
 export default function Quota() {
@@ -23,7 +23,7 @@ export default function Quota() {
     typeof counter === 'number' ? `${counter} of ${String(stored['max_leases'])}` : 'Being counted';
   return (
     <>
-      <PageHeader title={name} crumbs={[{ to: quotasPlace(kind), label: 'Quotas' }]} />
+      <PageHeader title={name} crumbs={[{ to: quotasRoute(kind), label: 'Quotas' }]} />
       <ErrorNotice error={error} title="This quota cannot be shown" />
       {loading && <Loading what="Loading the quota" />}
       {counter !== undefined && (
@@ -52,7 +52,7 @@ export default function Quota() {
                 why={whyNot(request, 'delete')}
                 act={async () => {
                   await call(kind.item, 'delete', { name });
-                  go(quotasPlace(kind));
+                  go(quotasRoute(kind));
                 }}
               >
                 The {kind.one} <strong>{name}</strong> stops applying at once.

@@ -7,10 +7,10 @@ import { ButtonLink } from '../../components/button.tsx';
 import { NameList } from '../../components/name-list.tsx';
 import { Card, Empty, PageHeader, Tabs } from '../../components/page.tsx';
 import { useRouteParams } from '../../use-route-params.ts';
-import { QUOTA_KINDS, type QuotaKind, quotaKind, quotaPlace, quotasPlace } from './kinds.ts';
+import { QUOTA_KINDS, type QuotaKind, quotaKind, quotaRoute, quotasRoute } from './kinds.ts';
 
 const TABS = QUOTA_KINDS.map((kind) => ({
-  to: quotasPlace(kind),
+  to: quotasRoute(kind),
   label: kind.many,
   needs: listing(`sys/quotas/${kind.type}/`),
 }));
@@ -48,7 +48,7 @@ function Names({ kind }: { readonly kind: QuotaKind }) {
         list={list}
         to={(name) =>
           reaches(acl, { path: `sys/quotas/${kind.type}/${name}`, can: 'read' })
-            ? quotaPlace(kind, name)
+            ? quotaRoute(kind, name)
             : undefined
         }
         empty={

@@ -1,4 +1,4 @@
-/** What a recovery lets in again, and what it does not bring back. */
+/** The caveats of a recovery: what regains access, and what is not recovered. */
 import '../../components/daily.css';
 import type { Deletion, LeftOut, Recovery } from '@holdfast/api/recovery';
 import { firstOfSeries, leftOut, leftOutCount } from '@holdfast/api/recovery-outcome';

@@ -14,7 +14,7 @@ import { type ReplicationType, TYPES } from './types.ts';
 type Props = { readonly type: ReplicationType };
 
 export function Activation({ type, answer }: Props & { readonly answer: ApiResponse }) {
-  // Encrypted for a public key it is complete in itself, so the answer is not wrapped.
+  // A token that is encrypted for a public key is self-contained, so the response is not wrapped.
   const encrypted = answer.wrapInfo === undefined;
   const token = String(answer.wrapInfo?.['token'] ?? answer.data['token'] ?? '');
   const ttl = answer.wrapInfo?.['ttl'];

@@ -5,7 +5,7 @@ import { ENTRY_GROUPS, REPLICATION_PAGES, type ReplicationPage } from '../../rep
 
 type Type = ReplicationPage['type'];
 
-type Standing = {
+type ClusterState = {
   readonly screen: Screen;
   readonly mode: string | undefined;
   readonly storage: string | undefined;
@@ -34,7 +34,7 @@ export function mayOpen({ needs }: ReplicationPage, acl: Parameters<typeof reach
 /** Before a login a primary has the same pages; those that need a token lead to the login. */
 export function pagesOf(
   type: Type,
-  { screen, mode, storage, warmStandby = false }: Standing,
+  { screen, mode, storage, warmStandby = false }: ClusterState,
 ): readonly ReplicationPage[] {
   return REPLICATION_PAGES.filter(
     (page) =>

@@ -1,4 +1,4 @@
-/** What a check of the sync index found, as the page shows it. Pure. */
+/** The result of a Merkle index check, as the page shows it. Pure. */
 
 import type { Json } from '../../api/call.ts';
 import { list, object, text } from '../../cluster/json-fields.ts';
@@ -22,7 +22,7 @@ export type CheckReport = {
   readonly trees: readonly CheckedTree[];
 };
 
-/** Undefined for what is no report. Vault calls the member `merkle_corruption_report`. */
+/** Parses a report; undefined for anything else. Vault calls the field `merkle_corruption_report`. */
 export function parseCheckReport(data: Json): CheckReport | undefined {
   const report = object(data['merkle_check_report'] ?? data['merkle_corruption_report']);
   if (report === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Said before an activation token is tried in vain. Clocks differ, so it is no reason to forbid it. */
+/** Warns that an activation token has expired. Clocks differ, so it can still be submitted. */
 import { readActivationToken } from '../../cluster/activation-token.ts';
 import { Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';

@@ -1,4 +1,4 @@
-/** A stranded set as a file, with its values; asked for once more, as nothing else on these pages shows a value. */
+/** Exports a stranded set as a file, with its values. It asks for confirmation, because nothing else on these pages shows a value. */
 import type { Endpoint } from '@holdfast/api';
 import { useEffect, useRef, useState } from 'react';
 import { type CallOptions, call } from '../../api/call.ts';
@@ -20,14 +20,14 @@ export function ExportSet({
   why,
 }: {
   readonly set: StrandedSet;
-  /** Gives out the records. */
+  /** The endpoint that returns the WAL entries. */
   readonly endpoint: Endpoint;
   readonly options: CallOptions;
   readonly why: string | undefined;
 }) {
   const [read, setRead] = useState(0);
   const [written, setWritten] = useState<number>();
-  // Secrets are not fetched for a page that nobody looks at any more.
+  // Stops fetching secrets once the user has left the page.
   const reading = useRef(new AbortController());
   useEffect(() => {
     const mine = new AbortController();

@@ -1,18 +1,18 @@
 /**
- * The writes of a stranded set as lines of JSON, as `operator dr stranded export` prints them. Taken from the text of
- * the answer, as a browser that reads and writes numbers of many digits would change them. Pure.
+ * The writes of a stranded set as lines of JSON, as `operator dr stranded export` prints them. They are cut from the raw
+ * response, because parsing it would change large numbers. Pure.
  */
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[[\]{}:,]|[^\s[\]{}:,"]+/g;
 
-/** The members of `data.records` in the text of an answer, a line each. */
-export function recordLines(answer: string): readonly string[] {
+/** Returns the items of `data.records` in a raw response, one per line. */
+export function recordLines(body: string): readonly string[] {
   const lines: string[] = [];
-  /** By which name each open object or list is a member of the one around it. */
+  /** The key of each open object or list within its parent. */
   const path: string[] = [];
   let name = '';
   let line = '';
-  for (const [token] of answer.matchAll(TOKEN)) {
+  for (const [token] of body.matchAll(TOKEN)) {
     if (token === '{' || token === '[') path.push(name);
     const isRecord = path.length > 3 && path[1] === '"data"' && path[2] === '"records"';
     if (isRecord) line += token;

@@ -1,6 +1,6 @@
 /**
- * A former primary whose successor was promoted, or a copy from a snapshot whose original serves: it answers nobody, so that
- * two sites never both write. Its pages need no login.
+ * The pages of a fenced cluster: a former primary whose successor was promoted, or a snapshot copy whose original serves. It
+ * serves no clients, to prevent a split brain. Its pages need no login.
  */
 
 import type { ComponentType } from 'react';

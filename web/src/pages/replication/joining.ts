@@ -1,4 +1,4 @@
-/** How far a new secondary is, as its primary sees it. */
+/** The progress of a new secondary, as its primary sees it. */
 import { rowAgreement } from '../../cluster/agreement.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import type { ReplicationType } from './types.ts';
@@ -22,7 +22,7 @@ function linkOf({ dr, performance }: Cluster, type: ReplicationType, id: string)
   if (type === 'dr') {
     const row = dr?.secondaries.find((other) => other.id === id);
     if (dr === undefined || row === undefined || (!row.connected && !row.lastHeartbeat)) return undefined;
-    // Under write load the roots seldom belong to the same WAL entry, and only a difference counts.
+    // Under write load the Merkle roots seldom belong to the same WAL entry, so only a mismatch counts.
     const { tone } = rowAgreement(dr, row);
     const inSync = row.state === 'stream' && !row.isUnverified && (tone === 'success' || tone === 'info');
     return { connected: row.connected, apiAddress: row.apiAddress, inSync };

@@ -1,4 +1,4 @@
-/** When this cluster was promoted last, and what that cost. Pure. */
+/** Describes this cluster's last promotion, and the writes that it lost. Pure. */
 import type { Promotion } from '../../cluster/facts.ts';
 import { countedText, numberText, utcText } from '../../components/time.ts';
 
@@ -10,7 +10,7 @@ export function promotionText(promotion: Promotion | undefined): string {
   return `${utcText(time)}, ${kind}, at index ${numberText(lastIndex)}. ${costText(promotion)}`;
 }
 
-/** What the old primary had not announced only it can tell: a count of 0 means little before it is back. */
+/** Only the former primary knows the writes that it had not announced, so a count of 0 means little before it rejoins. */
 export function costText({ planned, knownLostRecords, strandedRecords, strandedKept }: Promotion): string {
   if (planned || strandedRecords === 0) return 'No data was lost.';
   if (strandedRecords !== undefined && strandedKept === 0) {

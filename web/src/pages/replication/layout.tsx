@@ -6,7 +6,10 @@ import { ReplicationFrame } from './frame.tsx';
 import { NotEnabled } from './not-enabled.tsx';
 import { isEnabled } from './types.ts';
 
-/** `children` gets the status, once replication is enabled; `alone`: also on a cluster that is in no set (any more). */
+/**
+ * `children` gets the status once replication is enabled. With `alone`, the page also shows on a cluster that is in no
+ * replication set.
+ */
 export function DrLayout({
   alone = false,
   children,

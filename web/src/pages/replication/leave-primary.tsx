@@ -1,4 +1,4 @@
-/** What a primary can do to stop being one; also for a primary that was replaced, where a token is asked for. */
+/** The actions that end the primary role: demote and disable. On a fenced primary they ask for a token. */
 import {
   sysReplicationDrPrimaryDemote,
   sysReplicationDrPrimaryDisable,
@@ -15,7 +15,7 @@ import { Notice } from '../../components/page.tsx';
 import { isBatchToken, keepSecret } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOperationToken } from '../secondary/operation-token-field.tsx';
-import { demotionWords, disablingWords } from './leaving-words.ts';
+import { demotionTexts, disablingTexts } from './leaving-texts.ts';
 import { awaitDisabled, Lines, RoleButton } from './role-button.tsx';
 
 type Props = {
@@ -43,7 +43,7 @@ export function DemoteAction({
   const here = useThisCluster().label;
   const { token, options, blocked, field } = useAskedToken(askToken);
   if (dr === undefined) return null;
-  const words = demotionWords(dr, here, !askToken, successor && clusterLabel(successor));
+  const words = demotionTexts(dr, here, !askToken, successor && clusterLabel(successor));
   return (
     <ActionRow
       title="Demote cluster"
@@ -84,7 +84,7 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
   const here = useThisCluster().label;
   const { options, blocked, field } = useAskedToken(askToken);
   if (dr === undefined) return null;
-  const words = disablingWords(dr, here);
+  const words = disablingTexts(dr, here);
   return (
     <ActionRow title="Disable Replication" text={words.text}>
       <RoleButton

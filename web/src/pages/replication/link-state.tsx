@@ -2,7 +2,7 @@
 import { Empty, Tag } from '../../components/page.tsx';
 import type { ReplicationType } from './types.ts';
 
-/** `connected` is undefined for a secondary that this primary has not heard since it started. */
+/** `connected` is undefined for a secondary that has not contacted this primary since it started. */
 export function LinkTag({ connected }: { readonly connected: boolean | undefined }) {
   if (connected === undefined) return <Tag>Not seen since startup</Tag>;
   return connected ? <Tag tone="success">Connected</Tag> : <Tag tone="danger">Disconnected</Tag>;

@@ -1,4 +1,4 @@
-/** What a check of the sync index found, drawn. */
+/** Draws the result of a Merkle index check. */
 import '../../components/daily.css';
 import { useId } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
@@ -78,7 +78,7 @@ function Tree({ tree }: { readonly tree: CheckedTree }) {
 
 const COLUMNS = 32;
 
-/** One square per page of the index, in order; those that differ are marked. The numbers stand below it. */
+/** One square per page of the index, in order; those that differ are marked. The numbers are listed below it. */
 function PageMap({ tree, label }: { readonly tree: CheckedTree; readonly label: string }) {
   const id = useId();
   const damaged = new Set(tree.pages.map(({ page }) => page));

@@ -1,15 +1,15 @@
-/** What the lists of lost writes and of revived credentials share: a choice of rows, and the outcome of settling them. */
+/** What the lists of lost writes and of revived credentials share: row selection, and the outcome of putting back or revoking. */
 import { useEffect, useState } from 'react';
 import { noteRecoveryChange, recoveryChangesStore } from '../../cluster/recovery-changes.ts';
 import { Notice } from '../../components/page.tsx';
 
-/** Of an order for many things: how many were done, and a line for each that was not. */
+/** The outcome of a bulk operation: how many items succeeded, and a line for each that failed. */
 export type Outcome = { readonly title: string; readonly failures: readonly string[] };
 
 type List = { readonly complete: boolean; readonly reason: string };
 
-/** `again` reads `list` anew, whenever this page has put back or revoked something. */
-export function useSettling(list: List | undefined, again: () => void) {
+/** Calls `again` to reload `list` whenever this page has put back or revoked something. */
+export function useBulkAction(list: List | undefined, again: () => void) {
   useEffect(() => recoveryChangesStore.subscribe(again), [again]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   const [outcome, setOutcome] = useState<Outcome>();

@@ -12,7 +12,7 @@ import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
-import { type Outcome, useSettling } from './outcome.tsx';
+import { type Outcome, useBulkAction } from './outcome.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
 type KeptSet = { readonly id: string; readonly kept_by: string; readonly cause?: string };
@@ -95,7 +95,7 @@ function OneSet({
   }>(TYPES[type].putBackSet, { id });
   const request = `sys/replication/${type}/put-back/${id}`;
   const whyNot = useDenialReason([request]);
-  const { picked, setPicked, settle, notices } = useSettling(data, again);
+  const { picked, setPicked, settle, notices } = useBulkAction(data, again);
   const keeper = keeperOf(useCluster(), type, kept_by);
   const writes = data?.writes ?? [];
   const chosen = writes.filter(({ path, state }) => picked.has(path) && state !== 'same');

@@ -1,4 +1,4 @@
-/** Revocations and restrictions that are among the lost writes: they do not hold until somebody applies them here. */
+/** Revocations and restrictions among the lost writes. They have no effect until an operator applies them here. */
 
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
@@ -7,7 +7,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
-import { type Outcome, useSettling } from './outcome.tsx';
+import { type Outcome, useBulkAction } from './outcome.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
 type Credential = {
@@ -36,7 +36,7 @@ export function RevivedCard({ type }: { readonly type: ReplicationType }) {
   const { data, error, loading, again } = useTypedRead<Revived>(TYPES[type].revived);
   const request = `sys/replication/${type}/revived/revoke`;
   const whyNot = useDenialReason([request]);
-  const { picked, setPicked, settle, notices } = useSettling(data, again);
+  const { picked, setPicked, settle, notices } = useBulkAction(data, again);
   const credentials = data?.credentials ?? [];
   const unchanged = credentials.filter(({ changed_since, needs_id }) => !changed_since && !needs_id);
   const ids = picked.size > 0 ? [...picked] : unchanged.map(({ id }) => id);

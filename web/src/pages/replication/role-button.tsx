@@ -22,7 +22,7 @@ export function RoleButton({ title, children, ...rest }: Props) {
   );
 }
 
-/** Several clusters stand in the tabs of one browser. */
+/** Names the cluster, because one browser may have tabs for several. */
 export function WhichCluster({ here }: { readonly here: ThisCluster }): ReactNode {
   return (
     <p className="which-cluster">

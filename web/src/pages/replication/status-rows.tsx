@@ -47,7 +47,7 @@ export function StatusRows({
                 term: 'Stranded writes',
                 value: (
                   <Link
-                    href={strandedPlace(dr)}
+                    href={strandedRoute(dr)}
                   >{`${dr.strandedSets} ${dr.strandedSets === 1 ? 'set' : 'sets'}`}</Link>
                 ),
                 help: 'Writes of a former primary that never reached the new one.',
@@ -59,7 +59,7 @@ export function StatusRows({
   );
 }
 
-function strandedPlace(dr: DrStatus): string {
+function strandedRoute(dr: DrStatus): string {
   return dr.mode === 'secondary' ? '/dr-secondary/stranded' : '/replication/dr/recovery';
 }
 

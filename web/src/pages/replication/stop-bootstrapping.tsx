@@ -4,7 +4,7 @@ import { useCluster, useWhyNot } from '../../cluster/use-cluster.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { awaitDisabled, RoleButton } from './role-button.tsx';
 
-/** While the first data is being fetched this cluster is what it was, and its tokens count. */
+/** Stops the initial sync. Until that completes, the cluster keeps its own data, and its tokens are valid. */
 export function StopBootstrapping({ options }: { readonly options?: CallOptions }) {
   const { dr } = useCluster();
   const whyNot = useWhyNot('disable-secondary');

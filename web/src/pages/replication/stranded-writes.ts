@@ -1,4 +1,4 @@
-/** The changes of a stranded set as people made them: one write of a secret is one row. Pure. */
+/** Groups the storage changes of a stranded set into the writes that users made: one write of a secret is one row. Pure. */
 import type { StrandedChange } from './stranded.ts';
 
 export type StrandedWrite = {
@@ -7,14 +7,14 @@ export type StrandedWrite = {
   readonly deleted: boolean;
   /** Undefined when the server knows no path for it. */
   readonly what: string | undefined;
-  /** Of its first change. */
+  /** The storage key of its first change. */
   readonly key: string;
 };
 
 /** Paths of engines and auth methods by their UUIDs, where they are known. */
 type Mounts = ReadonlyMap<string, string>;
 
-/** Changes of one request to one thing. */
+/** The changes of one request to one item. */
 type Group = [StrandedChange, ...StrandedChange[]];
 
 export function writesOf(changes: readonly StrandedChange[], mounts: Mounts): readonly StrandedWrite[] {
@@ -35,7 +35,7 @@ export function writesOf(changes: readonly StrandedChange[], mounts: Mounts): re
 
 type Secret = { readonly name: string /** Undefined: its metadata. */; readonly version: string | undefined };
 
-/** Of an engine that keeps versions: each request writes the metadata, most of them a version as well. */
+/** Parses a key of a versioned KV engine. Each request writes the metadata, and most of them a version as well. */
 function secretOf(key: string, mounts: Mounts): Secret | undefined {
   const [, mount, path, version, described] =
     /^(?:shared|local)\/logical\/([^/]+)\/(?:versions\/(.+)\/(\d+)|metadata\/(.+))$/.exec(key) ?? [];
@@ -44,7 +44,7 @@ function secretOf(key: string, mounts: Mounts): Secret | undefined {
     : { name: `${mountName(mount, mounts)}${path ?? described}`, version };
 }
 
-/** Nothing for what is no such secret. */
+/** Describes the write of a versioned secret; empty for any other group. */
 function secretWrite(group: Group, mounts: Mounts): Partial<Pick<StrandedWrite, 'what' | 'deleted'>> {
   const parts = group.flatMap(({ key, deleted }) => {
     const secret = secretOf(key, mounts);

@@ -1,4 +1,4 @@
-/** Writes that were kept when a former primary rejoined its set, as the pages show them. Pure. */
+/** Stranded sets as the pages show them: the writes that were kept when a former primary rejoined. Pure. */
 
 import type { Json } from '../../api/call.ts';
 import { list, number, object, text } from '../../cluster/json-fields.ts';
@@ -11,11 +11,11 @@ export type StrandedSet = {
   readonly lastIndex: number;
   readonly records: number;
   readonly changes: number;
-  /** RFC 3339, empty when there is no record. */
+  /** RFC 3339; empty when there is no WAL entry. */
   readonly firstTime: string;
   readonly lastTime: string;
   readonly epoch: number | undefined;
-  /** False: the log reached less far back than the fork, so the replaced entries were kept as well. */
+  /** False if the WAL did not reach back to the fork, so the replaced entries were kept as well. */
   readonly complete: boolean;
 };
 
@@ -23,7 +23,7 @@ export type StrandedChange = {
   readonly index: number;
   readonly time: string;
   readonly key: string;
-  /** Of the request that writes there. */
+  /** The API path of the request that writes there. */
   readonly path: string;
   /** Tells writes at one path apart. */
   readonly name: string;

@@ -1,4 +1,4 @@
-/** What this browser keeps of an attempt to generate an operation token. Nothing of it may pass for a part of the next one. */
+/** This browser's secrets from an attempt to generate an operation token. None may be mistaken for those of the next attempt. */
 import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts';
 
 export function keepAttemptToken(token: string): void {

@@ -1,4 +1,4 @@
-/** Making a secondary a cluster of its own: beside a primary that lives there are two afterwards. */
+/** Disables replication on a secondary, which makes it independent. If its primary is alive, two clusters serve afterwards. */
 
 import { sysReplicationDrSecondaryDisable } from '@holdfast/api/endpoints/sys-replication';
 import { call } from '../../api/call.ts';

@@ -3,12 +3,12 @@ import { Link } from 'wouter';
 import { TokenField } from '../../components/field.tsx';
 import { secretsStore } from '../../session/secrets.ts';
 
-/** Begins with the token that was made in this browser, when there is one. */
+/** The state of the token field. It starts with the token that was generated in this browser, if any. */
 export function useOperationToken(): readonly [string, (value: string) => void] {
   return useState(() => secretsStore.get()['operation-token'] ?? '');
 }
 
-/** Why a button that needs `token` is off. */
+/** Why a button that needs `token` is disabled. */
 export function whyNoToken(token: string): string | undefined {
   return token === '' ? 'A DR operation token is required.' : undefined;
 }

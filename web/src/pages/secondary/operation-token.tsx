@@ -59,7 +59,7 @@ export default function OperationToken() {
       </>
     );
   }
-  // Its answer is newer than what was read before it.
+  // Its response is newer than the last poll.
   const attempt =
     begun !== undefined && begun.over === reading.answer ? begun.attempt : parseAttempt(reading.answer.data);
   const started = (its: Attempt): void => {
@@ -301,7 +301,7 @@ function Superseded({ attempt: { started, nonce, last } }: { readonly attempt: A
   );
 }
 
-/** Without `encoded`, this browser started, and the last key was entered in another one, which got the answer. */
+/** Without `encoded`, this browser started, and the last key was entered in another one, which got the response. */
 function Finished({ encoded }: { readonly encoded: string | undefined }) {
   const mine = useSecret('otp-nonce') !== undefined;
   const otp = useSecret('otp') ?? '';

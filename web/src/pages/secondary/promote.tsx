@@ -13,13 +13,13 @@ import { Card, Notice } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { bindField, useDraft } from '../../leaving/use-draft.ts';
-import { agreementTo, doubtsAbout } from '../dr/doubts.ts';
+import { FailoverWarnings } from '../dr/cluster-states.tsx';
+import { confirmationText, failoverWarnings } from '../dr/failover-warnings.ts';
 import { CheckList } from '../dr/findings.tsx';
-import { Doubts } from '../dr/sightings.tsx';
 import { WithoutWitness, WitnessWarning } from '../dr/without-witness.tsx';
 import { Lines, RoleButton } from '../replication/role-button.tsx';
 import { OperationTokenField, useOperationToken, whyNoToken } from './operation-token-field.tsx';
-import { type PromotionWords, promotionWords } from './promotion-words.ts';
+import { type PromotionTexts, promotionTexts } from './promotion-texts.ts';
 
 export default function Promote() {
   const { dr } = useCluster();
@@ -38,10 +38,10 @@ export default function Promote() {
   const { address } = typed.value;
   if (dr === undefined) return null;
   const { ifPromoted, serving } = dr;
-  const words = promotionWords(dr, contactOf(dr, now), here);
-  // Words that ask for a tick name the other cluster already.
+  const words = promotionTexts(dr, contactOf(dr, now), here);
+  // A text with a confirmation checkbox already names the other cluster.
   const doubts =
-    who === undefined || words.agree !== undefined ? [] : doubtsAbout(who, now, dr.source !== undefined);
+    who === undefined || words.agree !== undefined ? [] : failoverWarnings(who, now, dr.source !== undefined);
   const needsForce = ifPromoted?.possible === 'force';
   const force = needsForce && typed.value.force;
   const forceText =
@@ -63,7 +63,7 @@ export default function Promote() {
             </p>
           )}
         </Situation>
-        <Doubts doubts={doubts} />
+        <FailoverWarnings doubts={doubts} />
         <CheckList checks={dr.checks.filter(({ state }) => state !== 'go')} />
         <OperationTokenField value={token} onChange={setToken} />
         <TextField
@@ -90,7 +90,7 @@ export default function Promote() {
             why={whyNoToken(token) ?? whyNot}
             title={(name) => (force ? `Force the promotion of ${name}?` : `Promote ${name}?`)}
             confirm={force ? 'Force promotion' : 'Promote cluster'}
-            agree={words.agree ?? agreementTo({ possible: 'yes' }, doubts)}
+            agree={words.agree ?? confirmationText({ possible: 'yes' }, doubts)}
             act={async () => {
               const answer = await call(
                 sysReplicationDrSecondaryPromote,
@@ -137,7 +137,7 @@ function Situation({
   words,
   children,
 }: {
-  readonly words: PromotionWords;
+  readonly words: PromotionTexts;
   readonly children?: React.ReactNode;
 }) {
   return (

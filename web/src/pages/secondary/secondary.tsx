@@ -13,7 +13,7 @@ import { SecondaryStatus } from '../replication/secondary-status.tsx';
 import { usePagesOf } from '../replication/use-pages-of.ts';
 import type { SourceProps } from '../source/status.tsx';
 
-/** Not what one comes for in the first minute. */
+/** Loaded lazily, because these are not needed at first. */
 const OperationToken = lazyPage(() => import('./operation-token.tsx'));
 const Promote = lazyPage(() => import('./promote.tsx'));
 const ManageSecondary = lazyPage(() => import('./manage-secondary.tsx'));
@@ -30,7 +30,7 @@ export default function Secondary() {
   const { dr } = useCluster();
   const pages = usePagesOf()('dr');
   const { tab } = useParams<{ readonly tab?: string }>();
-  // Going from tab to tab keeps them, closing the browser does not.
+  // The secrets survive switching between the page's tabs, but not closing the browser.
   useUnloadWarning(holdsOnlyCopy(useStore(secretsStore), useStore(copiedStore)));
   if (dr === undefined) return null;
   if (tab !== undefined && !pages.some(({ to }) => to === `/dr-secondary/${tab}`)) return <NotFound />;

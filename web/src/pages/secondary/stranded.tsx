@@ -6,7 +6,7 @@ import { OperationTokenField, useOperationToken, whyNoToken } from './operation-
 
 const NO_MOUNTS: ReadonlyMap<string, string> = new Map();
 
-/** On a DR secondary nobody is logged in: the operation token shows what was kept. */
+/** The stranded sets of a DR secondary. Nobody can log in there, so they are read with the operation token. */
 export default function Stranded() {
   const [token, setToken] = useOperationToken();
   const [used, setUsed] = useState(token);

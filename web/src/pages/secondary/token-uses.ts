@@ -1,8 +1,11 @@
-/** Where an operation token is needed, by what the cluster is now: said before it is made, offered when it is there. Pure. */
+/**
+ * What an operation token is used for in the cluster's current role. The uses are listed before it is generated, and linked
+ * afterwards. Pure.
+ */
 import type { Cluster } from '../../cluster/watch.ts';
 
 export type TokenUses = {
-  /** What key holders make it for. */
+  /** What key holders generate it for. */
   readonly text: string;
   /** The first is what most need it for. */
   readonly uses: readonly { readonly label: string; readonly to: string }[];

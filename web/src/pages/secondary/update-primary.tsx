@@ -108,7 +108,7 @@ export default function UpdatePrimary() {
                 (now.state === 'stream-wals' && before !== undefined)),
             answer,
           );
-          // There it shows how the connection comes about.
+          // That page shows the progress of the connection.
           go('/dr-secondary');
         }}
       >

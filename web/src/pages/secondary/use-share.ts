@@ -1,4 +1,4 @@
-/** A key holder's form: hands in one share of an attempt. */
+/** The state of a key holder's form, which submits one share to an attempt. */
 
 import { sysGenerateOperationTokenUpdate } from '@holdfast/api/endpoints/sys-generate-root';
 import { type FormEvent, useRef, useState } from 'react';
@@ -18,7 +18,7 @@ export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
     event.preventDefault();
     if (busy || key === '') return;
     setTaken(false);
-    // A key holder who types on while the answer is under way loses nothing.
+    // A key holder who keeps typing while the request is in flight loses nothing.
     const clear = (): void => setKey((now) => (now === key ? '' : now));
     await send(async () => {
       const answer = await call(

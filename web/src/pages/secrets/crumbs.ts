@@ -1,4 +1,4 @@
-/** The way from the list of engines to a secret or folder. Pure. */
+/** The breadcrumbs from the list of engines to a secret or folder. Pure. */
 import type { Crumb } from '../../components/page.tsx';
 import { folderRoute } from '../../route-paths.ts';
 import { foldersAbove, leafOf } from './path.ts';

@@ -15,7 +15,7 @@ export function hasInvisible(text: string): boolean {
   return /(?![\t\n\u200d]|\r\n)[\p{Cc}\p{Cf}\p{Cs}\u00a0]/u.test(text);
 }
 
-/** What `shownText` does not let the eye see, as the end of a sentence about the value. */
+/** Describes what is invisible in `shownText`, worded as the end of a sentence about the value. */
 export function unseenIn(value: unknown): string | undefined {
   if (typeof value !== 'string') return undefined;
   if (hasInvisible(value)) return 'has invisible characters';

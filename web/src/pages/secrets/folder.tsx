@@ -20,9 +20,9 @@ import {
   grantedPaths,
   isFolder,
   kvPrefixes,
+  kvRoute,
   literalPart,
   mayOpen,
-  placeOf,
   version1Rules,
 } from './granted-paths.ts';
 import { type Mount, typeWords } from './mounts.ts';
@@ -43,7 +43,7 @@ export default function Folder() {
         tags={mount !== undefined && folder === '' && <Tag tone="info">{typeWords(mount)}</Tag>}
         actions={
           <>
-            <ButtonLink to={searchPlace({ below: path + folder })}>Search subfolders</ButtonLink>
+            <ButtonLink to={searchRoute({ below: path + folder })}>Search subfolders</ButtonLink>
             {folder === '' && (
               <SettingsLink mount={path} config={mount?.version === 2 ? 'config' : undefined} />
             )}
@@ -75,10 +75,10 @@ export function Contents({ mount, folder }: Props) {
       <NameList
         label="Contents"
         list={list}
-        to={(name) => (mayOpen(acl, mount, prefix + name) ? placeOf(mount, prefix + name) : undefined)}
+        to={(name) => (mayOpen(acl, mount, prefix + name) ? kvRoute(mount, prefix + name) : undefined)}
         icon={KeyRound}
         elsewhere={(word) => (
-          <ButtonLink to={searchPlace({ q: word, below: mount.path + folder })}>
+          <ButtonLink to={searchRoute({ q: word, below: mount.path + folder })}>
             Search subfolders for “{word}”
           </ButtonLink>
         )}
@@ -122,7 +122,7 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
       () => false,
     );
     const found = hasContents ? asFolder : [path, asFolder].find((one) => mayOpen(acl, mount, one));
-    return found && placeOf(mount, hasContents ? found : destinationOf(acl, mount, found));
+    return found && kvRoute(mount, hasContents ? found : destinationOf(acl, mount, found));
   };
   return (
     <Card title="Shared with you">
@@ -145,7 +145,7 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
       <NameList
         label="Contents"
         list={{ ...list, error: undefined, names }}
-        to={(name) => placeOf(mount, prefix + name)}
+        to={(name) => kvRoute(mount, prefix + name)}
         icon={KeyRound}
         empty={null}
       />
@@ -177,7 +177,7 @@ function CreateLink({ mount, folder, kind }: Props & { readonly kind: ButtonKind
   );
 }
 
-function searchPlace(query: Readonly<Record<string, string>>): string {
+function searchRoute(query: Readonly<Record<string, string>>): string {
   return `/secrets/search?${new URLSearchParams(query)}`;
 }
 

@@ -17,7 +17,7 @@ export type GrantedPath = {
 };
 
 /** How many of the token's own paths a refusal names. */
-const PLACES_MAX = 5;
+const PATHS_MAX = 5;
 
 /** The first segments of the API of version 2. */
 const VERSION_2_PARTS = [
@@ -57,7 +57,7 @@ export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly Grante
   return [...found].map(([path, access]) => ({ path, access })).sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** What holds on one folder, secret or pattern, after more specific rules. */
+/** The token's access to one folder, secret or pattern, after more specific rules. */
 export function grantedAt(acl: Json, mount: Kv, path: string): GrantedPath | undefined {
   const { data, metadata } = kvPrefixes(mount);
   const access = accessOf(capabilitiesOn(acl, data + path + (isFolder(path) ? ANY_REST : '')));
@@ -111,13 +111,13 @@ export function lackText(
   const own = [...grantsBelow(acl, data)]
     .filter(({ capabilities }) => capabilities.includes(capability))
     .map((grant) => mount.path + patternText(withoutWildLeaf(grant.path.slice(data.length))))
-    // A rule above the path is overridden here, so it is no way out.
+    // A rule above the path is overridden here, so it is no alternative.
     .filter((place) => !isFolder(place) || !(mount.path + path).startsWith(place));
   const places = [...new Set(own)].sort();
-  const more = places.length > PLACES_MAX ? ', and more' : '';
+  const more = places.length > PATHS_MAX ? ', and more' : '';
   const hint =
     places.length > 0
-      ? ` You can ${capability} secrets at ${places.slice(0, PLACES_MAX).join(', ')}${more}.`
+      ? ` You can ${capability} secrets at ${places.slice(0, PATHS_MAX).join(', ')}${more}.`
       : '';
   return lackingText(patternText(data + path), capability) + hint;
 }
@@ -144,7 +144,7 @@ export function literalPart(path: string): string {
   return wild < 0 ? path : [...segments.slice(0, wild), ''].join('/');
 }
 
-export function placeOf(mount: Kv, path: string): string {
+export function kvRoute(mount: Kv, path: string): string {
   return isFolder(path) ? folderRoute(mount.path, path) : secretRoute(mount.path, path);
 }
 

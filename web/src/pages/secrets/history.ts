@@ -20,7 +20,7 @@ export type History = {
   readonly custom: Readonly<Record<string, string>>;
 };
 
-/** @param data of an answer to a read of metadata/. */
+/** @param data of the response to a read of metadata/. */
 export function parseHistory(data: Json): History {
   const versions = Object.entries(objectOf(data['versions'])).map(([number, facts]): Version => {
     const version = objectOf(facts);

@@ -1,4 +1,4 @@
-/** Settings of one secret and what people note about it. */
+/** The settings and custom metadata of one secret. */
 import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { useState } from 'react';
 import { type ApiResponse, call } from '../../api/call.ts';

@@ -27,7 +27,7 @@ export function SecretForm({
   readonly initial: Json;
   /** The version that the new one replaces: when another one came meanwhile, the server refuses. */
   readonly base?: number | undefined;
-  /** The word on the button. */
+  /** The label of the submit button. */
   readonly submit: string;
   readonly why?: string | undefined;
   /** Fields above the values. */

@@ -15,7 +15,7 @@ export default function Secrets() {
   const { answer, error, loading } = useRead(sysInternalUiMounts);
   const acl = useAcl();
   const mounts = parseMounts(answer?.data['secret']);
-  // A token that was revoked gets an empty list, too. Asking for the token itself tells, and ends the session.
+  // A revoked token gets an empty list too. Looking the token up detects that, and ends the session.
   useRead(tokenLookupSelf, {}, { when: answer !== undefined && mounts.length === 0 });
   return (
     <>

@@ -1,4 +1,4 @@
-/** Settings of engines and auth methods as their forms begin. Pure. */
+/** The initial form values for the settings of engines and auth methods. Pure. */
 import type { Json } from '../../api/call.ts';
 import { durationText } from '../../components/time.ts';
 
@@ -19,9 +19,8 @@ export const PLUGIN_TUNED: readonly string[] = [
 ];
 
 /**
- * How the times of an engine or auth method are explained: empty fields leave them as they are.
- *
- * @param settings of its `tune` path.
+ * Returns the help for the TTL fields, which leave the TTLs unchanged when empty. `settings` are those of the mount's `tune`
+ * path.
  */
 export function tuneHelp(settings: Json): Readonly<Record<'default_lease_ttl' | 'max_lease_ttl', string>> {
   const help = (name: string): string => {
@@ -32,7 +31,7 @@ export function tuneHelp(settings: Json): Readonly<Record<'default_lease_ttl' | 
   return { default_lease_ttl: help('default_lease_ttl'), max_lease_ttl: help('max_lease_ttl') };
 }
 
-/** What stands in the fields of a `tune` form at first: all but the times. */
+/** The initial values of a `tune` form: everything except the TTLs. */
 export function tuned(settings: Json): Json {
   const { default_lease_ttl: _default, max_lease_ttl: _max, ...others } = settings;
   return others;

@@ -50,7 +50,7 @@ export function useEditor(initial: Json, base: number | undefined) {
     typed.set((before) => ({ ...before, ...change }));
     setErrors({});
   };
-  /** The document as it stands, or undefined after it was said what is wrong. */
+  /** Returns the current document, or undefined after showing the validation errors. */
   const read = (): Json | undefined => {
     if (view === 'Rows') {
       const keys = checkPairs(pairs);

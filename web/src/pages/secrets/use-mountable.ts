@@ -4,7 +4,7 @@ import { inOrder, knownTypes } from '../../mount-types.ts';
 import { type Plugin, pluginsIn } from '../plugins/catalog.ts';
 
 type Mountable = {
-  /** The built-in ones; those that this interface knows while the server does not tell. */
+  /** The built-in types; those that this UI knows if the server does not list them. */
   readonly types: readonly string[];
   readonly plugins: readonly Plugin[];
   /** The fields that enable a built-in type, or the plugin with that key. */

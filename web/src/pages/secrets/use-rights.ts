@@ -6,7 +6,7 @@ import type { Mount } from './mounts.ts';
 
 const PARTS = ['data', 'metadata', 'delete', 'undelete', 'destroy'] as const;
 
-/** Whether it has one of the capabilities. True for a token that may not ask: the server refuses what it must. */
+/** Whether it has one of the capabilities. True for a token that may not ask: the server enforces the rules. */
 export type May = (part: (typeof PARTS)[number], ...capabilities: readonly Capability[]) => boolean;
 
 /** Undefined until the mount and the capabilities are known. Both are requested at once, so this asks for either KV version. */

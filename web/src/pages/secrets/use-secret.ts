@@ -53,7 +53,7 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
   return {
     ...shown,
     history,
-    // What is replaced is what was read: the history is another answer, which may tell of a newer version.
+    // A write replaces the version that was read. The history is a separate response, which may show a newer one.
     current: {
       number: current.version ?? (isMissing(metadata.error) ? 0 : history?.current),
       document: current.document,

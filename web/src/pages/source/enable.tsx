@@ -8,7 +8,7 @@ import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { RoleButton } from '../replication/role-button.tsx';
 import { pathsIn } from '../restore/report.tsx';
-import { SOURCE_FIELDS, SOURCE_WORDS } from './fields.ts';
+import { SOURCE_FIELDS, SOURCE_LAYOUT } from './fields.ts';
 
 const ENABLE = `sys/${sysReplicationDrSourceEnable.path}`;
 
@@ -32,7 +32,11 @@ export function EnableWarmStandby() {
           pulls and converts. The current data is kept until the first conversion has succeeded.
         </p>
       </Notice>
-      <FormFields form={form} {...SOURCE_WORDS} required={role_id ? ['addresses'] : ['addresses', 'token']} />
+      <FormFields
+        form={form}
+        {...SOURCE_LAYOUT}
+        required={role_id ? ['addresses'] : ['addresses', 'token']}
+      />
       <div className="form-actions">
         <RoleButton
           label="Enable warm standby"

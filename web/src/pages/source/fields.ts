@@ -14,7 +14,7 @@ export const SOURCE_FIELDS: readonly string[] = [
   ...TLS,
 ];
 
-export const SOURCE_WORDS: FieldLayout = {
+export const SOURCE_LAYOUT: FieldLayout = {
   required: ['addresses'],
   labels: {
     addresses: 'Source addresses',

@@ -14,7 +14,7 @@ import { Authorised } from '../dr/authorised.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { StopBootstrapping } from '../replication/stop-bootstrapping.tsx';
 import { FindingTable, pathsIn } from '../restore/report.tsx';
-import { SOURCE_FIELDS, SOURCE_WORDS } from './fields.ts';
+import { SOURCE_FIELDS, SOURCE_LAYOUT } from './fields.ts';
 import { SourceProgress, type SourceProps } from './status.tsx';
 
 type Authority = { readonly options: CallOptions };
@@ -127,7 +127,7 @@ function SettingsForm({
       <FindingTable title="Kept closed" findings={grouped(details.closed ?? [])} excluding={excluding} />
       <CheckedForm
         form={form}
-        {...SOURCE_WORDS}
+        {...SOURCE_LAYOUT}
         help={{
           token: 'Leave it empty to keep the credential. New addresses or TLS settings need it again.',
         }}

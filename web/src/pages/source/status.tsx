@@ -19,7 +19,7 @@ import { LagCharts } from '../replication/lag-chart.tsx';
 
 export type SourceProps = { readonly source: SourceStatus };
 
-/** `remedy` is what to do in the settings. The server's own names commands. */
+/** `remedy` is what to do in the settings. The server's own remedy names CLI commands. */
 const STATES: Readonly<Record<SourceState, StatusLabel & { readonly remedy?: string }>> = {
   starting: { text: 'Starting', tone: 'info' },
   following: { text: 'Following', tone: 'success' },

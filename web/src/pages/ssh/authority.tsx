@@ -1,4 +1,4 @@
-/** The keys with which an SSH engine signs. */
+/** The CA keys with which an SSH engine signs. */
 import { sshConfigIssuers, sshIssuer, sshIssuers, sshIssuersImport } from '@holdfast/api/endpoints/ssh';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';

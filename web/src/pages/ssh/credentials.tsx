@@ -15,7 +15,7 @@ import { RoleHeader } from './headers.tsx';
 
 const more = ['key_bits', 'key_id', 'critical_options', 'extensions'];
 
-const WAYS = [
+const OPERATIONS = [
   {
     type: 'ca',
     value: 'sign',
@@ -55,7 +55,7 @@ function Credentials({ mount, role }: { readonly mount: string; readonly role: s
   const [made, setMade] = useState<ApiResponse>();
   const acl = useAcl();
   // Many may use a role that they may not read, so its type may be unknown.
-  const fitting = WAYS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
+  const fitting = OPERATIONS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
   const granted = fitting.filter(({ value }) =>
     reaches(acl, { path: `${mount}${value}/${role}`, can: 'update' }),
   );
@@ -83,12 +83,20 @@ function Credentials({ mount, role }: { readonly mount: string; readonly role: s
           onDone={setMade}
         />
       </Card>
-      <div aria-live="polite">{made !== undefined && <Made answer={made} file={`id_${role}`} />}</div>
+      <div aria-live="polite">
+        {made !== undefined && <IssuedCredentials answer={made} file={`id_${role}`} />}
+      </div>
     </>
   );
 }
 
-function Made({ answer: { data, warnings }, file }: { readonly answer: ApiResponse; readonly file: string }) {
+function IssuedCredentials({
+  answer: { data, warnings },
+  file,
+}: {
+  readonly answer: ApiResponse;
+  readonly file: string;
+}) {
   const text = (name: string): string => String(data[name] ?? '');
   if (text('key') !== '') {
     return (

@@ -1,4 +1,4 @@
-/** First start: makes the key shares and the root token of a new cluster. */
+/** First start: generates the key shares and the root token of a new cluster. */
 import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { pgpKeyFromText } from '@holdfast/api/pgp-key';
 import { messageOf } from '@holdfast/api/values';
@@ -14,7 +14,7 @@ import { initialisingStore, initialKeysStore } from '../../session/initial-keys.
 import { JoinOffer } from './join-offer.tsx';
 import { checkShares } from './shares.ts';
 
-/** Of several keys it is said which one is wrong. */
+/** With several keys, the error names the invalid one. */
 function readKey(label: string, text: string): string {
   try {
     return pgpKeyFromText(text);

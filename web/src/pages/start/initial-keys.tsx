@@ -21,12 +21,12 @@ export function InitialKeysPage({ keys }: { readonly keys: InitialKeys }) {
   const [saved, setSaved] = useState(false);
   useUnloadWarning(!saved);
   const { seal } = useCluster();
-  // A cluster tells its name when it is unsealed; until then it is known by where it is.
+  // A cluster reports its name only when it is unsealed. Until then its host identifies it.
   const cluster = seal?.clusterName || location.host;
   const text = keysText(keys, cluster);
   const leave = (): void => {
     initialKeysStore.set(undefined);
-    // What was copied is known here only to tell whether it would be lost.
+    // Copies are tracked only to know whether a secret would be lost.
     clearSecrets();
   };
   return (

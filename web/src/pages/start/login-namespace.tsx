@@ -38,7 +38,7 @@ export function LoginNamespace({ listing, fixed }: Props) {
     setTyped(text);
     namespaceStore.set(parseNamespace(text));
   };
-  /** Browsers allow few changes of the address in a time. */
+  /** Browsers limit the rate of URL changes. */
   const note = (): void => {
     if (namespace === namespaceOfQuery(location.search)) return;
     setSearch(search, { replace: true });

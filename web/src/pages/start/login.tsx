@@ -34,7 +34,7 @@ const WHY: Readonly<Record<Ended, string | undefined>> = {
   again: 'The application needs a new login. Use an auth method rather than an existing token.',
 };
 
-/** The server says no more, so that nobody learns which names there are. */
+/** The server's error is vague on purpose, so that it does not reveal which names exist. */
 function deniedLoginText(namespace: string, mount: string): string {
   return `The login was denied. Check the namespace and the mount path: namespace ${namespaceLabel(namespace)} may have no auth method at ${mount}. After repeated failures a user is also temporarily locked out, even with the correct password.`;
 }
@@ -42,7 +42,7 @@ function deniedLoginText(namespace: string, mount: string): string {
 type Props = {
   /** What the login is for. */
   readonly children?: ReactNode;
-  /** The only namespace whose users are of use there. */
+  /** The only namespace whose users can use the target page. */
   readonly namespace?: string;
 };
 
@@ -128,11 +128,11 @@ function LoginForm({
   const endpoint = type === 'oidc' ? undefined : declared?.login;
   const [token, setToken] = useState('');
   const [values, setValues] = useState<Credentials>({});
-  /** By type: what was typed for one is there again after a look at another. */
-  const [places, setPlaces] = useState<Credentials>(() =>
+  /** The mount path typed for each type, so that it is restored after switching back. */
+  const [paths, setPaths] = useState<Credentials>(() =>
     last === undefined ? {} : { [last.type]: last.mount.replace(/^auth\/|\/$/g, '') },
   );
-  const place = places[type] ?? type;
+  const place = paths[type] ?? type;
   const mount =
     method.mount ??
     `auth/${place
@@ -225,7 +225,7 @@ function LoginForm({
         <TextField
           label="Mount path"
           value={place}
-          onChange={(path) => setPlaces((before) => ({ ...before, [type]: path }))}
+          onChange={(path) => setPaths((before) => ({ ...before, [type]: path }))}
           help="Where the auth method is mounted."
         />
       )}

@@ -1,4 +1,4 @@
-/** Which ways to log in to offer, from what the server lists to people who are not logged in. Pure. */
+/** Chooses the login methods to offer, from what the server lists without a token. Pure. */
 import type { Json } from '../../api/call.ts';
 import { authName, knownTypes, mountType } from '../../mount-types.ts';
 import type { LastLogin } from '../../session/last-login.ts';

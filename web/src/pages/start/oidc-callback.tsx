@@ -7,8 +7,8 @@ import { ButtonLink } from '../../components/button.tsx';
 import { Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { deliverCallback, type OidcCallbackParams } from '../../session/oidc.ts';
 
-/** A page that is there answers at once. */
-const ANSWER_MS_MAX = 5_000;
+/** An open login page responds at once. */
+const RESPONSE_MS_MAX = 5_000;
 
 function returnedIn(search: string): OidcCallbackParams {
   const given = new URLSearchParams(search);
@@ -28,9 +28,9 @@ export default function OidcCallback() {
   const [returned] = useState(() => returnedIn(location.search));
   const [state, setState] = useState<'waiting' | 'taken' | 'alone'>('waiting');
   useEffect(() => {
-    // The code is good once, and stays in no history.
+    // The code is single-use, and must not stay in the browser's history.
     history.replaceState(history.state, '', location.pathname);
-    const timer = setTimeout(() => setState((now) => (now === 'waiting' ? 'alone' : now)), ANSWER_MS_MAX);
+    const timer = setTimeout(() => setState((now) => (now === 'waiting' ? 'alone' : now)), RESPONSE_MS_MAX);
     const stop = deliverCallback(returned, () => {
       setState('taken');
       window.close();

@@ -1,4 +1,4 @@
-/** Share by share until the cluster opens. Each holder may use another browser: the count is the server's. */
+/** The unseal page, which takes one key share at a time. Each holder may use another browser, because the server keeps the count. */
 
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
@@ -14,7 +14,7 @@ import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, Notice, PageHeader, Progress } from '../../components/page.tsx';
 import { lazyPage } from '../../lazy-page.tsx';
 import { Deployment } from '../overview/deployment.tsx';
-import { type SealedWords, sealedWords } from './sealed-words.ts';
+import { type SealedTexts, sealedTexts } from './sealed-texts.ts';
 
 /** How the keys are used: `migrate` approves a pending migration, and `recover` does without the key service. */
 type Purpose = { readonly migrate?: true; readonly recover?: true };
@@ -31,7 +31,7 @@ export default function Unseal() {
 function Sealed() {
   const auto = useCluster().seal?.auto;
   const [recovers, setRecovers] = useState(false);
-  const words = sealedWords(auto);
+  const words = sealedTexts(auto);
   const migrates = auto?.state === 'migration';
   const mayRecover = auto !== undefined && !auto.strict && !migrates;
   const recover = mayRecover && recovers;
@@ -66,7 +66,7 @@ function Sealed() {
   );
 }
 
-function KeyEntry({ words, purpose }: { readonly words: SealedWords; readonly purpose: Purpose }) {
+function KeyEntry({ words, purpose }: { readonly words: SealedTexts; readonly purpose: Purpose }) {
   const { seal } = useCluster();
   const [key, setKey] = useState('');
   const [busy, setBusy] = useState(false);
@@ -78,7 +78,7 @@ function KeyEntry({ words, purpose }: { readonly words: SealedWords; readonly pu
     setBusy(true);
     setError(undefined);
     setRepeated(false);
-    // A key holder who types on while the answer is under way loses nothing.
+    // A key holder who keeps typing while the request is in flight loses nothing.
     const clear = (): void => setKey((now) => (now === body.key ? '' : now));
     const before = clusterStore.get().seal?.progress ?? 0;
     try {

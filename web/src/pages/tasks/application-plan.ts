@@ -58,7 +58,7 @@ export function folderOf(mounts: Mounts, { mount, folder }: ApplicationValues): 
   return { mount, folder, version: mountAt(mounts.secret, mount)?.version ?? 2 };
 }
 
-function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
+function planOf(values: ApplicationValues, target: Folder): Plan<Login> {
   const { name, mount, folder, access, auth, ttl, secretIdTtl } = values;
   const method = { mount: `auth/${auth}/` };
   const role = { role_name: name };
@@ -68,9 +68,9 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
       'secret',
       mount,
       { type: 'kv', options: { version: '2' } },
-      { title: `KV engine, version ${place.version}`, to: folderRoute(mount) },
+      { title: `KV engine, version ${target.version}`, to: folderRoute(mount) },
     ),
-    firstSecret(place, values.secret),
+    firstSecret(target, values.secret),
     {
       path: `sys/policies/acl/${name}`,
       title: 'Policy',
@@ -80,7 +80,7 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
         find: () => presenceOf(call(sysPoliciesAclName, 'read', { name })),
         replacing: 'every token that has this policy gets the new rules at once.',
       },
-      run: () => call(sysPoliciesAclName, 'update', { name, policy: folderPolicy(place, mayWrite) }),
+      run: () => call(sysPoliciesAclName, 'update', { name, policy: folderPolicy(target, mayWrite) }),
     },
     mounting('auth', auth, { type: 'approle' }, { title: 'AppRole auth method', to: authMountRoute(auth) }),
     {
@@ -117,7 +117,7 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
         const { role_id } = (await call(approleRoleId, 'read', role, method)).data;
         const { secret_id } = (await call(approleSecretId, 'update', role, method)).data;
         const login = { role_id: String(role_id), secret_id: String(secret_id) };
-        await tryLogin(login, values, place).catch(async (error: unknown) => {
+        await tryLogin(login, values, target).catch(async (error: unknown) => {
           // Nobody will see this secret ID. The failure of the test is the one to report.
           await Promise.allSettled([call(approleSecretIdDestroy, 'update', { ...role, secret_id }, method)]);
           throw error;
@@ -128,40 +128,40 @@ function planOf(values: ApplicationValues, place: Folder): Plan<Login> {
   ];
 }
 
-function firstSecret(place: Folder, name: string): Action {
-  const mount = `${place.mount}/`;
-  const path = `${place.folder}/${name}`;
+function firstSecret(target: Folder, name: string): Action {
+  const mount = `${target.mount}/`;
+  const path = `${target.folder}/${name}`;
   // Neither request returns the values of a secret.
   const find = () =>
-    place.version === 2
+    target.version === 2
       ? presenceOf(call(kvV2Metadata, 'read', { path }, { mount }))
-      : presenceOf(call(kvV1Secret, 'list', { path: `${place.folder}/` }, { mount }), ({ keys }) =>
+      : presenceOf(call(kvV1Secret, 'list', { path: `${target.folder}/` }, { mount }), ({ keys }) =>
           [keys].flat().includes(name),
         );
   return {
-    path: dataPath(place, name),
+    path: dataPath(target, name),
     title: 'First secret',
     detail: 'Holds an example value for the test.',
     to: secretRoute(mount, path),
-    existing: { find: inMount('secret', place.mount, find) },
+    existing: { find: inMount('secret', target.mount, find) },
     run: () =>
-      place.version === 2
+      target.version === 2
         ? call(kvV2Data, 'update', { path, data: EXAMPLE, options: { cas: 0 } }, { mount })
         : call(kvV1Secret, 'update', { path }, { mount, document: EXAMPLE }),
   };
 }
 
 /** A deleted secret passes: the server answers 404 only to a token that may read it. */
-async function tryLogin(login: Login, { auth, secret }: ApplicationValues, place: Folder): Promise<void> {
+async function tryLogin(login: Login, { auth, secret }: ApplicationValues, target: Folder): Promise<void> {
   const answer = await call(approleLogin, 'update', login, { mount: `auth/${auth}/`, token: null });
   const token = String(answer.auth?.['client_token'] ?? '');
   if (token === '')
     throw new Error('The login returned no token. Check whether login MFA applies to this method.');
-  const endpoint = place.version === 2 ? kvV2Data : kvV1Secret;
-  const path = `${place.folder}/${secret}`;
+  const endpoint = target.version === 2 ? kvV2Data : kvV1Secret;
+  const path = `${target.folder}/${secret}`;
   const presence = await presenceOf(
-    call(endpoint, 'read', { path }, { mount: `${place.mount}/`, token }),
+    call(endpoint, 'read', { path }, { mount: `${target.mount}/`, token }),
   ).finally(() => call(tokenRevokeSelf, 'update', {}, { token }));
   if (presence === 'unknown')
-    throw new Error(`The login works, but its token cannot read ${dataPath(place, secret)}.`);
+    throw new Error(`The login works, but its token cannot read ${dataPath(target, secret)}.`);
 }

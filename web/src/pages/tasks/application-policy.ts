@@ -9,9 +9,9 @@ export function dataPath({ mount, version, folder }: Folder, name: string): stri
 }
 
 /** In version 2, a writer can delete and undelete versions, but cannot destroy them. */
-export function folderPolicy(place: Folder, mayWrite: boolean): string {
-  const { mount, version, folder } = place;
-  const data = dataPath(place, '*');
+export function folderPolicy(target: Folder, mayWrite: boolean): string {
+  const { mount, version, folder } = target;
+  const data = dataPath(target, '*');
   if (version === 1)
     return policyRule(data, ['read', 'list', ...(mayWrite ? ['create', 'update', 'delete'] : [])]);
   return [

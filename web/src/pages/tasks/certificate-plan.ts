@@ -5,7 +5,7 @@ import { encodePath } from '../../api/endpoint-request.ts';
 import type { Target } from '../../components/call-text.ts';
 import { mountRoute, pkiRoute } from '../../route-paths.ts';
 import { pki } from '../pki/endpoints.ts';
-import { PROPOSED } from '../pki/orders.ts';
+import { PROPOSED } from '../pki/operations.ts';
 import { checkMount, checkName, durationWords, freePath } from './input.ts';
 import { inMount, mounting, type Plan, type Presence, presenceOf } from './plan.ts';
 import type { Start } from './task-page.tsx';

@@ -3,7 +3,7 @@ import './tasks.css';
 import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';
 import { RadioCards, SecretField, SelectField, TextArea, TextField } from '../../components/field.tsx';
-import { Made } from '../accounts/credentials.tsx';
+import { IssuedCredentials } from '../accounts/credentials.tsx';
 import { DATABASE_TYPES, databaseType, TLS_CHOICES } from './database-connection.ts';
 import { databaseTask } from './database-plan.ts';
 import { ACCESS, durationOptions, policyRule } from './input.ts';
@@ -29,7 +29,7 @@ function Steps(start: Start) {
     const path = `${outcome.values.mount}/creds/${outcome.values.role}`;
     return (
       <TaskResult title="The database is connected" lines={task.lines}>
-        <Made answer={outcome.result} ending="drops this user" />
+        <IssuedCredentials answer={outcome.result} ending="drops this user" />
         <Calls title="Get credentials" calls={callText(target, { verb: 'read', path })} />
         <PolicyBox label="The policy that an application needs" policy={policyRule(path, ['read'])} />
       </TaskResult>

@@ -62,7 +62,7 @@ export function effectOf({ existing }: Action, presence: Presence, isOwn: boolea
   return isOwn ? 'create' : 'replace';
 }
 
-/** @param counts whether an answer shows the thing; by default any answer does. */
+/** @param counts whether a response shows that the item exists; by default any response does. */
 export async function presenceOf(
   reading: Promise<ApiResponse>,
   counts: (data: Json) => boolean = () => true,

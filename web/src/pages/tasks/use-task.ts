@@ -72,12 +72,12 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
     if (surveyed === '') return;
     let isWanted = true;
     // This survey only informs. The one before the run decides, and reports its failure.
-    const look = () =>
+    const refreshSurvey = () =>
       survey(plan).then(
         (now) => isWanted && setFound(now),
         () => isWanted && setFound(new Map()),
       );
-    const timer = setTimeout(look, SURVEY_DELAY_MS);
+    const timer = setTimeout(refreshSurvey, SURVEY_DELAY_MS);
     return () => {
       isWanted = false;
       clearTimeout(timer);

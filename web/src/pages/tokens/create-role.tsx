@@ -41,7 +41,7 @@ export default function CreateRole() {
           submit="Create role"
           why={name === '' ? 'Enter a name.' : whyNot(request, 'update')}
           before={async () => {
-            if (await isThere(name))
+            if (await roleExists(name))
               throw new Error(`A role named "${name}" already exists. Open it to edit it.`);
           }}
           onDone={() => go(roleRoute(name))}
@@ -55,7 +55,7 @@ export default function CreateRole() {
 }
 
 /** A write would change a role that is there already. */
-async function isThere(name: string): Promise<boolean> {
+async function roleExists(name: string): Promise<boolean> {
   try {
     await call(tokenRole, 'read', { role_name: name });
     return true;

@@ -1,4 +1,4 @@
-/** Making a token; it is shown once. */
+/** Creates a token, which is shown once. */
 
 import {
   tokenCreate,
@@ -53,7 +53,7 @@ export default function CreateToken() {
           <NewToken onDone={setMade} />
         </AfterAcl>
       ) : (
-        <Made answer={made} onAnother={() => setMade(undefined)} />
+        <CreatedToken answer={made} onAnother={() => setMade(undefined)} />
       )}
     </TokenTabs>
   );
@@ -83,7 +83,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }
   const { session } = useSession();
   const [agreed, setAgreed] = useState(false);
   const form = useEndpointForm({
-    // Another endpoint takes what was typed along.
+    // The input is kept when the endpoint changes.
     endpoint,
     operation: 'update',
     fields: FIELDS,
@@ -100,7 +100,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }
   });
   const risk = rootRisk(String(form.typed['policies'] ?? ''), role, session?.policies ?? []);
   const neverEnds = String(form.typed['ttl'] ?? '').trim() === '';
-  /** A role has policies and times of its own: what only stood there at first gives way to them, and comes back. */
+  /** A role has its own policies and TTLs, so untouched initial values are cleared for it, and restored without it. */
   const chooseRole = (next: string): void => {
     bindField(kind, 'role').onChange(next);
     for (const [name, first] of Object.entries(FIRST_VALUES)) {
@@ -196,7 +196,13 @@ function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }
   );
 }
 
-function Made({ answer, onAnother }: { readonly answer: ApiResponse; readonly onAnother: () => void }) {
+function CreatedToken({
+  answer,
+  onAnother,
+}: {
+  readonly answer: ApiResponse;
+  readonly onAnother: () => void;
+}) {
   const auth = answer.auth ?? {};
   const token = String(auth['client_token'] ?? '');
   useShownOnce(token, 'the token');

@@ -1,4 +1,4 @@
-/** What the form for a new token begins with, and when it would make a root token. Pure. */
+/** The initial values of the form for a new token, and whether it would create a root token. Pure. */
 
 /** A working day. The token can be renewed, and the field can be changed. */
 export const FIRST_VALUES: Readonly<Record<'policies' | 'ttl', string>> = { policies: 'default', ttl: '8h' };

@@ -1,4 +1,4 @@
-/** Token roles: rules under which tokens are made. */
+/** The list of token roles. */
 import { tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';

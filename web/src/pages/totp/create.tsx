@@ -29,13 +29,13 @@ const ACCOUNT = ['issuer', 'account_name'];
 const MORE = ['period', 'digits', 'algorithm', 'skew'];
 const QR_PIXELS = 256;
 
-type Made = { readonly name: string; readonly data: Json };
+type GeneratedKey = { readonly name: string; readonly data: Json };
 
 export default function CreateKey() {
   const { mount } = useRouteParams();
   const go = useGo();
-  const [made, setMade] = useState<Made>();
-  const open = ({ name }: Made) => go(totpKeyRoute(mount, name));
+  const [made, setMade] = useState<GeneratedKey>();
+  const open = ({ name }: GeneratedKey) => go(totpKeyRoute(mount, name));
   return (
     <>
       <PageHeader
@@ -62,7 +62,13 @@ export default function CreateKey() {
   );
 }
 
-function NewKey({ mount, onDone }: { readonly mount: string; readonly onDone: (made: Made) => void }) {
+function NewKey({
+  mount,
+  onDone,
+}: {
+  readonly mount: string;
+  readonly onDone: (made: GeneratedKey) => void;
+}) {
   const typed = useDraft('key', { name: '', source: 'new' });
   const name = typed.value.name.trim();
   const generate = typed.value.source === 'new';

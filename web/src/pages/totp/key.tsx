@@ -34,7 +34,7 @@ function Key({ mount, name }: Named) {
   const { answer, error } = useRead(totpKey, { name }, { mount });
   const whyNot = useDenialReason([`${mount}keys/${name}`, `${mount}code/${name}`]);
   const mayValidate = reaches(useAcl(), { path: `${mount}code/${name}`, can: 'update' });
-  // Each read of a code stands in the audit log, so the page reads none unasked.
+  // Each read of a code is written to the audit log, so the page reads one only on request.
   const [isShown, setShown] = useState(false);
   return (
     <>

@@ -1,4 +1,4 @@
-/** A form for something that a transit engine does with data, and what came of it. */
+/** The form for one operation of a transit engine, with its result. */
 import { useState } from 'react';
 import { type ApiResponse, call } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';

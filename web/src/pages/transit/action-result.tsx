@@ -1,4 +1,4 @@
-/** What a transit engine answered: secrets are masked, all else is shown. */
+/** The response of a transit operation. Secrets are masked, and everything else is shown. */
 import type { Json } from '../../api/call.ts';
 import { SecretValue } from '../../components/copy.tsx';
 import { Notice } from '../../components/page.tsx';

@@ -1,4 +1,4 @@
-/** What a transit engine does with data, as data: which fields it takes. Pure. */
+/** The operations of a transit engine, and the fields that each takes. Pure. */
 import type { Endpoint } from '@holdfast/api';
 import {
   transitDatakey,
@@ -21,19 +21,19 @@ export type Action = {
   /** In the address of the page, and the path of the request. */
   readonly name: string;
   readonly label: string;
-  /** On its button, where the label alone orders nothing. */
+  /** The text of its button, if the label is not a verb. */
   readonly order?: string;
   readonly text: string;
   readonly endpoint: Endpoint;
   /** The same with the hash algorithm in the path, which a policy may require. */
   readonly withAlgorithm?: Endpoint;
-  /** Fields that hold data, which people type as texts and the API wants as base64. */
+  /** Fields that users type as text, and that the API expects in base64. */
   readonly data: readonly string[];
   readonly fields: readonly string[];
   /** Folded away. */
   readonly more: readonly string[];
   readonly needed: readonly string[];
-  /** Member of the key that says whether its type can do it; absent: every key can. */
+  /** The key's field that says whether its type supports the operation. Absent if every key does. */
   readonly ability?: 'supports_encryption' | 'supports_signing';
 };
 
@@ -122,7 +122,7 @@ export const ACTIONS: readonly Action[] = [
   },
 ];
 
-/** What needs no key. */
+/** The operations that need no key. */
 export const TOOLS: readonly Action[] = [
   {
     name: 'random',

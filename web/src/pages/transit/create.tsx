@@ -1,4 +1,4 @@
-/** A new key of a transit engine, made here or restored from a backup. */
+/** A new key of a transit engine, generated here or restored from a backup. */
 import { transitKey, transitRestoreNamed } from '@holdfast/api/endpoints/transit-keys';
 import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';

@@ -1,4 +1,4 @@
-/** Data on its way to a key and back: the API wants base64, people have texts. Pure. */
+/** Converts between the text that users type and the base64 that the transit API expects. Pure. */
 
 export function toBase64(text: string): string {
   return btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));

@@ -1,4 +1,4 @@
-/** One key of a transit engine: its versions, its settings, and its end. */
+/** One key of a transit engine: its versions, its settings, and its deletion. */
 
 import {
   transitBackup,

@@ -1,4 +1,4 @@
-/** What a transit engine does without a key. */
+/** The transit operations that need no key. */
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { Notice } from '../../components/page.tsx';
 import { useRouteParams } from '../../use-route-params.ts';

@@ -3,7 +3,7 @@ import type { Json } from '../../api/call.ts';
 
 export type Version = {
   readonly number: number;
-  /** RFC 3339; undefined where it is not told. */
+  /** The creation time in RFC 3339; undefined if the server does not report it. */
   readonly made: string | undefined;
   readonly publicKey: string;
   readonly isLatest: boolean;

@@ -13,14 +13,14 @@ import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
 import { ActionButton } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/page.tsx';
-import { promiseText, sentence, stateWords } from './words.ts';
+import { autoFailoverLabel, promiseText, sentence } from './words.ts';
 
 type Props = { readonly status: AutoFailoverStatus };
 
 export function StateBanner({ status }: Props) {
   const { screen } = useCluster();
   const since = useUnknownSince();
-  const { text, tone } = stateWords(status);
+  const { text, tone } = autoFailoverLabel(status);
   const { mode, paused, rejoin } = status;
   const mayChange = screen === 'app' && mode !== 'off';
   return (

@@ -3,7 +3,7 @@ import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { StatusLabel } from '../../../cluster/labels.ts';
 import { durationText } from '../../../components/time.ts';
 
-export function stateWords({ mode, paused, armed }: AutoFailoverStatus): StatusLabel {
+export function autoFailoverLabel({ mode, paused, armed }: AutoFailoverStatus): StatusLabel {
   if (armed) return { text: 'armed', tone: 'success' };
   if (mode === 'off') return { text: 'off', tone: 'neutral' };
   if (paused) return { text: 'paused', tone: 'warning' };
@@ -18,7 +18,7 @@ export function lossText(maxLoss: number): string {
   return maxLoss === 0 ? 'no acknowledged write' : `at most ${durationText(maxLoss)} of writes`;
 }
 
-/** Of a message of the server. */
+/** Formats a server message as a sentence. */
 export function sentence(text: string): string {
   return text === '' || text.endsWith('.') ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }

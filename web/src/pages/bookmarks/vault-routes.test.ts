@@ -3,15 +3,15 @@ import { test } from 'node:test';
 import type { Json } from '../../api/call.ts';
 import { safeNext } from '../../cluster/screen.ts';
 import { fromUrl } from '../../route-paths.ts';
-import { enginePlace } from './engine-places.ts';
-import { vaultPlace } from './vault-places.ts';
+import { engineRoute } from './engine-routes.ts';
+import { vaultRoute } from './vault-routes.ts';
 
 /** Through the login. The last segment of a mount is its type. */
 function followed(address: string, acl: Json = { root: true }): string | undefined {
-  const place = safeNext(vaultPlace(`/ui/vault/${address}`));
+  const place = safeNext(vaultRoute(`/ui/vault/${address}`));
   const [, mount, rest = '', query] = /^\/secrets\/open\/([^/?]+)\/?([^?]*)(.*)/.exec(place ?? '') ?? [];
   if (mount === undefined) return place;
-  return enginePlace(
+  return engineRoute(
     { path: `${fromUrl(mount)}/`, type: mount.replace(/.*~2F/, '') },
     rest,
     new URLSearchParams(query),

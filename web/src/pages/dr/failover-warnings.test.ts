@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ObservedCluster } from '@holdfast/api/failover';
-import { agreementTo, doubtsAbout, unaskedIn } from './doubts.ts';
+import { confirmationText, failoverWarnings, unknownStateWarnings } from './failover-warnings.ts';
 
 const NOW = '2026-03-01T03:15:00Z';
 const DUBLIN: ObservedCluster = {
@@ -19,9 +19,9 @@ const DUBLIN: ObservedCluster = {
 
 function boxBeside(lisbon: Partial<ObservedCluster>): string | undefined {
   const clusters = [DUBLIN, { ...DUBLIN, cluster_name: 'lisbon', this_cluster: false, ...lisbon }];
-  return agreementTo(
+  return confirmationText(
     { possible: 'yes' },
-    doubtsAbout({ serving: null, summary: '', clusters }, Date.parse(NOW)),
+    failoverWarnings({ serving: null, summary: '', clusters }, Date.parse(NOW)),
   );
 }
 
@@ -41,12 +41,13 @@ test('the right cluster needs no tick, unless the server asks for force', () => 
   ] as const) {
     assert.equal(boxBeside(other), undefined);
   }
-  assert.match(agreementTo({ possible: 'force' }, []) ?? '', /force overrides/);
+  assert.match(confirmationText({ possible: 'force' }, []) ?? '', /force overrides/);
 });
 
 test('a sealed primary and a silent standby are doubts, and a silent primary is none', () => {
   const known = (state: ObservedCluster['state'], primaryId: string) =>
-    unaskedIn({ serving: null, summary: '', clusters: [{ ...DUBLIN, state }] }, primaryId)[0]?.known;
+    unknownStateWarnings({ serving: null, summary: '', clusters: [{ ...DUBLIN, state }] }, primaryId)[0]
+      ?.known;
   assert.equal(known('sealed', 'd'), 'dublin is running but sealed');
   assert.equal(known('unreachable', 'f'), 'dublin could not be queried');
   assert.equal(known('unreachable', 'd'), undefined);

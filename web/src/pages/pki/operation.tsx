@@ -1,4 +1,4 @@
-/** One form of `orders.ts`, and its result. */
+/** One form of `operations.ts`, and its result. */
 
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
@@ -20,25 +20,25 @@ import { NotFound } from '../not-found.tsx';
 import { pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { Issued } from './issued.tsx';
-import { allowedName, layoutOf, ORDERS, type Order } from './orders.ts';
+import { allowedName, layoutOf, PKI_OPERATIONS, type PkiOperation } from './operations.ts';
 import { crumbsOf, tabAreas } from './parts.tsx';
 import { useMaxTtl } from './use-max-ttl.tsx';
 
 export default function OrderPage() {
   const { mount, tab, name } = useRouteParams();
-  const order = new Map<string, Order>(Object.entries(ORDERS)).get(tab);
-  const role = useRead(pki('roles/{name}'), { name }, { mount, when: order === ORDERS.issue });
-  if (order === undefined) return <NotFound />;
+  const operation = new Map<string, PkiOperation>(Object.entries(PKI_OPERATIONS)).get(tab);
+  const role = useRead(pki('roles/{name}'), { name }, { mount, when: operation === PKI_OPERATIONS.issue });
+  if (operation === undefined) return <NotFound />;
   if (role.loading) return <Loading what="Loading the role" />;
-  const initial = order.initial ?? { common_name: allowedName(role.answer?.data ?? {}) };
+  const initial = operation.initial ?? { common_name: allowedName(role.answer?.data ?? {}) };
   return (
     <AfterAcl>
-      <Ordering key={`${mount}${tab}/${name}`} order={{ ...order, initial }} />
+      <OperationForm key={`${mount}${tab}/${name}`} order={{ ...operation, initial }} />
     </AfterAcl>
   );
 }
 
-function Ordering({ order }: { readonly order: Order }) {
+function OperationForm({ order: operation }: { readonly order: PkiOperation }) {
   const { mount, tab: action, name } = useRouteParams();
   const acl = useAcl();
   const go = useGo();
@@ -47,20 +47,26 @@ function Ordering({ order }: { readonly order: Order }) {
   // The path names an issuer only for a token that may not use the role's own.
   const issuers = ways[0]?.issuer === undefined ? [] : ways.flatMap((way) => way.issuer ?? []);
   const [issuer, setIssuer] = useState(issuers[0]);
-  const endpoint = pki(issuer === undefined ? order.path : `issuer/{issuer_ref}/${order.path}`);
-  const { fields, groups } = layoutOf(endpoint, order);
-  const { required = [] } = order;
+  const endpoint = pki(issuer === undefined ? operation.path : `issuer/{issuer_ref}/${operation.path}`);
+  const { fields, groups } = layoutOf(endpoint, operation);
+  const { required = [] } = operation;
   const form = useEndpointForm({
     endpoint,
     operation: 'update',
     fields,
     required,
-    initial: order.initial ?? {},
-    values: { ...order.values, ...(issuer && { issuer_ref: issuer }), ...(order.of && { [order.of]: name }) },
+    initial: operation.initial ?? {},
+    values: {
+      ...operation.values,
+      ...(issuer && { issuer_ref: issuer }),
+      ...(operation.of && { [operation.of]: name }),
+    },
     options: { mount },
   });
-  const maxTtl = useMaxTtl(form, mount, order.isLongLived === true);
-  const tab = tabAreas(mount, order.tab, acl).some((area) => reaches(acl, area)) ? order.tab : 'roles';
+  const maxTtl = useMaxTtl(form, mount, operation.isLongLived === true);
+  const tab = tabAreas(mount, operation.tab, acl).some((area) => reaches(acl, area))
+    ? operation.tab
+    : 'roles';
   const back = pkiRoute(mount, tab);
   const refuseTakenName = async () => {
     const role = form.typed['name'];
@@ -69,22 +75,22 @@ function Ordering({ order }: { readonly order: Order }) {
   };
   return (
     <>
-      <PageHeader title={order.title} crumbs={crumbsOf(mount, tab)}>
+      <PageHeader title={operation.title} crumbs={crumbsOf(mount, tab)}>
         {endpoint.description}
       </PageHeader>
       {answer === undefined ? (
-        <Card title={order.of ? `With ${name}` : 'Request'}>
+        <Card title={operation.of ? `With ${name}` : 'Request'}>
           <CheckedForm
             form={{ ...form, send: maxTtl.send }}
             after={maxTtl.field}
             why={maxTtl.why}
             groups={groups}
             required={required}
-            submit={order.title}
-            danger={order.path === 'revoke'}
+            submit={operation.title}
+            danger={operation.path === 'revoke'}
             before={refuseTakenName}
             cancel={<ButtonLink to={back}>Cancel</ButtonLink>}
-            onDone={order.returns ? () => go(back) : setAnswer}
+            onDone={operation.returns ? () => go(back) : setAnswer}
           >
             {issuer !== undefined && (
               <SelectField
@@ -98,7 +104,7 @@ function Ordering({ order }: { readonly order: Order }) {
         </Card>
       ) : (
         <Card title="Result" actions={<ButtonLink to={back}>Done</ButtonLink>}>
-          {order.next && <Notice title={order.next} />}
+          {operation.next && <Notice title={operation.next} />}
           <Issued answer={answer} />
         </Card>
       )}

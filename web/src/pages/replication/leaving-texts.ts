@@ -1,21 +1,21 @@
-/** What a primary loses and stops by a demotion or by the end of replication, said before it is ordered. Pure. */
+/** The warnings before a primary is demoted or its replication is disabled: what is lost, and what stops. Pure. */
 import type { DrStatus } from '../../cluster/facts.ts';
 import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
 import { countedText, listText } from '../../components/time.ts';
 
-export type LeavingWords = {
+export type LeavingTexts = {
   /** The one thing to know, when there is a danger. */
   readonly warning: string | undefined;
   readonly lines: readonly string[];
 };
 
 /** `here` is how this cluster is called, and `successor` another cluster that is known to serve. */
-export function demotionWords(
+export function demotionTexts(
   dr: DrStatus,
   here: string,
   loggedIn: boolean,
   successor?: string,
-): LeavingWords {
+): LeavingTexts {
   const loggedOut = loggedIn ? ['You are logged out.'] : [];
   if (dr.role === 'fenced' || successor !== undefined) {
     return {
@@ -47,12 +47,12 @@ function demotionWarning(dr: DrStatus, here: string): string | undefined {
     : `No secondary has caught up with ${here} yet. Wait until one has.`;
 }
 
-export type DisablingWords = LeavingWords & {
+export type DisablingTexts = LeavingTexts & {
   readonly text: string;
   readonly agree: string | undefined;
 };
 
-export function disablingWords(dr: DrStatus, here: string): DisablingWords {
+export function disablingTexts(dr: DrStatus, here: string): DisablingTexts {
   if (dr.role === 'fenced') {
     const there = shortLabel(dr.serving, 'the new primary');
     return {

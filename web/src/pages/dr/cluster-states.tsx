@@ -1,4 +1,4 @@
-/** What each cluster of the set says of itself now, and when each standby last heard its primary. */
+/** The current state that each cluster of the replication set reports, and each DR secondary's last contact with its primary. */
 import type { WhoServes } from '@holdfast/api/failover';
 import { CLUSTER_STATE_LABELS } from '../../cluster/labels.ts';
 import { clusterLabel } from '../../cluster/names.ts';
@@ -7,9 +7,9 @@ import { Ago } from '../../components/ago.tsx';
 import { Notice, Table, Tag } from '../../components/page.tsx';
 import { clockText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
-import type { Doubt } from './doubts.ts';
+import type { FailoverWarning } from './failover-warnings.ts';
 
-export function Sightings({ who }: { readonly who: WhoServes }) {
+export function ClusterStates({ who }: { readonly who: WhoServes }) {
   const { dr } = useCluster();
   const sharesWal = dr?.source === undefined;
   return (
@@ -60,7 +60,7 @@ export function Sightings({ who }: { readonly who: WhoServes }) {
   );
 }
 
-export function Doubts({ doubts }: { readonly doubts: readonly Doubt[] }) {
+export function FailoverWarnings({ doubts }: { readonly doubts: readonly FailoverWarning[] }) {
   return doubts.map(({ title, text, cluster }) => (
     <Notice key={title} tone="danger" title={title}>
       <p>

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import type { Json } from '../../api/call.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { parseDr } from '../../cluster/facts.ts';
-import { type PromotionWords, promotionWords } from './promotion-words.ts';
+import { type PromotionTexts, promotionTexts } from './promotion-texts.ts';
 
 const HEARD = '2026-12-17T03:12:08Z';
 
-function words(more: Json, promoted: Json = {}): PromotionWords {
+function words(more: Json, promoted: Json = {}): PromotionTexts {
   const dr = parseDr({
     mode: 'secondary',
     role: 'secondary',
@@ -18,7 +18,7 @@ function words(more: Json, promoted: Json = {}): PromotionWords {
     if_promoted: { possible: 'yes', missing_records: 0, missing_seconds: 0.4, ...promoted },
     ...more,
   });
-  return promotionWords(dr, contactOf(dr, Date.parse(HEARD)), 'dublin');
+  return promotionTexts(dr, contactOf(dr, Date.parse(HEARD)), 'dublin');
 }
 
 const CUT = { connection_state: 'transient_failure', seconds_since_contact: 75 };

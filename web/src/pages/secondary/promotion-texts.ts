@@ -1,4 +1,4 @@
-/** What a promotion does to the other cluster and to the writes, said before it is ordered. Pure. */
+/** The warnings before a promotion: what it does to the other cluster, and which writes it loses. Pure. */
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { NO_FENCING } from '../../cluster/labels.ts';
@@ -6,18 +6,18 @@ import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
 import { clockText, countedText, durationText, numberText } from '../../components/time.ts';
 import type { Tone } from '../../components/tone.ts';
 
-export type PromotionWords = {
+export type PromotionTexts = {
   readonly tone: Tone;
-  /** Whether the primary lives: the first thing to know. */
+  /** Whether the primary is alive, which is the first thing to know. */
   readonly title: string;
   readonly text: string;
-  /** What it costs, and how to make that less. */
+  /** What may be lost, and how to reduce that. */
   readonly losses: readonly string[];
-  /** To be ticked, when a cluster that may be alive stops by it. */
+  /** The text of a checkbox, when the promotion stops a cluster that may be alive. */
   readonly agree: string | undefined;
 };
 
-export function promotionWords(dr: DrStatus, contact: Contact, here: string): PromotionWords {
+export function promotionTexts(dr: DrStatus, contact: Contact, here: string): PromotionTexts {
   const there = shortLabel(dr.serving, partOf(contact));
   const title = contactTitle(dr, contact, here);
   if (dr.source?.snapshot) {
@@ -86,7 +86,7 @@ function partOf(contact: Contact): string {
   return contact.kind === 'replaced' ? 'the new primary' : 'the primary';
 }
 
-/** What is not known is said to be unknown. */
+/** Describes the possible data loss, and says so where it is unknown. */
 function lossLines(dr: DrStatus, contact: Contact, there: string): readonly string[] {
   const facts = dr.ifPromoted;
   if (facts?.losesNothing === true) return [`No data loss: every write of ${there} is here.`];

@@ -5,15 +5,15 @@ import { NO_FENCING } from '../../cluster/labels.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { countedText } from '../../components/time.ts';
 
-export type Doubt = {
+export type FailoverWarning = {
   readonly title: string;
   readonly text: string;
-  /** Ends "I know that". It contains no number, which could change after the box is ticked. */
+  /** Completes "I know that". It contains no number, which could change after the box is ticked. */
   readonly known: string;
   readonly cluster?: ObservedCluster;
 };
 
-export const NOBODY_ASKED: Doubt = {
+export const ALL_STATES_UNKNOWN: FailoverWarning = {
   title: 'The state of the other clusters is unknown.',
   text: 'One of them may be an active primary, or may have newer data.',
   known: 'the other clusters could not be queried',
@@ -23,7 +23,11 @@ export const NOBODY_ASKED: Doubt = {
 const CONTACT_LEAD_MS = 5_000;
 
 /** Reasons why a failover to this cluster may be the wrong operation, or this the wrong cluster. */
-export function doubtsAbout(who: WhoServes, now: number, isWarmStandby = false): readonly Doubt[] {
+export function failoverWarnings(
+  who: WhoServes,
+  now: number,
+  isWarmStandby = false,
+): readonly FailoverWarning[] {
   const self = who.clusters.find((cluster) => cluster.this_cluster);
   const others = who.clusters.filter((cluster) => !cluster.this_cluster);
   const serving = others.filter(({ state, serves }) => serves || state === 'serving');
@@ -48,7 +52,7 @@ function ofSecondary(
   cluster: ObservedCluster,
   self: ObservedCluster | undefined,
   now: number,
-): readonly Doubt[] {
+): readonly FailoverWarning[] {
   const name = clusterLabel(cluster);
   const doubt = (known: string, text: string, title = `${known}.`) => [{ cluster, title, text, known }];
   const heard = Date.parse(cluster.last_contact ?? '');
@@ -69,8 +73,11 @@ function ofSecondary(
   return doubt(`${name} has newer data`, `It has ${has} than this cluster.`, `${name} is the better choice.`);
 }
 
-/** Clusters whose state is unknown. Only the primary is expected to be unreachable. */
-export function unaskedIn(who: WhoServes, primaryId: string | undefined): readonly Doubt[] {
+/** Warnings for clusters whose state is unknown. Only the primary is expected to be unreachable. */
+export function unknownStateWarnings(
+  who: WhoServes,
+  primaryId: string | undefined,
+): readonly FailoverWarning[] {
   return who.clusters.flatMap((cluster) => {
     const isPrimary = cluster.cluster_id === primaryId;
     if (cluster.state !== 'sealed' && (cluster.state !== 'unreachable' || isPrimary)) return [];
@@ -83,7 +90,10 @@ export function unaskedIn(who: WhoServes, primaryId: string | undefined): readon
 }
 
 /** The confirmation checkbox; undefined when there is no warning. */
-export function agreementTo(plan: Pick<Plan, 'possible'>, doubts: readonly Doubt[]): string | undefined {
+export function confirmationText(
+  plan: Pick<Plan, 'possible'>,
+  doubts: readonly FailoverWarning[],
+): string | undefined {
   const known = [
     ...doubts.map((doubt) => doubt.known),
     ...(plan.possible === 'force' ? ['force overrides the blockers above'] : []),

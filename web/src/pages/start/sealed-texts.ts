@@ -1,7 +1,7 @@
 /** What the sealed page says and offers, by the reason for the seal. Pure. */
 import type { Seal } from '../../cluster/facts.ts';
 
-export type SealedWords = {
+export type SealedTexts = {
   readonly title: string;
   readonly lead: string;
   readonly keyLabel: string;
@@ -16,7 +16,7 @@ const RECOVERY_KEY = {
   keyHelp: `One of the current recovery keys. A DR secondary uses those of its primary. ${ENCRYPTED}`,
 } as const;
 
-export function sealedWords(auto: Seal['auto']): SealedWords {
+export function sealedTexts(auto: Seal['auto']): SealedTexts {
   if (auto === undefined) {
     return {
       title: 'Unseal',

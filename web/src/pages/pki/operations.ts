@@ -1,4 +1,4 @@
-/** The forms of PKI that make something, and how their fields are laid out. Pure. */
+/** The PKI forms that generate, sign or import something, and the layout of their fields. Pure. */
 import type { Endpoint } from '@holdfast/api';
 import { SUBJECT_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import type { FieldGroup } from '../../forms/groups.ts';
@@ -12,7 +12,7 @@ export const PROPOSED = {
   leafTtl: '720h',
 } as const;
 
-export type Order = {
+export type PkiOperation = {
   readonly title: string;
   readonly path: string;
   /** The tab that it belongs to. */
@@ -28,7 +28,7 @@ export type Order = {
   readonly isLongLived?: true;
   /** The parameter that the name in the address fills. */
   readonly of?: 'role' | 'issuer_ref';
-  /** Its answer holds nothing to keep, so the tab follows. */
+  /** Its response has nothing to keep, so the page returns to the tab. */
   readonly returns?: true;
   readonly next?: string;
 };
@@ -44,12 +44,12 @@ export const ROLE_FIRST = [
   'key_bits',
 ];
 
-const NEW_AUTHORITY = { tab: 'issuers', required: ['common_name'], values: { exported: 'internal' } };
+const NEW_CA = { tab: 'issuers', required: ['common_name'], values: { exported: 'internal' } };
 const OF_CSR = { required: ['csr'], without: ['private_key_format', 'issuer_ref'] };
 
-export const ORDERS = {
+export const PKI_OPERATIONS = {
   root: {
-    ...NEW_AUTHORITY,
+    ...NEW_CA,
     title: 'Generate root',
     path: 'root/generate/{exported}',
     first: ['common_name', 'issuer_name', 'ttl', 'key_type'],
@@ -58,7 +58,7 @@ export const ORDERS = {
     without: ['private_key_format'],
   },
   intermediate: {
-    ...NEW_AUTHORITY,
+    ...NEW_CA,
     title: 'Request intermediate',
     path: 'intermediate/generate/{exported}',
     first: ['common_name', 'key_type'],
@@ -144,7 +144,7 @@ export const ORDERS = {
     first: ['tidy_cert_store', 'tidy_revoked_certs', 'tidy_acme', 'safety_buffer'],
     returns: true,
   },
-} as const satisfies Readonly<Record<string, Order>>;
+} as const satisfies Readonly<Record<string, PkiOperation>>;
 
 /** A common name that a role allows; undefined when its domains do not suggest one. */
 export function allowedName(role: Readonly<Record<string, unknown>>): string | undefined {
@@ -167,7 +167,7 @@ const GROUPS: readonly (readonly [title: string, fits: (name: string) => boolean
 
 export function layoutOf(
   endpoint: Endpoint,
-  { first, without = [] }: Pick<Order, 'first' | 'without'>,
+  { first, without = [] }: Pick<PkiOperation, 'first' | 'without'>,
 ): { readonly fields: readonly string[]; readonly groups: readonly FieldGroup[] } {
   const others = formFields(endpoint)
     .map(({ name }) => name)

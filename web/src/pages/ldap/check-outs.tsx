@@ -15,12 +15,12 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Table, Tag, Warnings } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { confirmBeforeLeaving } from '../../leaving/guards.ts';
-import { Made } from '../accounts/credentials.tsx';
+import { IssuedCredentials } from '../accounts/credentials.tsx';
 import type { Entry } from '../accounts/engine.ts';
 
 type Status = { readonly available: boolean; readonly borrower_entity_id?: string };
 
-export function Loans({ mount, name, saves }: Entry & { readonly saves: number }) {
+export function CheckOuts({ mount, name, saves }: Entry & { readonly saves: number }) {
   const { answer, error, again } = useRead(ldapLibraryStatus, { name }, { mount });
   useEffect(() => void (saves > 0 && again()), [saves, again]);
   const [loan, setLoan] = useState<ApiResponse>();
@@ -51,7 +51,7 @@ export function Loans({ mount, name, saves }: Entry & { readonly saves: number }
       {!isDenied(error) && <ErrorNotice error={error} title="The status cannot be shown" />}
       <ErrorNotice error={failure} title="No account was checked out" />
       <Warnings lines={answer?.warnings ?? []} />
-      {loan !== undefined && <Made answer={loan} ending="checks this account in" />}
+      {loan !== undefined && <IssuedCredentials answer={loan} ending="checks this account in" />}
       {accounts.length > 0 && (
         <Table label="Accounts" columns={['Account', 'Status', 'Borrowing entity', 'Check-in']}>
           {accounts.map(([account, { available, borrower_entity_id: entity }]) => (

@@ -1,11 +1,11 @@
-/** The part of a Vault or OpenBao address that follows the mount of a secrets engine. Pure. */
+/** Translates the part of a Vault or OpenBao UI URL that follows the mount of a secrets engine. Pure. */
 
 import type { Json } from '../../api/call.ts';
 import { mountType } from '../../mount-types.ts';
 import { fromUrl, inUrl, mountRoute, segmentInUrl } from '../../route-paths.ts';
 import { transitKeysOf } from '../secrets/collections.ts';
 import type { Mount } from '../secrets/mounts.ts';
-import { placeBy, type Rules } from './vault-places.ts';
+import { type Rules, routeBy } from './vault-routes.ts';
 
 /** Since Vault 1.15, version 2 has routes below kv/, where a secret's path is one segment. People also write it with slashes. */
 const KV: Rules = [
@@ -40,8 +40,8 @@ const LDAP: Rules = [
   ['ldap/configur(?:e|ation)', 'configuration'],
 ];
 
-/** @param path as `vaultPlace` wrote it. */
-export function enginePlace(
+/** @param path as `vaultRoute` wrote it. */
+export function engineRoute(
   mount: Pick<Mount, 'path' | 'type'>,
   path: string,
   query: URLSearchParams,
@@ -49,7 +49,7 @@ export function enginePlace(
 ): string {
   const type = ALIASES[mount.type] ?? mount.type;
   const isSettings = /^configuration|^(?:kv|pki)\/configur(?:e|ation)$/.test(path);
-  const page = isSettings && type === 'kv' ? undefined : placeBy(rulesOf(type, query), path);
+  const page = isSettings && type === 'kv' ? undefined : routeBy(rulesOf(type, query), path);
   if (page === undefined) return ((!isSettings && mountType(type).contents) || mountRoute)(mount.path);
   const engine = `/secrets/${type}/${segmentInUrl(mount.path.slice(0, -1))}`;
   const key = type === 'transit' ? /^key\/(.+)/.exec(page)?.[1] : undefined;

@@ -1,8 +1,8 @@
-/** From an address of Vault's or OpenBao's UI to the matching page here, or else the nearest one above it. Pure. */
+/** Translates a URL of Vault's or OpenBao's UI to the matching route here, or else the nearest one above it. Pure. */
 import { segmentInUrl } from '../../route-paths.ts';
 import { inNamespace, parseNamespace } from '../../session/namespace.ts';
 
-/** A pattern for the start of a path, and the place, in which `$1` is its first group. The first match wins. */
+/** A pattern for the start of a path, and the route, in which `$1` is its first group. The first match wins. */
 export type Rules = readonly (readonly [pattern: string, place: string])[];
 
 const RULES: Rules = [
@@ -57,16 +57,16 @@ const RULES: Rules = [
   ['replication-dr-promote', '/dr-secondary/promote'],
 ];
 
-/** The parameters that `enginePlace` reads. */
-const KEPT = ['version', 'tab', 'type', 'roleType', 'action'];
+/** The parameters that `engineRoute` reads. */
+const KEPT_PARAMETERS = ['version', 'tab', 'type', 'roleType', 'action'];
 
 /**
- * Undefined for a feature that has no page here. The result is always a place of ours, and takes only known
- * parameters, so a link can neither lead to another host nor carry a token along.
+ * Undefined for a feature that has no page here. The result is always one of our routes, and takes only known parameters, so a
+ * link can neither lead to another host nor carry a token along.
  *
  * @param address path and query, still encoded: `%2F` is a slash within a name.
  */
-export function vaultPlace(address: string): string | undefined {
+export function vaultRoute(address: string): string | undefined {
   const outer = partsOf(address);
   const [, providerNamespace, provider] =
     /^(.+)\/(identity\/oidc\/provider\/[^/]+\/authorize)$/.exec(outer.path) ?? [];
@@ -75,17 +75,17 @@ export function vaultPlace(address: string): string | undefined {
   const redirect = outer.query.get('redirect_to');
   const { path, query, isFolder } =
     redirect && /^(?:\/ui)?\/vault\//.test(redirect) ? partsOf(redirect) : outer;
-  const place = placeBy(RULES, path);
-  if (place === undefined) return undefined;
-  const kept = [...query].filter(([name, value]) => KEPT.includes(name) && /^\w+$/.test(value));
+  const route = routeBy(RULES, path);
+  if (route === undefined) return undefined;
+  const kept = [...query].filter(([name, value]) => KEPT_PARAMETERS.includes(name) && /^\w+$/.test(value));
   // Only the final slash tells a folder from a secret, and the router drops it.
-  if (isFolder && /^\/secrets\/open\/[^/]+\/show\//.test(place)) kept.push(['folder', 'true']);
+  if (isFolder && /^\/secrets\/open\/[^/]+\/show\//.test(route)) kept.push(['folder', 'true']);
   const folder =
     /\/create$/.test(path) &&
-    place.startsWith('/secrets/open/') &&
+    route.startsWith('/secrets/open/') &&
     query.get('initialKey')?.replace(/[^/]*$/, '');
   const whole =
-    place +
+    route +
     (folder ? `/${segmentInUrl(folder)}` : '') +
     (kept.length > 0 ? `?${new URLSearchParams(kept)}` : '');
   const namespace = query.get('namespace') ?? outer.query.get('namespace');
@@ -93,15 +93,15 @@ export function vaultPlace(address: string): string | undefined {
 }
 
 /** In a pattern, NAME is a group of one segment. */
-export function placeBy(rules: Rules, path: string): string | undefined {
-  for (const [pattern, place] of rules) {
+export function routeBy(rules: Rules, path: string): string | undefined {
+  for (const [pattern, route] of rules) {
     const found = new RegExp(`^(?:${pattern.replaceAll('NAME', '([^/]+)')})(?:/|$)`, 's').exec(path);
-    if (found) return place.replace(/\$(\d)/g, (_, group: string) => found[Number(group)] ?? '');
+    if (found) return route.replace(/\$(\d)/g, (_, group: string) => found[Number(group)] ?? '');
   }
   return undefined;
 }
 
-/** The path is below /ui/vault, with each segment written as in `places.ts`. */
+/** The path is below /ui/vault, with each segment written as in `route-paths.ts`. */
 function partsOf(address: string): {
   readonly path: string;
   readonly query: URLSearchParams;
