@@ -1,4 +1,4 @@
-/** What an export takes from its node. */
+/** The dependencies that an export takes from its node. */
 import type { BackupEdge } from '../../backup/deps.ts';
 import type { Core } from '../../requests/kernel/core.ts';
 

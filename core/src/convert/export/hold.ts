@@ -11,7 +11,7 @@ import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { ExportDeps } from './deps.ts';
 
 const MARKER: Feature = 'local-exported';
-/** The class `cluster` includes them, although an export reads them. */
+/** The mount and namespace tables. The class `cluster` includes them, although an export reads them. */
 const TABLES = /^(?:shared|local)\/core\/(?:mounts|auth|namespaces\/)/;
 
 const KEY_SEGMENTS_LOGGED = 3;
@@ -49,7 +49,7 @@ export class Hold {
       );
   }
 
-  /** The role change lets calls to external systems and their writes finish first. */
+  /** Starts the hold. The role change lets calls to external systems and their writes finish first. */
   begin(): Promise<void> {
     const { barrier, env, replication } = this.#deps.core;
     return this.#changeRole('an export stops writes', async () => {
@@ -68,12 +68,15 @@ export class Hold {
     });
   }
 
-  /** Some operations of operators do not pass the write guard. */
+  /** Checks that nothing has changed, since some operator commands bypass the write guard. */
   mustBeUnchanged(): void {
     if (this.#hasChanged) throw badRequest(CHANGED);
   }
 
-  /** When it resolves, neither site serves, rotates or revokes. When it rejects, the marker is gone, unless the node has lost its role. */
+  /**
+   * Stores the marker. When it resolves, neither site serves, rotates or revokes. When it rejects, the marker is deleted, unless
+   * the node has lost its role.
+   */
   async complete(): Promise<void> {
     const { store, replication } = this.#deps.core;
     await this.#changeRole('an export completes', async () => {
@@ -106,7 +109,7 @@ export class Hold {
   }
 }
 
-/** After a completed export. */
+/** Returns the cluster to service after a completed export. */
 export async function serveAgain(deps: ExportDeps): Promise<void> {
   await deps.changeRole('a completed export is cancelled', () => deleteMarker(deps));
   deps.core.env.log

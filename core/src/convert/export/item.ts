@@ -27,7 +27,7 @@ export type Effect =
     };
 
 /** What all items of one mount share. */
-export type Place = {
+export type MountContext = {
   readonly mount: ExportedMount;
   readonly tx: ReadTx;
   readonly view: ReadTx;
@@ -36,9 +36,9 @@ export type Place = {
 
 export type ItemDeps = Pick<ExportItem, 'env' | 'config' | 'target' | 'now' | 'isDryRun' | 'tokenTexts'> & {
   readonly mounts: MountIndex;
-  /** From the root of the cluster. */
+  /** The paths that are left out, relative to the root of the cluster. */
   readonly leftOut: Set<string>;
-  placeOf(mount: ExportedMount): Promise<Place>;
+  placeOf(mount: ExportedMount): Promise<MountContext>;
 };
 
 export class Item implements ExportItem {
@@ -55,10 +55,10 @@ export class Item implements ExportItem {
   readonly tokenTexts: readonly string[];
   readonly isConfined: boolean;
   readonly #deps: ItemDeps;
-  readonly #constants: Place['constants'];
+  readonly #constants: MountContext['constants'];
   readonly #effects: Effect[];
 
-  constructor(deps: ItemDeps, place: Place, effects: Effect[], name: string, value: Bytes) {
+  constructor(deps: ItemDeps, place: MountContext, effects: Effect[], name: string, value: Bytes) {
     this.name = name;
     this.value = value;
     this.mount = place.mount;
@@ -93,7 +93,7 @@ export class Item implements ExportItem {
   once<T>(name: string, make: () => T | Promise<T>): Promise<T> {
     const value = this.#constants.get(name) ?? (async () => make())();
     this.#constants.set(name, value);
-    // A name stands for one type.
+    // Each name always has the same type.
     return value as Promise<T>;
   }
 

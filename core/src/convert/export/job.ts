@@ -48,7 +48,7 @@ export class ExportJob implements ExportSteps {
   readonly #log: Log;
   readonly #scope = createScope();
   readonly #cleanup = new AsyncDisposableStack();
-  /** Its operator's steps, the shares and a cancellation take turns. */
+  /** Serializes the operator's steps, the key shares and a cancellation. */
   readonly #steps = new Mutex();
   #tokenTexts: readonly string[];
   #state: Exclude<ExportState, 'none'> = 'awaiting-keys';
@@ -82,7 +82,7 @@ export class ExportJob implements ExportSteps {
     this.#operatorSeen = env.clock.monotonic();
   }
 
-  /** Refusal 400 for a cluster or a target with which it cannot succeed. */
+  /** Prepares an export. Throws Refusal 400 for a cluster or a target with which it cannot succeed. */
   static async prepare(deps: ExportDeps, request: ExportRequest): Promise<ExportJob> {
     const { core, edge } = deps;
     const hold = new Hold(deps);
@@ -108,7 +108,7 @@ export class ExportJob implements ExportSteps {
     return this.#ended === undefined && (this.#isCompleting || this.#silenceMs() < EXPORT_SILENCE_MS);
   }
 
-  /** It names no path, because its reader has no token. */
+  /** Returns the public status. It names no path, because its reader has no token. */
   attempt(): ExportAttempt {
     return {
       nonce: this.#nonce,
@@ -152,7 +152,7 @@ export class ExportJob implements ExportSteps {
     return this.#steps.run(async () => {
       this.#admit(operator, 'authorized');
       await this.#hold.check();
-      await this.#quorum.mustStand();
+      await this.#quorum.mustBeMet();
       this.#admit(operator, 'authorized');
       this.#read(async () => {
         const { core, edge } = this.#deps;
@@ -294,7 +294,7 @@ export class ExportJob implements ExportSteps {
     return this.#end('failed');
   }
 
-  /** The first end counts. It never rejects. */
+  /** Ends the job. Only the first call has an effect, and it never rejects. */
   #end(state: 'completed' | 'failed'): Promise<void> {
     if (this.#ended !== undefined) return this.#ended;
     this.#become(state);

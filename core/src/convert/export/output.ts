@@ -22,10 +22,10 @@ export interface Output {
 export const NO_OUTPUT: Output = { write: async () => undefined, drop: () => undefined };
 
 const ENTRIES = 'entry/';
-/** Then the key, a zero, and a serial number. */
+/** The prefix of parts, followed by the key, a zero, and a serial number. */
 const PARTS = 'part/';
 const SERIAL_DIGITS = 12;
-/** Arguments of one call. */
+/** The maximum number of arguments of one call. */
 const JOINED_MAX = 4096;
 
 export class ScratchOutput implements Output {
@@ -49,7 +49,7 @@ export class ScratchOutput implements Output {
     this.#dropped.add(prefix);
   }
 
-  /** After the last write: makes one entry of the parts of each key. */
+  /** Joins the parts of each key into one entry. Call it after the last write. */
   async joinParts(pace: Pace): Promise<void> {
     let [key, parts]: [string, Bytes[]] = ['', []];
     const store = () => this.write(parts.length > 0 ? [{ key, value: concat(...parts.splice(0)) }] : []);

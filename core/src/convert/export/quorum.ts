@@ -36,7 +36,7 @@ export class Quorum {
     return this.#metBy !== undefined ? this.required : this.#collection.progress();
   }
 
-  /** One call at a time. Whether this share has completed the quorum. */
+  /** Submits a share, and returns whether it completed the quorum. One call at a time. */
   async submit(share: Bytes, remoteAddress: string): Promise<boolean> {
     checkShareLength(share, '');
     const config = await sealConfigOf(this.#core);
@@ -59,8 +59,8 @@ export class Quorum {
     return true;
   }
 
-  /** Refusal 400 unless the present key holders have consented. */
-  async mustStand(): Promise<void> {
+  /** Throws Refusal 400 unless the current key holders have consented. */
+  async mustBeMet(): Promise<void> {
     if ((await sealConfigOf(this.#core)).nonce !== this.#metBy)
       throw badRequest('a rekey has replaced the key shares that authorized the export: begin it again');
   }

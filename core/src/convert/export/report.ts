@@ -96,7 +96,7 @@ export class Report {
   }
 }
 
-/** Keeps checks at even distances, however many come. */
+/** Keeps an evenly spaced sample of the checks, however many there are. */
 class Sample {
   kept: ExportCheck[] = [];
   readonly #max: number;

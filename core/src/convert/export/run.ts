@@ -1,4 +1,4 @@
-/** One pass over the data of this cluster: the items of each mount, then the tables with the mounts that have arrived. */
+/** One pass over the data of this cluster: the items of each mount, then the tables with the mounts that were exported. */
 import type { ExportReport } from '@holdfast/api/export-status';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
@@ -20,7 +20,7 @@ import {
   planTables,
 } from '../converters/system/tables-export.ts';
 import { Unconvertible } from '../source/storage.ts';
-import { type Effect, Item, type ItemDeps, type Place } from './item.ts';
+import { type Effect, Item, type ItemDeps, type MountContext } from './item.ts';
 import { MountIndex } from './mounts.ts';
 import type { Output, TargetWrite } from './output.ts';
 import { Report } from './report.ts';
@@ -31,7 +31,7 @@ export type RunInput = Pick<ExportItem, 'target' | 'isDryRun' | 'tokenTexts'> & 
   readonly isQuick: boolean;
   readonly output: Output;
   readonly signal: Signal;
-  /** Gets the number of entries that were read. */
+  /** Called with the number of entries that were read. */
   readonly progress: (entries: number) => void;
 };
 
@@ -58,7 +58,7 @@ class Run {
   readonly #pace: Pace;
   readonly #deps: ItemDeps;
   readonly #report = new Report();
-  readonly #places = new Map<ExportedMount, Place>();
+  readonly #places = new Map<ExportedMount, MountContext>();
   #entries = 0;
 
   constructor(input: RunInput, tx: ReadTx, pace: Pace, mounts: MountIndex) {
@@ -199,7 +199,7 @@ class Run {
     return new Fault(`an internal error occurred at an item of ${place}; the server log has its place`);
   }
 
-  async #placeOf(mount: ExportedMount): Promise<Place> {
+  async #placeOf(mount: ExportedMount): Promise<MountContext> {
     const known = this.#places.get(mount);
     if (known !== undefined) return known;
     const { entry } = mount;
@@ -213,7 +213,10 @@ class Run {
   }
 }
 
-/** Each read is a transaction of its own. One for the whole export would remember every key, and a dry run would never pass its validation. */
+/**
+ * Returns a view in which each read is its own transaction. One for the whole export would remember every key, and a dry run
+ * would never pass its validation.
+ */
 function withShortReads(store: Store): ReadTx {
   return {
     get: (...args) => store.read((tx) => tx.get(...args)),

@@ -1,4 +1,4 @@
-/** What an export tells its operator and the key holders. */
+/** An export's messages for its operator and the key holders. */
 import { EXPORT_SILENCE_MS, type ExportState } from '@holdfast/api/export-status';
 
 const STATES: Readonly<Record<Exclude<ExportState, 'none'>, string>> = {

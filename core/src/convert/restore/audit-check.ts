@@ -1,4 +1,7 @@
-/** Audit devices arrive with the paths and addresses of the source's hosts. If none opens here, the restored cluster serves nothing. */
+/**
+ * Audit devices are converted with the paths and addresses of the source's hosts. If none opens here, the restored cluster serves
+ * nothing.
+ */
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 import { messageOf } from '@holdfast/api/values';
 import { withDeadline } from '../../base/scope.ts';
@@ -9,7 +12,7 @@ import { TEXT } from './texts.ts';
 
 const OPEN_MS_MAX = 10_000;
 
-/** One for each device, or none when at least one opens. */
+/** Returns a blocker for each device, or none if at least one opens. */
 export async function auditBlockers(
   { core, openAuditDevice }: JobDeps,
   conversion: Conversion,

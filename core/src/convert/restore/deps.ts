@@ -1,4 +1,4 @@
-/** What a restore and a dry run take from their node. */
+/** The dependencies that a restore and a dry run take from their node. */
 import type { BackupEdge } from '../../backup/deps.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
 import type { Member } from '../../model/ha/nodes.ts';

@@ -45,7 +45,7 @@ type State =
 const WAIT_MS_MAX = 25_000;
 /** How long key holders may take, ms. */
 const KEYS_MS_MAX = 24 * 3_600_000;
-/** Between two lines of the log. */
+/** The progress between two log lines, percent. */
 const LOGGED_PERCENT = 10;
 
 export class Job {
@@ -59,7 +59,7 @@ export class Job {
   readonly #begun = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
   #state: State = { kind: 'receiving' };
-  /** Of the source's own seal. Undefined until the snapshot is accepted. */
+  /** The share counts of the source's own seal. Undefined until the snapshot is accepted. */
   #seal: { readonly shares: number; readonly threshold: number } | undefined;
   #percent = 0;
   #stopped: Stopped | undefined;
@@ -71,7 +71,7 @@ export class Job {
     this.#env = env;
   }
 
-  // For requests.
+  // Methods for requests.
 
   hasBegun(): boolean {
     return this.#seal !== undefined;
@@ -103,7 +103,7 @@ export class Job {
     return this.status();
   }
 
-  /** Only the caller who completes a quorum hears of paths: in the warnings that this gives, or in its Refusal. */
+  /** Submits a key share. Only the caller who completes a quorum learns of paths: in the returned warnings, or in the Refusal. */
   async submit(share: Bytes | 'reset'): Promise<readonly string[]> {
     if (share !== 'reset') checkShareLength(share, 'invalid key: ');
     if (!(await this.#submissions.run(() => this.#count(share)))) return [];
@@ -121,7 +121,7 @@ export class Job {
     return this.#stop(TEXT.abandoned);
   }
 
-  // For the task.
+  // Methods for the task.
 
   get signal(): Signal {
     return this.#scope.signal;
@@ -176,7 +176,7 @@ export class Job {
       this.log.write('info', TEXT.converting(this.#percent));
   }
 
-  /** From here on it cannot be stopped. */
+  /** Marks the start of the installation, after which the job cannot be stopped. */
   install(): void {
     this.#mustGoOn();
     this.#percent = 100;
@@ -200,7 +200,7 @@ export class Job {
     return {
       status: this.#statusIn('failed', message),
       notice: { ...this.marker(), state: 'failed', message: isPublic ? message : text(TEXT.hiddenCause) },
-      // Clients repeat a request after a 5xx, and would show the answer to the repetition.
+      // Clients repeat a request after a 5xx, and would show the response to the repetition.
       refusal: new Refusal(this.hasBegun() ? 400 : code, listed),
     };
   }
@@ -237,7 +237,7 @@ export class Job {
     if (this.#state.kind === 'failed') throw this.#state.refusal;
   }
 
-  /** An upload ends at its next piece, and nobody waits for a slow client. */
+  /** Stops the job. An upload ends at its next chunk, so nothing waits for a slow client. */
   async #stop(cause: string): Promise<void> {
     this.#stopped ??= new Stopped(cause);
     void this.#scope.end();

@@ -7,7 +7,7 @@ import { TEXT } from './texts.ts';
 /** Converted data may use any other storage feature. */
 const NEEDED = FEATURES.filter((name) => name !== UNFINISHED_FEATURE);
 
-/** The secondaries do not count, because the cluster leaves them. */
+/** Refuses if a node of this cluster runs an older version. The secondaries do not count, because the cluster leaves them. */
 export function mustHaveNoOlderNode(others: readonly Member[]): void {
   const older = others.find(({ features = [] }) => unsupported(NEEDED, features).length > 0);
   if (older !== undefined) throw badRequest(TEXT.olderNode(`"${older.hostname}" (${older.apiAddress})`));

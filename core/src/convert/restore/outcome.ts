@@ -8,7 +8,7 @@ import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
 
 const OUTCOME_KEY = 'own/core/restore-outcome';
 
-/** The source's clients choose paths, so a report that does not fit must not fail the commit. */
+/** Builds the stored outcome. The source's clients choose paths, so a report that does not fit must not fail the commit. */
 export function outcomeEntry(status: ConversionStatus): Entry {
   const whole = jsonEntry(status);
   const value = whole.length <= ENTRY_BYTES_MAX ? whole : jsonEntry({ ...status, report: undefined });

@@ -36,7 +36,7 @@ type Received = {
 /** The rest of the progress is the filling of the ledger. */
 export const CONVERTED_PERCENT = 70;
 
-/** Between two updates of the marker, from which standby nodes report the progress, ms. */
+/** The interval between two updates of the marker, from which standby nodes report the progress, ms. */
 const PUBLISH_MS = 2000;
 
 export class Replacement {
@@ -131,7 +131,7 @@ export class Replacement {
     await pending.awaitOthers();
   }
 
-  /** A node that is stopping leaves that to the next active node. */
+  /** Returns the cluster to service. A node that is stopping leaves that to the next active node. */
   async #serveAgain(error: unknown): Promise<void> {
     const { core, changeRole, pending } = this.#deps;
     if (!pending.isPending() || this.#job.isAbandoned()) return;

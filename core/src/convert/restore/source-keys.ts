@@ -41,7 +41,7 @@ export class SourceKeys {
       throw badRequest(TEXT.noRecoveryKeys);
   }
 
-  /** Undefined when everything is open. */
+  /** Returns the keys that are needed next, or undefined if everything is open. */
   wanted(): RequiredKeys | undefined {
     const { snapshot, wrappers, isExcluded } = this.#deps;
     const progress = this.#collected.progress();
@@ -62,7 +62,7 @@ export class SourceKeys {
     );
   }
 
-  /** One call at a time. After `wrong`, the same keys are wanted from the start. */
+  /** Submits a share, one call at a time. After `wrong`, the same keys are needed from the start. */
   async submit(share: Bytes, { kind, threshold }: RequiredKeys): Promise<'counted' | 'wrong' | 'opened'> {
     const offer = this.#collected.offer(share, threshold);
     if (offer.kind !== 'complete') return 'counted';
@@ -85,7 +85,7 @@ export class SourceKeys {
     return this.#source;
   }
 
-  /** They stay this object's. */
+  /** Returns the collected shares, which this object still owns. */
   shares(): AdoptedShares {
     const { shares, threshold } = this.#deps.snapshot.seal;
     if (this.#quorum !== undefined) return { shares, threshold, quorum: this.#quorum };

@@ -1,8 +1,8 @@
-/** What a restore and a dry run tell the operator. */
+/** The operator's messages for a restore and a dry run. */
 import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
 import { type RequiredKeys, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 
-/** Of the blockers in an error, and of the paths of each. The report has more. */
+/** The number of blockers in an error, and of paths for each. The report has more. */
 const LISTED_MAX = 20;
 
 const RESTORE = 'the restore of a Vault or OpenBao snapshot';

@@ -48,7 +48,7 @@ export class Claims {
     }
   }
 
-  /** Leaves out what has a longer claim. */
+  /** Yields the entries below `folder`, except those that a longer prefix claims. */
   *#below(folder: string, first = folder): Generator<SourceEntry> {
     for (let from: string | undefined = first; from !== undefined; ) {
       const entries: Iterable<SourceEntry> = this.#source.scan(folder, from);

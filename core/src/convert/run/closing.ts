@@ -15,7 +15,7 @@ import type { Finding } from './report.ts';
 
 export type Converting = Extract<Section, { readonly convert: unknown }>;
 
-/** After the conversion of the entry at `key`. `itemWith` gives its item. */
+/** Closes an item after the conversion of the entry at `key`. `itemWith` builds its item. */
 export async function closeItem(
   attempt: Attempt,
   key: string,
@@ -63,7 +63,7 @@ export async function keepEntry(attempt: Attempt, path: string, key: string): Pr
   if (value !== undefined) putClosedEntry(attempt.tx, attempt.env.crypto, path, key, value);
 }
 
-/** `path` is that of the closed item. A cluster cannot do without its built-in mounts, so those stay open. */
+/** Closes a mount. `path` is that of the closed item. A cluster needs its built-in mounts, so those stay open. */
 export async function closeMount(attempt: Attempt, accessor: string, path: string): Promise<void> {
   const { tx, env } = attempt;
   const mount = await mountByAccessorInCluster(tx, accessor);

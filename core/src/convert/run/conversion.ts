@@ -1,4 +1,4 @@
-/** What a restore and a warm standby ask of the conversion. */
+/** The interface of a conversion, as a restore and a warm standby use it. */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -15,21 +15,21 @@ export type ConvertedSource = Pick<OpenSource, 'get' | 'list' | 'scan' | 'termKe
 export type ConversionDeps = {
   readonly env: Env;
   readonly config: CoreConfig;
-  /** Empty, and taking any rows. It gets ciphertext only, and the caller discards it. */
+  /** Empty scratch storage that accepts any rows. It gets only ciphertext, and the caller discards it. */
   readonly scratch: StorageEngine;
-  /** Whether `convert` is called more than once. Recording the inputs of each item costs time and room. */
+  /** Whether `convert` is called more than once. Recording the inputs of each item costs time and space. */
   readonly isIncremental: boolean;
   /** The unsealed barrier of a ledger that an earlier conversion has filled. Generated values, such as salts, are then the same. */
   readonly continues?: Pick<BarrierControl, 'lineageMac'> | undefined;
 };
 
-export type Watch = {
+export type ProgressOptions = {
   readonly signal: Signal;
-  /** Hears often how many entries are done. */
+  /** Called often with the number of entries that are done. */
   readonly progress?: ((entries: number) => void) | undefined;
 };
 
-export type ConversionInput = Watch & {
+export type ConversionInput = ProgressOptions & {
   readonly source: ConvertedSource;
   /** ms since 1970. */
   readonly takenAt: number;
@@ -44,9 +44,9 @@ export type ConversionInput = Watch & {
   readonly changed?: AsyncIterable<string> | Iterable<string> | undefined;
 };
 
-export type FillOptions = Watch & {
+export type FillOptions = ProgressOptions & {
   readonly rootKey: Bytes;
-  /** Of the first epoch; a random one by default. */
+  /** The cluster ID of the first epoch; a random one by default. */
   readonly clusterId?: string | undefined;
   /** Runs in the first transaction of the new data, for the entries of the seal and those below `own/`. */
   readonly extra: (tx: Tx) => Promise<void>;
@@ -55,9 +55,15 @@ export type FillOptions = Watch & {
 /** Plaintext; undefined deletes. */
 export type Difference = { readonly key: string; readonly value: Bytes | undefined };
 
-/** Calls take turns. The output can be used only after a `convert` that has ended without blockers. */
+/**
+ * A conversion and its output. Calls are serialized. The output can be used only after a `convert` that has ended without
+ * blockers.
+ */
 export interface Conversion {
-  /** Bad data gives blockers. It throws only when it is aborted or a storage fails, and the next call catches up. */
+  /**
+   * Converts the source. Bad data gives blockers. It throws only if it is aborted or a storage fails, and the next call catches
+   * up.
+   */
   convert(input: ConversionInput): Promise<ConversionReport>;
   /** One entry of the output, also after blockers. */
   get(key: string): Promise<Bytes | undefined>;
@@ -66,15 +72,15 @@ export interface Conversion {
   /** What has changed in the output since `markApplied`, in pages of a transaction's size. */
   differences(signal: Signal): AsyncIterable<readonly Difference[]>;
   /**
-   * What makes the replicated entries of `barrier` equal to the output. The seal's entries, the keyring, the epochs and what
-   * `isKept` are left out. A page may be committed before the next one is read.
+   * Yields the writes that make the replicated entries of `barrier` equal to the output. The seal's entries, the keyring, the
+   * epochs and what `isKept` are left out. A page may be committed before the next one is read.
    */
   differencesFrom(
     barrier: BarrierControl,
     isKept: (key: string) => boolean,
     signal: Signal,
   ): AsyncIterable<readonly Difference[]>;
-  /** The caller's ledger now equals the output, by `fill` or by differences. */
+  /** Records that the caller's ledger now equals the output, by `fill` or by differences. */
   markApplied(): Promise<void>;
   /** Forgets the keys of the output. */
   close(): Promise<void>;

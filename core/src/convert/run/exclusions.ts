@@ -23,7 +23,7 @@ export class Exclusions {
     }
   }
 
-  /** The value that covers `path`, which counts from the root and begins with the path `namespace`. */
+  /** Returns the value that covers `path`, which is relative to the root and begins with the path `namespace`. */
   find(path: string, namespace = ''): string | undefined {
     return covering(this.#fromRoot, path) ?? covering(this.#everywhere, path.slice(namespace.length));
   }
@@ -40,7 +40,7 @@ export function rawPath(key: string): string {
   return `sys/raw/${key}`;
 }
 
-/** Stands for a part of a storage key that may be confidential, such as the hash of a token. */
+/** Returns a placeholder for a part of a storage key that may be confidential, such as the hash of a token. */
 export function aliasOf(crypto: Crypto, name: string): string {
   return `entry-${toHex(crypto.sha256(utf8(name)).subarray(0, ALIAS_BYTES))}`;
 }

@@ -21,12 +21,12 @@ export class FindingList {
     const name = `${mount.path}\n${text}`;
     const known = this.#merged.get(name);
     if (known === undefined) {
-      if (this.#takeRoom(text.length + path.length))
+      if (this.#reserve(text.length + path.length))
         this.#merged.set(name, { text, count: 1, paths: new Set([path]) });
       else this.omitted += 1;
     } else if (!known.paths.has(path)) {
       known.count += 1;
-      if (known.paths.size < this.#pathsMax && this.#takeRoom(path.length)) known.paths.add(path);
+      if (known.paths.size < this.#pathsMax && this.#reserve(path.length)) known.paths.add(path);
     }
   }
 
@@ -34,8 +34,8 @@ export class FindingList {
     return [...this.#merged.values()].map(({ text, count, paths }) => ({ text, count, paths: [...paths] }));
   }
 
-  /** The first finding always has room. */
-  #takeRoom(characters: number): boolean {
+  /** Reserves space for a finding. The first one always fits. */
+  #reserve(characters: number): boolean {
     if (this.#room <= 0) return false;
     this.#room -= characters;
     return true;

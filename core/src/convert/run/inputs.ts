@@ -42,7 +42,7 @@ export class Inputs {
   }
 }
 
-/** Since the last complete run. */
+/** The inputs that have changed since the last complete run. */
 export class Changes {
   /** Undefined while everything counts as changed. */
   #bits: Uint8Array | undefined;

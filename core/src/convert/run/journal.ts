@@ -31,7 +31,7 @@ export class JournalWalk {
   readonly #deps: JournalDeps;
   readonly #pace: Pace;
   #pages: AsyncIterator<readonly Entry[]> | undefined;
-  /** The next row is the last. */
+  /** The rows read ahead, in reverse: the next row is the last. */
   #ahead: Entry[] = [];
 
   constructor(deps: JournalDeps, pace: Pace) {
@@ -40,7 +40,10 @@ export class JournalWalk {
     this.#pages = deps.rows.pages(rowsBelow(PREFIX));
   }
 
-  /** Goes on to `rank`, or to the end, and gives its entry. The items that it passes are gone, so their writes are retracted. */
+  /**
+   * Advances to `rank`, or to the end, and returns its entry. The items that it passes no longer exist, so their writes are
+   * retracted.
+   */
   async advance(rank?: string): Promise<JournalEntry | undefined> {
     while (this.#pages !== undefined) {
       const row = this.#ahead.at(-1);

@@ -4,9 +4,10 @@ import type { Product } from '../contract/converter.ts';
 import { exclusionOf } from './exclusions.ts';
 import { FindingList } from './finding-list.ts';
 
+/** Something that the report says about one path. */
 export type Finding = readonly [path: string, text: string];
 
-/** Of one item. */
+/** The findings of one item. */
 export type Findings = {
   converted: number;
   /** For each excluded path, the value of `-exclude` that covers it. */
@@ -70,7 +71,7 @@ export class Report {
     for (const [path, text] of blockers) failures.add(mount, exclusionOf(path, mount.type), text);
   }
 
-  /** Counts for `to` one of the findings that were added for `from`. */
+  /** Moves one finding from the mount `from` to the mount `to`. */
   move(kind: 'excluded' | 'failed', from: ReportedMount, to: ReportedMount): void {
     this.#countsOf(from)[kind] -= 1;
     this.#countsOf(to)[kind] += 1;

@@ -40,7 +40,7 @@ export type RunDeps = JournalDeps &
 type Remainder = {
   readonly path: string;
   readonly entries: readonly string[];
-  /** Of unknown data. The tables report the others. */
+  /** Set for unknown data. The tables report the others. */
   readonly unknown?: { readonly mount: SourceMount; readonly reason: string };
 };
 
@@ -49,7 +49,7 @@ const TABLES_RANK = '1';
 const MOUNTS_RANK = '2';
 const REMAINDERS_RANK = '3';
 const CLOSED_MOUNTS_RANK = '4';
-/** By the type of mount. Secrets engines and auth methods are in the second. */
+/** The phases, by type of mount. Secrets engines and auth methods are in the second. */
 const PHASES = ['system', 'others', 'identity', 'token', 'cubbyhole'];
 const RANK_DIGITS = 4;
 
@@ -58,7 +58,7 @@ const SYSTEM: ReportedMount = { path: 'sys/', type: 'system' };
 const OWNED_FOLDERS = ['logical/', 'auth/', 'namespaces/'];
 /** Other names may be hashes or IDs of credentials. */
 const PLAIN_NAME = /^(?!.*[0-9A-Za-z]{24})(?!.*[0-9a-f]{12})[\w.-]{1,64}\/?$/;
-/** For the few source entries that many items read, such as salts. */
+/** The cache size for the few source entries that many items read, such as salts. */
 const CACHED_ENTRIES_MAX = 256;
 const CACHED_VALUE_BYTES_MAX = 64;
 
@@ -333,7 +333,10 @@ async function convertEntry(
     findings.blockers.push([path, `an item of ${mountPath} cannot be converted: ${failure}`]);
 }
 
-/** By phase, then by section, with parent namespaces first. `rank` is the start of the ranks of the section's items. */
+/**
+ * Yields the sections by phase, then by section, with parent namespaces first. `rank` is the prefix of the ranks of the section's
+ * items.
+ */
 function* inRankOrder(
   mounts: readonly SourceMount[],
 ): Generator<{ rank: string; mount: SourceMount; section: Section }> {

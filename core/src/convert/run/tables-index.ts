@@ -1,6 +1,6 @@
 /**
- * The namespaces and mounts of the source, as items look them up. Each answer is a named input, so that a change of one mount converts
- * again only the items that have asked for it.
+ * The namespaces and mounts of the source, as items look them up. Each lookup is a named input, so that a change of one mount
+ * reconverts only the items that looked it up.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -31,7 +31,7 @@ export class TablesIndex {
     }
   }
 
-  /** By the name of each input. */
+  /** Returns the fingerprint of each input, by name. */
   *fingerprints(crypto: Crypto): Steps<ReadonlyMap<string, string>> {
     const all = new Map<string, string>();
     for (const [id, { namespace, prefix }] of this.#namespaces)
@@ -45,7 +45,7 @@ export class TablesIndex {
     return all;
   }
 
-  /** Makes `mount` an input, and gives the source prefix of its namespace. */
+  /** Records `mount` as an input, and returns the source prefix of its namespace. */
   enter(mount: SourceMount, inputs: Inputs | undefined): string {
     inputs?.add('tables', nameOf(mount));
     const id = namespaceId(mount.entry.namespace);

@@ -1,4 +1,4 @@
-/** The storage of Vault Enterprise cannot be tested, so it is refused wherever it shows. */
+/** The storage of Vault Enterprise cannot be tested, so it is refused wherever it is detected. */
 import { badRequest, type Refusal } from '../../base/refusal.ts';
 import type { Message } from '../../storage/archive/message.ts';
 import { isBelowBarrier, KEYRING } from './seal-entries.ts';

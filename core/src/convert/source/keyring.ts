@@ -1,6 +1,6 @@
 /**
  * The keys of a barrier of Vault. An entry is four bytes of key term, a version byte, and AES-256-GCM: nonce, ciphertext and tag.
- * Version 2 authenticates the entry's key too, so it does not open as version 1 or in another place.
+ * Version 2 authenticates the entry's key too, so it does not decrypt as version 1 or under another key.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -30,7 +30,7 @@ export class Keyring {
     this.#keys = new Map([...terms].map(([term, key]) => [term, crypto.aeadKey(key)]));
   }
 
-  /** Undefined when `rootKey` is not that of the keyring, which is stored as an entry of term 1 under it. */
+  /** Opens the keyring, which is stored as an entry of term 1 under the root key. Returns undefined if `rootKey` is wrong. */
   static open(crypto: Crypto, rootKey: Bytes, key: string, stored: Bytes = EMPTY): Keyring | undefined {
     if (rootKey.length !== KEY_BYTES) return undefined;
     const plaintext = new Keyring(crypto, new Map([[1, rootKey]])).decrypt(key, stored);
@@ -56,7 +56,7 @@ export class Keyring {
     );
   }
 
-  /** Under the latest term. */
+  /** Encrypts an entry under the latest term. */
   encrypt(entropy: Entropy, key: string, plaintext: Bytes): Bytes {
     const term = Math.max(...this.#keys.keys());
     const termKey = this.#keys.get(term);
@@ -75,7 +75,7 @@ export class Keyring {
   }
 }
 
-/** A seal encrypts the root key as a JSON array of one. Wipes `unwrapped`. */
+/** Extracts the root key, which a seal encrypts as a JSON array of one. Wipes `unwrapped`. */
 export function rootKeyIn(unwrapped: Bytes): Bytes {
   const keys = jsonIn(WRAPPED_ROOT_KEY, unwrapped);
   wipe(unwrapped);

@@ -39,7 +39,10 @@ export class NamespaceKeyrings {
     return this.#closed;
   }
 
-  /** Whether a key opened any. The loop also reaches the sealed children that it finds. */
+  /**
+   * Tries the keys on the closed namespaces, and returns whether any opened. The loop also reaches the sealed children that it
+   * finds.
+   */
   unseal(unsealKeys: readonly Bytes[]): boolean {
     const before = this.#open.size;
     for (const prefix of this.#closed.keys()) {

@@ -70,7 +70,7 @@ export class OpenSource implements SourceStorage {
     return names;
   }
 
-  /** In key order, from the key `from` on. It never waits, so the caller gives others their turns. */
+  /** Yields the entries in key order, from the key `from` on. It never waits, so the caller must yield to other work. */
   *scan(prefix: string, from?: string): Generator<SourceEntry, undefined> {
     for (const { name, value } of this.#spool.scan(prefix, from)) {
       const settings = this.#settingsAt(name);
@@ -95,13 +95,13 @@ export class OpenSource implements SourceStorage {
     }
   }
 
-  /** Of the root barrier, which encrypts the batch tokens of all namespaces. */
+  /** The term keys of the root barrier, which encrypts the batch tokens of all namespaces. */
   termKeys(): ReadonlyMap<number, Bytes> {
     this.#mustBeOpen('');
     return this.keyring().terms;
   }
 
-  /** Of the root barrier. */
+  /** The keyring of the root barrier. */
   keyring(): Keyring {
     const keyring = this.#keyrings.of('');
     assert(keyring !== undefined, 'the root namespace of an open source has a keyring');
@@ -113,7 +113,7 @@ export class OpenSource implements SourceStorage {
     return [...this.#keyrings.closed().values()];
   }
 
-  /** Whether it is the key of a closed namespace. */
+  /** Opens the closed namespace that has this key, and returns whether there was one. */
   openNamespace(unsealKey: Bytes): boolean {
     return this.#keyrings.unseal([unsealKey]);
   }

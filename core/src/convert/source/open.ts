@@ -20,7 +20,7 @@ export type SourceKeys = {
   /** Each of the source's type is tried, the disabled ones too. */
   readonly wrappers?: readonly KeyWrapper[] | undefined;
   readonly signal?: Signal | undefined;
-  /** Of the snapshot that these keys opened before. */
+  /** The cluster ID of the snapshot that these keys opened before. */
   readonly clusterId?: string | undefined;
   /** Unseal keys of OpenBao's sealed namespaces, in any order. */
   readonly namespaceKeys?: readonly Bytes[] | undefined;
@@ -28,7 +28,7 @@ export type SourceKeys = {
 
 type Reason = 'wrong-key' | 'rekeyed' | 'other-cluster' | 'no-seal' | 'seal-failed';
 
-/** Other keys may open the snapshot. */
+/** The given keys did not open the snapshot, but others may. */
 export class NotOpened extends Refusal {
   readonly reason: Reason;
 

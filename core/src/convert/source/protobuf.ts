@@ -16,7 +16,10 @@ const NS_PER_MS = 1e6;
 const SECONDS_MIN = -62_135_596_800;
 const SECONDS_MAX = 253_402_300_799;
 
-/** A field that is set and not in `schema` may be a restriction, so it is refused. Declare harmless ones as `ignored`. */
+/**
+ * Decodes a message. A field that is set and not in `schema` may be a restriction, so it is refused. Declare harmless ones as
+ * `ignored`.
+ */
 export function messageOf<S extends Schema>(
   schema: S,
   bytes: Bytes,
@@ -77,7 +80,7 @@ export function timeTextOf(time: Decoded<typeof TIME> | undefined): string | und
   return `${rfc3339(time.seconds * 1000).slice(0, -1)}${fraction}Z`;
 }
 
-/** A Duration. It is rounded up, because 0 means "no limit". */
+/** Converts a Duration to ms. It is rounded up, because 0 means "no limit". */
 export function msOf(duration: Decoded<typeof TIME> | undefined): number {
   return duration === undefined ? 0 : duration.seconds * 1000 + Math.ceil(duration.nanos / NS_PER_MS);
 }

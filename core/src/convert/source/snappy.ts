@@ -12,7 +12,7 @@ const LONG_LITERAL = 60;
 
 const castagnoli = crcOf(0x82f63b78);
 
-/** Undefined for a stream that is damaged, or holds more than `bytesMax` bytes. */
+/** Decompresses a stream. Returns undefined if it is damaged, or holds more than `bytesMax` bytes. */
 export function* unsnappy(stream: Bytes, bytesMax: number): Steps<Bytes | undefined> {
   const input = new BinaryReader(stream);
   const blocks: Bytes[] = [];

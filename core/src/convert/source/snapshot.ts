@@ -45,7 +45,7 @@ const TOKEN_SALT = 'sys/token/salt';
 /** Nonce, a JSON array with 32 bytes in base64, and tag. Among auto seals only pkcs11 gives this length, with a colon in its key ID. */
 const SHAMIR_CIPHERTEXT_BYTES = 12 + 48 + 16;
 
-/** Refusal with the cause for a file that cannot be converted. Nothing is left of it then. */
+/** Receives a snapshot. For a file that cannot be converted it throws Refusal with the cause, and keeps nothing of it. */
 export async function receiveSnapshot(
   { env, edge }: { readonly env: Env; readonly edge: Pick<BackupEdge, 'scratchFile'> },
   file: ArchiveFile,

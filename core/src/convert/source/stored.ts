@@ -1,6 +1,6 @@
 /**
- * A JSON object as Go stored it. Each accessor takes its field, and gives Go's zero value for one that is absent or null. A field
- * that is set and never taken may be a restriction, so `mustBeTaken` fails for it.
+ * A JSON object as Go stored it. Each accessor consumes ("takes") its field, and returns Go's zero value if it is absent or null.
+ * A field that is set and never taken may be a restriction, so `mustBeTaken` fails for it.
  */
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, fromBase64, text } from '../../base/bytes.ts';
@@ -12,7 +12,7 @@ const DEPTH_MAX = 32;
 const NS_PER_MS = 1e6;
 const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
 
-/** Numbers above 2^53 are rounded. Data of users needs `parseJsonExact`. */
+/** Parses JSON. Numbers above 2^53 are rounded, so users' data needs `parseJsonExact`. */
 export function jsonOf(bytes: Bytes): unknown {
   try {
     return JSON.parse(text(bytes));
@@ -37,7 +37,7 @@ export class Stored {
     return Object.keys(this.#fields);
   }
 
-  /** False for null, too. It does not take the field. */
+  /** Whether the field is present and not null. It does not take the field. */
   has(name: string): boolean {
     return Object.hasOwn(this.#fields, name) && this.#fields[name] !== null;
   }
@@ -48,7 +48,7 @@ export class Stored {
     return this.has(name) ? this.#fields[name] : undefined;
   }
 
-  /** For fields that restrict nothing, or repeat others. */
+  /** Takes fields that restrict nothing, or repeat others, without reading them. */
   ignore(...names: readonly string[]): this {
     for (const name of names) this.#taken.add(name);
     return this;
@@ -99,7 +99,7 @@ export class Stored {
     return Math.ceil(this.number(name) / NS_PER_MS);
   }
 
-  /** The same, for a request body. */
+  /** Like `ms`, in seconds, for a request body. */
   seconds(name: string): number {
     return Math.ceil(this.ms(name) / 1000);
   }
@@ -129,7 +129,7 @@ export class Stored {
     return Object.fromEntries(names.map((name) => [name, this.raw(name)]));
   }
 
-  /** As it was stored. It takes no field. */
+  /** Returns the object as it was stored. It takes no field. */
   all(): Json {
     return this.#fields;
   }

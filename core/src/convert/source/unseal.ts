@@ -7,7 +7,7 @@ import { blobOf } from './blob.ts';
 import { decryptWith, Keyring, rootKeyIn } from './keyring.ts';
 import { inMigration, KEYRING, WRAPPED_ROOT_KEY } from './seal-entries.ts';
 
-/** Undefined for a wrong key. */
+/** Opens the keyring with an unseal key. Returns undefined for a wrong key. */
 export function unsealShamir(
   crypto: Crypto,
   spool: Spool,

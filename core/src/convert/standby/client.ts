@@ -24,7 +24,7 @@ import { Stopped } from './stopped.ts';
 
 export type ClientDeps = { readonly env: Env; readonly stream: NonNullable<Outside['stream']> };
 
-/** With a body it is a POST. */
+/** A request to the source. With a body it is a POST. */
 export type Call = {
   readonly path: string;
   readonly token?: string;
@@ -32,12 +32,12 @@ export type Call = {
   readonly connection?: Signal | undefined;
 };
 
-/** With the connection over which it has answered as the active node. */
-export type Reached = SourceNode & Pick<Call, 'connection'>;
+/** A node, with the connection over which it responded as the active node. */
+export type ConnectedNode = SourceNode & Pick<Call, 'connection'>;
 
-export type Answer = { readonly status: number; readonly body: Json };
+export type SourceResponse = { readonly status: number; readonly body: Json };
 
-/** A promotion waits this long for a source that does not answer. */
+/** A promotion waits this long for a source that does not respond. */
 const HEALTH_MS_MAX = 3000;
 const CALL_MS_MAX = 15_000;
 const REDIRECTS_MAX = 4;
@@ -68,10 +68,10 @@ export class SourceClient {
   }
 
   /**
-   * The most relevant answer of the configured addresses. It waits for no other once the active node is among them. One of `others`
-   * counts only if it is unsealed, and none of them is.
+   * Probes the configured addresses, and returns the most relevant result. It waits for no others once the active node is among
+   * them. One of `others` counts only if it is unsealed and none of the configured ones is.
    */
-  async sight(signal: Signal, others: readonly string[] = []): Promise<ObservedNode> {
+  async observe(signal: Signal, others: readonly string[] = []): Promise<ObservedNode> {
     const { addresses } = this.#access.source;
     const round = createScope(signal);
     const beyond = others
@@ -91,7 +91,7 @@ export class SourceClient {
     return seen;
   }
 
-  /** The address of the active node, and the index at or below which every acknowledged write is, as far as `node` tells. */
+  /** The address of the active node, and the index at or below which every acknowledged write is, as far as `node` reports. */
   async leadership(
     node: SourceNode,
     signal: Signal,
@@ -104,9 +104,9 @@ export class SourceClient {
     };
   }
 
-  call(node: SourceNode, call: Call, signal: Signal): Promise<Answer> {
+  call(node: SourceNode, call: Call, signal: Signal): Promise<SourceResponse> {
     return this.#within(CALL_MS_MAX, node.address, signal, async (limited) =>
-      answerOf(await this.open(node, call, limited)),
+      responseOf(await this.open(node, call, limited)),
     );
   }
 
@@ -122,17 +122,17 @@ export class SourceClient {
   }
 
   /**
-   * Vault's standby nodes forward a snapshot without its end, so it is requested from the active node: the one that they name, or the
-   * one that a load balancer picks in its turn. Abort `signal` to close the connection. Throws Stopped.
+   * Vault's standby nodes forward a snapshot without its end, so it is requested from the active node: the one that they name, or
+   * the one that a load balancer eventually picks. Abort `signal` to close the connection. Throws Stopped.
    */
-  async leaderOf(node: SourceNode, signal: Signal): Promise<Reached> {
+  async leaderOf(node: SourceNode, signal: Signal): Promise<ConnectedNode> {
     const isTriedFirst = node.kind === 'active' || this.#hasLed.has(node.address);
     const here = () => this.#connectToActive(node, signal);
     const first = isTriedFirst ? await here() : undefined;
     if (first !== undefined) return first;
     const hereAtLast = async () => (isTriedFirst ? undefined : here());
     const { address } = await this.leadership(node, signal);
-    // A listener may redact the address. The node's own answer decides then.
+    // A listener may redact the address. The node's own response decides then.
     if (address === '') return (await hereAtLast()) ?? node;
     return this.#referred(node, address, signal).then(
       async (named) => (await this.#connectToActive(named, signal)) ?? (await hereAtLast()) ?? named,
@@ -141,7 +141,10 @@ export class SourceClient {
   }
 
   /** Opens connections to the address until one has the active node at its end. */
-  async #connectToActive({ address, clusterId }: SourceNode, signal: Signal): Promise<Reached | undefined> {
+  async #connectToActive(
+    { address, clusterId }: SourceNode,
+    signal: Signal,
+  ): Promise<ConnectedNode | undefined> {
     this.#hasLed.delete(address);
     for (let opened = 0, failed = 0; opened < CONNECTIONS_MAX && failed < FAILED_CONNECTIONS_MAX; opened++) {
       const connection = createScope(signal);
@@ -181,7 +184,7 @@ export class SourceClient {
       // So does this one when the credential follows on its connection.
       const trust = connection === undefined ? 'unverified' : undefined;
       const { status, body } = await this.#within(HEALTH_MS_MAX, address, signal, async (limited) =>
-        answerOf(await this.#send(address, { path: 'sys/health', connection }, limited, trust)),
+        responseOf(await this.#send(address, { path: 'sys/health', connection }, limited, trust)),
       );
       const clusterId = wordOf(body['cluster_id']);
       if (body['sealed'] === true) return { kind: 'sealed', reason: `${address} is sealed` };
@@ -249,7 +252,7 @@ function asUnreachable(error: unknown): never {
   throw error instanceof Stopped ? error : new Stopped('unreachable', reasonOf(error));
 }
 
-async function answerOf({ status, body }: StreamReply): Promise<Answer> {
+async function responseOf({ status, body }: StreamReply): Promise<SourceResponse> {
   let bytes: Bytes = new Uint8Array();
   for await (const chunk of body) {
     if (bytes.length + chunk.length > HTTP_REPLY_BYTES_MAX) return { status, body: {} };
@@ -259,7 +262,7 @@ async function answerOf({ status, body }: StreamReply): Promise<Answer> {
   return { status, body: isObject(parsed) ? parsed : {} };
 }
 
-/** Another server wrote it, and terminals show it. */
+/** Sanitizes a value that another server wrote, and that terminals will show. */
 function wordOf(value: unknown): string {
   return typeof value === 'string' ? value.slice(0, 128).replace(/\p{C}/gu, '') : '';
 }

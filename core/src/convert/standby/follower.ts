@@ -47,7 +47,7 @@ const CUT_OVER_HEARTBEAT_MS = 50;
 const CUT_OVER_MS_MAX = 15 * 60_000;
 /** Between two downloads, whatever asks for them. */
 const PAUSE_MS_MIN = 250;
-/** After a failure that may pass by itself. It doubles up to the interval. */
+/** The pause after a failure that may be transient. It doubles up to the interval. */
 const RETRY_MS_MIN = 1000;
 /** A key holder who comes before the first download has ended waits this long. */
 const KEY_WAIT_MS_MAX = 15_000;
@@ -194,7 +194,7 @@ export class Follower implements SourceFollower {
 
   async sight(signal: Signal, others: readonly string[] = this.#nodes.view().watched): Promise<ObservedNode> {
     const { clock } = this.#deps.env;
-    const seen = await this.#session.client.sight(signal, others);
+    const seen = await this.#session.client.observe(signal, others);
     this.#downSince = mayServe(seen) ? undefined : (this.#downSince ?? clock.monotonic());
     // The state follows at once, and not only at the next interval.
     if (this.#status.serves === !isUnsealed(seen)) this.#pulls.wake();
@@ -269,7 +269,7 @@ export class Follower implements SourceFollower {
         return result;
       } catch (error) {
         if (signal.aborted) throw signal.reason;
-        // An operator has answered this failure meanwhile.
+        // An operator has responded to this failure meanwhile.
         if (!this.#isRetryDue) this.failed(error);
       } finally {
         this.#update({ activity: 'waiting' });

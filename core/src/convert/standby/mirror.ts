@@ -59,8 +59,8 @@ const OTHER_CLUSTER = 'the snapshot is from another cluster than the earlier one
 export class Mirror {
   readonly #deps: MirrorDeps;
   readonly #host: FollowerHost;
-  /** Key holders work on the latest snapshot, which the next download replaces. */
-  readonly #keysTurn = new Mutex();
+  /** Guards the latest snapshot, which key holders work on and the next download replaces. */
+  readonly #keysLock = new Mutex();
   readonly #shares: UncheckedShares;
   #latest: Pulled | undefined;
   #converted: Pulled | undefined;
@@ -108,7 +108,7 @@ export class Mirror {
       if (snapshot.clusterId !== (this.#host.applied()?.storageId ?? snapshot.clusterId))
         throw new Stopped('other-cluster', OTHER_CLUSTER);
       await keys.tryAutoSeal().catch(explainSeal);
-      await this.#keysTurn.run(async () => {
+      await this.#keysLock.run(async () => {
         await useStoredQuorums(barrier, keys);
         await this.#hold(pulled, this.#converted);
       });
@@ -119,7 +119,7 @@ export class Mirror {
 
   /** Converts the latest snapshot. Throws Stopped unless it can be applied. */
   async convert(signal: Signal): Promise<void> {
-    const pulled = await this.#keysTurn.run(async () => this.#opened());
+    const pulled = await this.#keysLock.run(async () => this.#opened());
     const source = pulled.keys.source();
     const conversion = await this.#conversion(pulled.snapshot.bytes);
     const before = this.#converted === pulled ? undefined : this.#converted;
@@ -132,7 +132,7 @@ export class Mirror {
         // What expired during the download may have been renewed, and gets its grace at a promotion.
         takenAt: Math.min(pulled.requested, pulled.snapshot.takenAt),
         exclude: this.#host.access().source.exclude,
-        // No client may keep revocations from arriving.
+        // A client must not be able to block the replication of revocations.
         skipsDispensable: true,
         keepsClosed: true,
         plugins: { registered, files: this.#deps.pluginFiles },
@@ -152,7 +152,7 @@ export class Mirror {
     this.#isInStep = true;
   }
 
-  /** Gives the number of entries that writes of the source have changed. */
+  /** Applies the output. Returns the number of entries that the source's writes have changed. */
   async apply(signal: Signal): Promise<number> {
     const { barrier } = this.#deps;
     const { conversion, pulled } = this.#result();
@@ -180,7 +180,7 @@ export class Mirror {
   }
 
   submitKey(share: Bytes | undefined): Promise<SourceKeyProgress> {
-    return this.#keysTurn.run(async () => {
+    return this.#keysLock.run(async () => {
       const keys = this.#latest?.keys;
       const wanted = keys?.wanted();
       if (keys === undefined || wanted === undefined)
@@ -205,7 +205,7 @@ export class Mirror {
   }
 
   close(): Promise<void> {
-    return this.#keysTurn.run(async () => {
+    return this.#keysLock.run(async () => {
       this.#shares.clear();
       await this.#hold(undefined, undefined);
       await this.#output?.conversion.close();
@@ -238,8 +238,8 @@ export class Mirror {
   }
 
   /**
-   * IDs are public, and shares need no token. So whoever took over the source's address could pass off their own data as a rekey,
-   * were it not for the oldest barrier key, which only the source has.
+   * Whether a snapshot has the same oldest barrier key, which only the source has. IDs are public and shares need no token, so
+   * otherwise whoever took over the source's address could pass off their own data as a rekey.
    */
   #isSameLineage(keys: SourceKeys): boolean {
     const known = this.#host.applied()?.lineage;
@@ -312,7 +312,7 @@ export class Mirror {
     return { conversion: this.#output.conversion, pulled: this.#converted };
   }
 
-  /** Discards every other snapshot. */
+  /** Keeps these two snapshots, and discards every other. */
   async #hold(latest: Pulled | undefined, converted: Pulled | undefined): Promise<void> {
     const before = new Set([this.#latest, this.#converted]);
     this.#latest = latest;
@@ -322,7 +322,7 @@ export class Mirror {
   }
 }
 
-/** For after the promotion, when what was skipped is one more difference from the source. */
+/** Builds the outcome for after the promotion, when what was skipped is one more difference from the source. */
 function outcomeOf(
   id: string,
   requested: number,
@@ -349,7 +349,7 @@ function isKept(key: string): boolean {
   return key.startsWith(SOURCE_PREFIX) || key === featureKey('adopted-recovery-keys');
 }
 
-/** What a key service has answered is only for the log. */
+/** Rethrows a seal error. The key service's response goes only to the log. */
 function explainSeal(error: unknown): never {
   if (!(error instanceof Refusal)) throw error;
   const isOfService = error instanceof NotOpened && error.reason === 'seal-failed';

@@ -17,7 +17,7 @@ export class SourceNodes {
   readonly #host: FollowerHost;
   /** Addresses that the source has named as that of its active node, the latest first. */
   #leaders: readonly string[] = [];
-  /** Those that have answered as the source. The silence of any other says nothing. */
+  /** The addresses that have responded as the source. Silence from any other means nothing. */
   #confirmed: readonly string[] = [];
 
   constructor(host: FollowerHost) {
@@ -56,7 +56,10 @@ export class SourceNodes {
     await Promise.all(visits);
   }
 
-  /** By default a node's cluster port is one above its API port. The sealed checksums of a snapshot cover its list of voters. */
+  /**
+   * Derives addresses from the voters: by default a node's cluster port is one above its API port. A snapshot's sealed checksums
+   * cover its list of voters.
+   */
   #ofVoters(): readonly string[] {
     const voters = this.#host.applied()?.voters ?? [];
     const apiOf = (voter: string) =>

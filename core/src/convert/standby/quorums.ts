@@ -25,7 +25,7 @@ export async function useStoredQuorums(store: Store, keys: SourceKeys): Promise<
   }
 }
 
-/** Whether `quorum` is the one that `keys` want next. */
+/** Whether `quorum` is the one that `keys` need next. */
 export async function opensNext(keys: SourceKeys, quorum: readonly Bytes[]): Promise<boolean> {
   const wanted = keys.wanted();
   if (wanted?.threshold !== quorum.length) return false;

@@ -16,7 +16,7 @@ export function createSourceReader(deps: FollowerDeps): SourceReader {
     createFollower: (host) => new Follower(deps, host),
     async probe(access, signal) {
       const session = new SourceSession(deps, access);
-      const seen = await session.client.sight(signal);
+      const seen = await session.client.observe(signal);
       if (!isUnsealed(seen)) return { seen };
       const connection = createScope(signal);
       try {

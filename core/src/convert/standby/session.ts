@@ -1,4 +1,4 @@
-/** The credential at work: it keeps a token of the source alive, and requests snapshots with it. */
+/** A session with the source: it keeps a token alive, and requests snapshots with it. */
 import { isObject } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Clock, Signal } from '../../base/env.ts';
@@ -6,10 +6,10 @@ import { Mutex } from '../../base/mutex.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { CredentialLifetime, SourceAccess, SourceNode } from '../../replication/dr/source/follower.ts';
 import type { SourceLogin } from '../../replication/dr/source/rows.ts';
-import { type Answer, type ClientDeps, SourceClient } from './client.ts';
+import { type ClientDeps, SourceClient, type SourceResponse } from './client.ts';
 import { Stopped } from './stopped.ts';
 
-/** `requested` is by the own wall clock. */
+/** A snapshot download. `requested` is by this node's wall clock. */
 export type Download = { readonly requested: number; readonly bytes: AsyncIterable<Bytes> };
 
 const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
@@ -24,7 +24,7 @@ export class SourceSession {
   readonly #clock: Clock;
   readonly #login: SourceLogin | undefined;
   readonly #turn = new Mutex();
-  /** Of the last AppRole login. */
+  /** The token of the last AppRole login. */
   #issued: string | undefined;
   /** Monotonic time of the next renewal or login. */
   #dueAt = 0;
@@ -112,8 +112,8 @@ export class SourceSession {
   }
 }
 
-/** Undefined for a refusal. Throws Stopped when the source could not decide. */
-function partOf({ status, body }: Answer, name: 'auth' | 'data'): Json | undefined {
+/** Returns a part of the response, or undefined for a refusal. Throws Stopped if the source could not decide. */
+function partOf({ status, body }: SourceResponse, name: 'auth' | 'data'): Json | undefined {
   if (status >= 500 || status === 429 || status === 412)
     throw new Stopped('unreachable', `the source answers with status ${status}`);
   const part = body[name];

@@ -10,7 +10,7 @@ import type { Item, Section } from '../../contract/converter.ts';
 import { messageOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { admitAlias, disableEntity, freeName } from './duplicates.ts';
-import { mergedWith, successorOf, takeTwins } from './merges.ts';
+import { mergedWith, successorOf, takeDuplicates } from './merges.ts';
 import {
   type ALIAS,
   BUCKET_FOLDERS,
@@ -54,7 +54,7 @@ async function convertEntity(
   const id = idOf(stored.id);
   if ((await item.tx.get(entityKey(id))) !== undefined || (await successorOf(item, id)) !== id)
     throw new Unconvertible('two entities have this ID');
-  const twins = await takeTwins(item, id, aliases);
+  const twins = await takeDuplicates(item, id, aliases);
   const refusals: string[] = [];
   const entity: Entity = {
     id,

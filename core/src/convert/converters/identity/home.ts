@@ -2,14 +2,17 @@
 import { namespaceSuffixOf } from '../../../base/namespace.ts';
 import type { Item } from '../../contract/converter.ts';
 
-/** `item` at the identity mount of a namespace; undefined when that is not restored. Old objects have '' for the root. */
+/** Returns `item` at the identity mount of a namespace, or undefined if that is not restored. Old objects have '' for the root. */
 export function identityIn(item: Item, namespaceId: string): Item | undefined {
   const within = item.namespaceOf(namespaceId || 'root');
   const mount = within && item.mountOf('identity', within);
   return mount && item.at(mount);
 }
 
-/** Where the entity or group with the storage key `key` has arrived, if it has. OpenBao ends its ID in that of its namespace. */
+/**
+ * Returns `item` at the namespace into which the entity or group with the storage key `key` was converted, if any. OpenBao ends
+ * its ID with that of its namespace.
+ */
 export async function homeOf(item: Item, id: string, key: string): Promise<Item | undefined> {
   if ((await item.tx.get(key)) !== undefined) return item;
   const other = identityIn(item, namespaceSuffixOf(id) ?? 'root');

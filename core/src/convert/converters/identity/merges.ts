@@ -1,6 +1,6 @@
 /**
- * Races in older versions have stored one alias in two entities. At each unseal the source merges the earlier entity into the later
- * one, in memory only. So operators and clients see one entity, and that one has to arrive.
+ * Races in older versions have stored one alias in two entities. At each unseal the source merges the earlier entity into the
+ * later one, in memory only. So operators and clients see one entity, and that one has to be converted.
  */
 import type { Alias } from '../../../model/identity/alias.ts';
 import { deleteEntity, type Entity, entityByFactors } from '../../../model/identity/entity.ts';
@@ -10,51 +10,55 @@ import type { Item } from '../../contract/converter.ts';
 
 type Login = Pick<Alias, 'id' | 'name' | 'mountAccessor'>;
 
-/** Apart from the stored merges: a group that still lists such a former ID gives its successor nothing. */
+/** Kept separately from the stored merges: a group that still lists such a former ID grants its successor nothing. */
 const SUCCESSORS = 'identity/successor/';
 
-/** Removes the earlier entities that have one of the `aliases` of the entity `id`, and gives them. */
-export async function takeTwins(
+/** Removes and returns the earlier entities that have one of the `aliases` of the entity `id`. */
+export async function takeDuplicates(
   item: Item,
   id: string,
   aliases: readonly Login[],
 ): Promise<readonly Entity[]> {
   const twins: Entity[] = [];
   for (const alias of aliases) {
-    const twin = await entityByFactors(item.tx, alias.mountAccessor, alias.name);
+    const duplicate = await entityByFactors(item.tx, alias.mountAccessor, alias.name);
     if (
-      !twin?.aliases.some((other) => isSame(alias, other)) ||
+      !duplicate?.aliases.some((other) => isSame(alias, other)) ||
       item.isExcluded(`entity-alias/id/${alias.id}`)
     )
       continue;
-    await inheritSecrets(item.tx, twin.id, id);
-    await deleteEntity(item.tx, twin);
-    putJson(item.links, SUCCESSORS + twin.id, id);
+    await inheritSecrets(item.tx, duplicate.id, id);
+    await deleteEntity(item.tx, duplicate);
+    putJson(item.links, SUCCESSORS + duplicate.id, id);
     item.note(
-      `entity/id/${twin.id}`,
+      `entity/id/${duplicate.id}`,
       `merged into the entity ${id}, as on the source, because both have the same alias`,
     );
-    twins.push(twin);
+    twins.push(duplicate);
   }
   return twins;
 }
 
-/** OpenBao loads its buckets in any order, so either of the two may be the one that an operator has disabled. */
-export function mergedWith(entity: Entity, twin: Entity): Entity {
-  const moved = twin.aliases.map((alias) => ({
+/** Merges two entities. OpenBao loads its buckets in any order, so either may be the one that an operator has disabled. */
+export function mergedWith(entity: Entity, duplicate: Entity): Entity {
+  const moved = duplicate.aliases.map((alias) => ({
     ...alias,
-    mergedFromCanonicalIds: [...(alias.mergedFromCanonicalIds ?? []), twin.id],
+    mergedFromCanonicalIds: [...(alias.mergedFromCanonicalIds ?? []), duplicate.id],
   }));
   const kept = entity.aliases.filter(
     (own) => !moved.some((alias) => own.id === alias.id || isSame(own, alias)),
   );
-  const mergedIds = new Set([...(entity.mergedEntityIds ?? []), ...(twin.mergedEntityIds ?? []), twin.id]);
+  const mergedIds = new Set([
+    ...(entity.mergedEntityIds ?? []),
+    ...(duplicate.mergedEntityIds ?? []),
+    duplicate.id,
+  ]);
   // A write after an earlier merge may have stored it in the other direction.
   mergedIds.delete(entity.id);
   return {
     ...entity,
-    policies: [...entity.policies, ...twin.policies],
-    disabled: entity.disabled || twin.disabled,
+    policies: [...entity.policies, ...duplicate.policies],
+    disabled: entity.disabled || duplicate.disabled,
     aliases: [...kept, ...moved],
     mergedEntityIds: [...mergedIds],
   };

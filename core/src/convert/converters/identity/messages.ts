@@ -110,14 +110,14 @@ export const GROUP = {
 
 export const TOTP_ALGORITHMS: readonly string[] = ['SHA1', 'SHA256', 'SHA512'];
 
-/** By the name of the message that their buckets hold. */
+/** The bucket folders, by the name of the message that they hold. */
 export const BUCKET_FOLDERS = {
   Entity: 'packer/buckets/',
   LocalAliases: 'packer/local-aliases/buckets/',
   Group: 'packer/group/buckets/',
 } as const;
 
-/** The messages of a bucket by their IDs. They are decoded apart, so that a bad one can be excluded alone. */
+/** Returns a bucket's messages by ID. They are decoded separately, so that a bad one can be excluded alone. */
 export async function unpack(env: Env, bucket: Bytes | undefined): Promise<ReadonlyMap<string, Bytes>> {
   const items = bucket === undefined ? [] : messageOf(BUCKET, await decompress(env, bucket)).items;
   return new Map(items.flatMap(({ id, message }) => (message ? [[id, message.bytes] as const] : [])));
@@ -140,7 +140,7 @@ export function metadataOf(pairs: readonly Decoded<typeof PAIR>[]): StringMap | 
   return pairs.length === 0 ? null : pairsOf(pairs);
 }
 
-/** As fields of a request. */
+/** Converts TOTP settings to request fields. */
 export function totpSettingsOf({ period, algorithm, digits, skew }: Decoded<typeof TOTP>): Json {
   return { period, algorithm: TOTP_ALGORITHMS[algorithm] ?? 'unknown', digits, skew };
 }

@@ -29,7 +29,10 @@ import { TOTP_KEYS } from './mfa-secrets.ts';
 import { idInTarget } from './names-export.ts';
 import { atRoot } from './policy-uses-export.ts';
 
-/** Before the entities: an enforcement may take auth mounts with it. One without its method refuses more logins, and never fewer. */
+/**
+ * The MFA sections. They run before the entities, because a failed enforcement may leave auth mounts out. One without its method
+ * refuses more logins, and never fewer.
+ */
 export const MFA_EXPORTS: readonly ExportSection[] = [
   { keys: METHODS, path: methodPath, export: exportMethod, ifLeftOut: 'nothing' },
   { keys: ENFORCEMENTS, export: exportEnforcement, ifLeftOut: 'nothing' },
@@ -44,7 +47,7 @@ const TOTP_DECISIONS: Decisions<TotpSettings> = {
   skew: 'skew',
 };
 
-/** Writes the keys of the entity's secrets, and gives the rest for its message. */
+/** Writes the keys of an entity's secrets, and returns the rest for its message. */
 export async function exportSecrets(item: ExportItem, entityId: string): Promise<readonly Json[]> {
   const { tx } = item;
   if (!(await item.once('has secrets', async () => (await tx.list(SECRETS, { limit: 1 })).length > 0)))
@@ -115,7 +118,7 @@ async function exportEnforcement(item: ExportItem): Promise<void> {
 }
 
 async function writeEnforcement(item: ExportItem, path: string, enforcement: Enforcement): Promise<void> {
-  // A missing method would fail the login there, where here the others still serve.
+  // A missing method would fail the login in the target, whereas here the other methods still work.
   const methodIds: string[] = [];
   for (const id of enforcement.methodIds) if (await exportedMethod(item, id)) methodIds.push(id);
   if (methodIds.length === 0)
@@ -140,7 +143,10 @@ async function writeEnforcement(item: ExportItem, path: string, enforcement: Enf
     });
 }
 
-/** Here an enforcement that names a merged entity covers its successor. The target does not follow a merge. */
+/**
+ * Adds the successors of merged entities. Here an enforcement that names a merged entity covers its successor, but the target
+ * does not follow a merge.
+ */
 async function withSuccessors(item: ExportItem, ids: readonly string[]): Promise<readonly string[]> {
   const all = new Set(ids);
   for (const id of ids) all.add((await entityOfToken(item.tx, id))?.id ?? id);
@@ -162,7 +168,10 @@ async function exportedMethod(item: ExportItem, id: string): Promise<NamespacedM
     : undefined;
 }
 
-/** Whether the ID was free. The target has one table for all namespaces, in which a second one would replace the first. */
+/**
+ * Claims an ID, and returns whether it was free. The target has one table for all namespaces, in which a second entry would
+ * replace the first.
+ */
 async function claim(item: ExportItem, kind: 'method' | 'enforcement', id: string): Promise<boolean> {
   const taken = await (await atRoot(item)).once(`${kind} IDs`, () => new Set<string>());
   return taken.size < taken.add(id).size;

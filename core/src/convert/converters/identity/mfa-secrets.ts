@@ -37,7 +37,7 @@ export async function convertSecrets(item: Item, { id, secrets }: Decoded<typeof
   }
 }
 
-/** '' when there is none. Early versions of OpenBao keep the keys of all namespaces in the root. */
+/** Reads a TOTP key, or '' if there is none. Early versions of OpenBao keep the keys of all namespaces in the root. */
 async function keyAt(item: Item, key: string): Promise<string> {
   const value = (await item.namespaceSource.get(key)) ?? (await item.rootSource.get(key));
   return value === undefined ? '' : new Stored(jsonOf(value)).text('key');

@@ -1,4 +1,4 @@
-/** The IDs, names and metadata of entities, groups and their aliases, as the target takes them. */
+/** The IDs, names and metadata of entities, groups and their aliases, as the target accepts them. */
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { displayTime, type Migrated } from '../../../base/as-migrated.ts';
 import type { StringMap } from '../../../model/identity/alias.ts';
@@ -15,13 +15,16 @@ type Timed = Migrated & { readonly creationTime: number; readonly lastUpdateTime
 const METADATA_KEY = /^(?!vault-)[\w=/+-]+$/;
 const FRACTION = /\.(\d+)/;
 
-/** In a namespace, OpenBao ends each ID in that of the namespace. It renames any other at its next unseal. */
+/**
+ * Returns an ID as the target needs it. In a namespace, OpenBao ends each ID with that of the namespace, and renames any other at
+ * its next unseal.
+ */
 export function idInTarget({ mount }: Pick<ExportItem, 'mount'>, id: string): string {
   const { namespace } = mount.entry;
   return namespace === undefined || id.endsWith(namespace.id) ? id : `${id}.${namespace.id}`;
 }
 
-/** For the item that has this ID. Unconvertible when a policy would no longer restrict it. */
+/** Returns the target's ID for the item that has `id`. Throws Unconvertible if a policy would no longer restrict it. */
 export async function ownId(item: ExportItem, id: string): Promise<string> {
   const renamed = idInTarget(item, id);
   if (renamed === id) return id;
@@ -40,8 +43,9 @@ export async function ownId(item: ExportItem, id: string): Promise<string> {
 }
 
 /**
- * At its unseal the target fails on an empty name, and merges entities whose aliases it takes for equal. Go lowers each character alone,
- * so it equates a few names that Holdfast tells apart. `keyOf` gives the index entry of a name, and `ownerId` its value.
+ * Returns a name that is unique in the target. At unseal the target fails on an empty name, and merges entities whose aliases it
+ * considers equal. Go lowercases each character alone, so it equates a few names that Holdfast distinguishes. `keyOf` gives the
+ * index entry of a name, and `ownerId` its value.
  */
 export async function uniqueName(
   item: ExportItem,
@@ -66,7 +70,7 @@ export async function uniqueName(
   return name;
 }
 
-/** Of the entity or group at `path`. */
+/** Returns the metadata fields of the entity or group at `path`. */
 export function metadataFields(item: ExportItem, path: string, metadata: StringMap | null): Json {
   if (Object.keys(metadata ?? {}).some((key) => !METADATA_KEY.test(key)))
     item.note(

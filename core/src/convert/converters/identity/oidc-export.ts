@@ -45,7 +45,10 @@ export const OIDC_EXPORTS: readonly ExportSection[] = [
   section(providers.prefix, 'provider', writeProvider, 'everything'),
 ];
 
-/** Holdfast has these without an entry. They replace the target's own, and the sections replace them if they were changed. */
+/**
+ * Exports the defaults that Holdfast has without an entry. They replace the target's own, and the sections replace them if they
+ * were changed.
+ */
 export async function exportOidcDefaults(item: ExportItem): Promise<void> {
   const { tx } = item;
   const [key, provider] = [
@@ -178,7 +181,7 @@ async function writeProvider(item: ExportItem, name: string, provider: Provider)
     item.verify(`oidc/provider/${name}`, { except: provider.issuer === '' ? ['issuer'] : [] });
 }
 
-/** Holdfast ignores a reference to one that is gone, and the target fails the request. */
+/** Filters `names` to those that are exported. Holdfast ignores a dangling reference, but the target fails the request. */
 async function exportedAmong(
   item: ExportItem,
   kind: string,

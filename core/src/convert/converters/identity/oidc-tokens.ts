@@ -64,7 +64,7 @@ async function convertKey(item: Item): Promise<void> {
   const [nextRotation = 0, verificationTtlMs] = [stored.time('next_rotation'), stored.ms('verification_ttl')];
   const replaced: NamedKey['replaced'][number][] = [];
   for (const listed of stored.objects('key_ring')) {
-    // A change of the algorithm leaves the former keys without an end. No token of theirs outlives this one.
+    // A change of algorithm leaves the former keys without an expiry. None of their tokens outlives this time.
     const [id, expireTime = nextRotation + verificationTtlMs] = [
       listed.text('key_id'),
       listed.time('expire_at'),
@@ -85,7 +85,10 @@ async function convertKey(item: Item): Promise<void> {
   });
 }
 
-/** `default` may have none before its first use. A key that has not rotated since Vault 1.8 has no next one. */
+/**
+ * Reads a key's pairs. `default` may have none before its first use, and a key that has not rotated since Vault 1.8 has no next
+ * one.
+ */
 async function pairsOf(item: Item, stored: Stored, algorithm: Algorithm): Promise<NamedKey['pairs']> {
   if (!stored.has('signing_key')) return undefined;
   const pairAt = (name: string): KeyPair => {

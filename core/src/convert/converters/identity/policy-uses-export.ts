@@ -10,7 +10,7 @@ import { RESTRICTS } from './duplicates.ts';
 type PolicyUses = {
   /** The names of the policies that deny or limit something. */
   readonly restricting: ReadonlySet<string>;
-  /** Of the mounts whose aliases a template reads. */
+  /** The accessors of the mounts whose aliases a template reads. */
   readonly accessors: ReadonlySet<string>;
   /** The policies with a template that reads the metadata of an alias. */
   readonly byAliasMetadata: ReadonlySet<string>;
@@ -24,12 +24,12 @@ const ALIAS_TEMPLATE = /identity\.entity\.aliases\.([^.}]+)(\.metadata)?/g;
 /** A dot that begins the field of a template is no suffix. */
 const UUID = /([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})(\*|\.(?!(?:name|metadata)\b))?/g;
 
-/** Those of the item's namespace. */
+/** Returns the policy uses of the item's namespace. */
 export function policyUsesOf(item: ExportItem): Promise<PolicyUses> {
   return usesIn(item, item.tx);
 }
 
-/** It is a difference between the products, which no entry of the target can change. */
+/** Reports policies that read alias metadata. The products differ there, and no entry of the target can change that. */
 export async function noteAliasMetadata(item: ExportItem): Promise<void> {
   for (const name of (await policyUsesOf(item)).byAliasMetadata)
     item.warn(

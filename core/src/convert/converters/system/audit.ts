@@ -18,7 +18,10 @@ export const AUDIT_SECTIONS: readonly Section[] = [
 
 const TYPES: readonly string[] = ['file', 'socket', 'syslog'];
 
-/** Without them a device logs all that it logged before. The free editions store the last three, and ignore them. */
+/**
+ * The options that are dropped. Without them a device still logs all that it logged before. The free editions store the last
+ * three, and ignore them.
+ */
 const DROPPED_OPTIONS: readonly string[] = ['format', 'prefix', 'filter', 'exclude', 'fallback'];
 
 async function convertTable(item: Item): Promise<void> {
@@ -70,7 +73,7 @@ function keptOptions(item: Item, path: string, options: AuditEntry['options']): 
   return Object.fromEntries(kept);
 }
 
-/** Undefined for one that every host has. */
+/** Returns a device's destination, or undefined for one that every host has. */
 function sinkOf({ type, options }: AuditEntry): string | undefined {
   if (type === 'syslog') return 'its syslog';
   const sink = type === 'socket' ? options['address'] : (options['file_path'] ?? options['path']);

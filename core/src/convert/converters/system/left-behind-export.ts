@@ -9,7 +9,7 @@ import { STRANDED_PREFIX } from '../../../replication/skeleton/stranded/set.ts';
 import { ADOPTION_KEY } from '../../../storage/barrier/barrier.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 
-type Finding = readonly [folder: string, report: 'note' | 'lose', path: string, text: string];
+type ReportRule = readonly [folder: string, report: 'note' | 'lose', path: string, text: string];
 
 const DELETED = 'local/core/recently-deleted/';
 
@@ -68,7 +68,7 @@ const SKIPPED: readonly (readonly [reason: string, ...keys: string[]])[] = [
   ],
 ];
 
-const IN_EACH_NAMESPACE: readonly Finding[] = [
+const IN_EACH_NAMESPACE: readonly ReportRule[] = [
   [
     DELETED,
     'note',
@@ -77,7 +77,7 @@ const IN_EACH_NAMESPACE: readonly Finding[] = [
   ],
 ];
 
-const IN_ROOT: readonly Finding[] = [
+const IN_ROOT: readonly ReportRule[] = [
   ...IN_EACH_NAMESPACE,
   [
     SECONDARIES_PREFIX,

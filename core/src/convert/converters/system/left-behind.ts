@@ -1,4 +1,4 @@
-/** The entries below `core/` and `sys/` that do not arrive, each with its reason. One that is not listed stops the restore. */
+/** The entries below `core/` and `sys/` that are not converted, each with its reason. One that is not listed stops the restore. */
 import type { Section } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 
@@ -46,7 +46,7 @@ export const LEFT_BEHIND: readonly Section[] = [
   unsupported('external-keys/', 'keys in an HSM or a KMS'),
 ];
 
-/** For entries that restrict nothing, and that an operator would miss. */
+/** Builds a section that only adds a note, for entries that restrict nothing but that an operator would miss. */
 export function noted(entries: string, path: string, text: string): Section {
   return { entries, convert: async (item) => item.note(path + item.name, text) };
 }

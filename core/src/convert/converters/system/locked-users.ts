@@ -31,7 +31,7 @@ async function convert(item: Item): Promise<void> {
   const since = seconds * 1000;
   const until = since + lockoutSettings(mount, item.config.userLockout).durationMs;
   if (item.hasPassed(until)) return;
-  // Older versions of Vault count each spelling of a user name apart.
+  // Older versions of Vault count each spelling of a user name separately.
   const folded = backendAt(BACKENDS, mount)?.userOf?.({ username: user }) ?? user;
   putLock(item.tx, item.env, accessor, { user: folded, since, until });
 }

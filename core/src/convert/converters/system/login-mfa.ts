@@ -51,7 +51,7 @@ async function convertEnforcement(item: Item): Promise<void> {
   await home?.part(path, () => writeEnforcement(home, path, enforcement));
 }
 
-/** It arrives even when its methods are excluded, and then refuses the logins that it covers. */
+/** Writes an enforcement. It is converted even if its methods are excluded, and then refuses the logins that it covers. */
 async function writeEnforcement(
   item: Item,
   path: string,

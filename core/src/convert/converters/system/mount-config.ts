@@ -5,7 +5,7 @@ import { parseListingVisibility, parseTokenType } from '../../../model/mounts/co
 import type { LockoutOptions, MountConfig } from '../../../model/mounts/mount.ts';
 import type { Stored } from '../../source/stored.ts';
 
-/** By Vault's numbers. */
+/** The token types, indexed by Vault's numbers. */
 export const TOKEN_TYPES: readonly string[] = [
   'default-service',
   'service',
@@ -14,7 +14,7 @@ export const TOKEN_TYPES: readonly string[] = [
   'default-batch',
 ];
 
-/** Holdfast lacks them, and the import's rule says what that means. */
+/** Settings that Holdfast lacks. The import's rule decides what that means. */
 const UNSUPPORTED = [
   'allowed_managed_keys',
   'delegated_auth_accessors',

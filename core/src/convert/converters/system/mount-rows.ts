@@ -9,7 +9,7 @@ import { jsonOf, Stored } from '../../source/stored.ts';
 
 export type MountRow = {
   readonly table: MountTable;
-  /** By its current name. */
+  /** The type, under its current name. */
   readonly type: string;
   /** '' in old rows. */
   readonly namespaceId: string;
@@ -47,10 +47,10 @@ export async function readMountRows(
   return rows;
 }
 
-/** The audit tables have this form too. */
+/** Parses a table's rows. The audit tables have this form too. */
 export async function rowsOfTable(env: Env, value: Bytes): Promise<readonly Stored[]> {
   const rows = new Stored(jsonOf(await decompress(env, value))).objects('entries');
-  // Apart from the table, so that a message names a field without the number of its row.
+  // Detached from the table, so that an error names a field without its row number.
   return rows.map((row) => new Stored(row.rest()));
 }
 

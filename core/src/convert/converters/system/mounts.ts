@@ -38,7 +38,7 @@ import { mountConfigOf } from './mount-config.ts';
 import type { MountRow } from './mount-rows.ts';
 import { type CatalogCall, externalVersion } from './plugins.ts';
 
-/** In the root namespace, from which all paths count. */
+/** The context for converting the mount tables. It is in the root namespace, to which all paths are relative. */
 export type TablesCall = CatalogCall &
   Pick<Item, 'env'> & {
     whyNotRunnable(plugin: PluginId): Promise<string | undefined>;
@@ -50,7 +50,7 @@ export type TablesCall = CatalogCall &
     keep(path: string, folders: readonly string[], isUnenforced?: boolean): Promise<void>;
   };
 
-type Place = Omit<SourceNamespace, 'mounts'>;
+type ParentNamespace = Omit<SourceNamespace, 'mounts'>;
 
 /** Every Vault 2.0 has this mount. */
 export const AGENT_REGISTRY = 'agent_registry';
@@ -61,7 +61,7 @@ const HALF_DISABLED = 'the mount was being disabled, and still has leases to rev
 
 export async function convertMounts(
   call: TablesCall,
-  place: Place,
+  place: ParentNamespace,
   rows: readonly MountRow[],
 ): Promise<SourceNamespace> {
   const mounts: SourceMount[] = [];
@@ -75,10 +75,10 @@ export async function convertMounts(
   return { namespace: place.namespace, prefix: place.prefix, mounts };
 }
 
-/** A namespace cannot do without it, so it cannot be excluded. Vault also creates one that is missing. */
+/** Converts a built-in mount. A namespace needs it, so it cannot be excluded. Vault also creates one that is missing. */
 async function convertBuiltin(
   call: TablesCall,
-  place: Place,
+  place: ParentNamespace,
   type: BuiltinType,
   row: MountRow | undefined,
 ): Promise<SourceMount> {
@@ -109,7 +109,7 @@ async function convertBuiltin(
   return { entry, prefix, backendAwareUuid: '', converter: call.converterOf(entry) };
 }
 
-async function convertMount(call: TablesCall, place: Place, row: MountRow): Promise<SourceMount> {
+async function convertMount(call: TablesCall, place: ParentNamespace, row: MountRow): Promise<SourceMount> {
   const { stored } = row;
   let entry = untuned(place, row);
   const path = mountRequestPath(entry);
@@ -134,7 +134,7 @@ async function convertMount(call: TablesCall, place: Place, row: MountRow): Prom
       if (!call.keepsClosed) throw new Unconvertible(reason);
       reasons.push(reason);
     };
-    // The data of a move must not be dropped, nor that of a disable revived. A failed revocation leaves the flag for good.
+    // The data of a move must not be dropped, nor that of a disable revived. A failed revocation leaves the flag permanently.
     if (isTainted) refuse(isUnmounting ? HALF_DISABLED : TAINTED);
     const plugin = await pluginOf(call, entry, row, refuse);
     checkMountPath(entry.path);
@@ -169,7 +169,7 @@ async function convertMount(call: TablesCall, place: Place, row: MountRow): Prom
   };
 }
 
-/** Undefined when a backend of Holdfast serves the mount. */
+/** Returns the mount's plugin, or undefined if a built-in backend of Holdfast serves it. */
 async function pluginOf(
   call: TablesCall,
   entry: MountEntry,
@@ -193,7 +193,7 @@ async function pluginOf(
   };
 }
 
-function untuned({ namespace }: Place, { table, type, stored }: MountRow): MountEntry {
+function untuned({ namespace }: ParentNamespace, { table, type, stored }: MountRow): MountEntry {
   return {
     table,
     ...(namespace && { namespace }),
@@ -212,7 +212,7 @@ function untuned({ namespace }: Place, { table, type, stored }: MountRow): Mount
   };
 }
 
-/** Takes the rest of the row. `refuse` gets what Holdfast cannot honor of it. */
+/** Applies the rest of the row as tuning. `refuse` is called for what Holdfast cannot honor. */
 function tuned(
   call: TablesCall,
   entry: MountEntry,
@@ -242,7 +242,7 @@ function tuned(
 }
 
 export function prefixOf(
-  { prefix }: Pick<Place, 'prefix'>,
+  { prefix }: Pick<ParentNamespace, 'prefix'>,
   { table, uuid }: Pick<MountEntry, 'table' | 'uuid'>,
 ): string {
   return `${prefix}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;

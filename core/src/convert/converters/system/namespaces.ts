@@ -45,7 +45,7 @@ export async function childrenOf(source: SourceStorage, prefix: string): Promise
   return rows;
 }
 
-/** As far as they can be read: a sealed namespace hides its children. */
+/** Returns a namespace's descendants, as far as they can be read: a sealed namespace hides its children. */
 export async function descendantsOf(
   source: SourceStorage,
   top: NamespaceRow,
@@ -61,7 +61,7 @@ export async function descendantsOf(
   return [...found.values()].slice(1);
 }
 
-/** Gives the rows of its mount tables; undefined when the namespace is left out. */
+/** Converts a namespace. Returns the rows of its mount tables, or undefined if it is left out. */
 export async function convertNamespace(
   call: TablesCall,
   parent: SourceNamespace,
@@ -74,7 +74,7 @@ export async function convertNamespace(
   }
   let mounts: readonly MountRow[] = [];
   const isConverted = await call.part(namespace.path, async () => {
-    await checkPlace(inNamespace(call.tx, parent.namespace), namespace);
+    await checkIdAndPath(inNamespace(call.tx, parent.namespace), namespace);
     mounts = await readMountRows(call.env, call.source, prefix);
     await call.useFeature('namespaces');
     if (namespace.id.length > NAMESPACE_ID_LENGTH) await call.useFeature('long-namespace-ids');
@@ -90,8 +90,8 @@ export async function convertNamespace(
   return isConverted ? mounts : undefined;
 }
 
-/** `tx` is in the parent. ID and path are what separates tenants, so neither is taken on trust. */
-async function checkPlace(tx: Tx, namespace: Namespace): Promise<void> {
+/** Validates a namespace's ID and path, which separate tenants and so are not taken on trust. `tx` is in the parent. */
+async function checkIdAndPath(tx: Tx, namespace: Namespace): Promise<void> {
   const name = nameOf(namespace);
   checkNamespaceName(name);
   if (!isNamespaceId(namespace.id) || (await namespaceById(tx, namespace.id)))

@@ -42,7 +42,7 @@ export async function mustRunOnTarget(item: ExportItem, id: PluginId): Promise<s
   return entry.version;
 }
 
-/** It was built into the server that it came from, and is built into the target. */
+/** Whether the plugin was built into the server that it came from, and is built into the target. */
 function staysBuiltIn({ target }: Call, { kind, name, version }: PluginId): boolean {
   return isBuiltinVersion(version) && target.has(kind, name);
 }

@@ -40,7 +40,10 @@ export const PINNED = 'pinned/';
 /** OpenBao resolves this version at each start of the plugin. Here it becomes a fixed one. */
 const LATEST = 'latest';
 
-/** An entry that cannot be converted restricts nothing, so it gets a note. What uses it stops the restore by itself. */
+/**
+ * Converts the catalog. An entry that cannot be converted restricts nothing, so it only gets a note. Whatever uses it stops the
+ * restore by itself.
+ */
 export async function convertCatalog(call: CatalogCall): Promise<void> {
   const { source, tx, registered } = call;
   const put = async (entry: CatalogEntry) => {

@@ -31,7 +31,7 @@ export const POLICY_EXPORTS: readonly ExportSection[] = [
   },
 ];
 
-/** Of all rules of a password policy, in both products. */
+/** The maximum size of the character set across all rules of a password policy, in both products. */
 const CHARSET_MAX = 256;
 
 async function exportAcl(item: ExportItem): Promise<void> {

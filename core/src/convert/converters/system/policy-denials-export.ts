@@ -1,6 +1,7 @@
 /**
- * Holdfast extends a `deny` to the listing of its folder, and to the second names of its path. The target does not, so a policy whose own
- * grants would lead around one of its denials gets further denials. A denial never grants anything, whatever other policies a token has.
+ * Holdfast extends a `deny` to the listing of its folder, and to the alternative names of its path. The target does not, so a
+ * policy whose own grants would bypass one of its denials gets further denials. A denial never grants anything, whatever other
+ * policies a token has.
  */
 import { matchesPath, parsePattern } from '@holdfast/api/policy-pattern';
 import type { Steps } from '../../../base/pace.ts';
@@ -13,7 +14,7 @@ import { parseTemplate, templateText } from '../../../model/policy/template.ts';
 import { PATH_ALIASES } from '../../../requests/kernel/authorization/equivalent-paths.ts';
 import type { Product } from '../../contract/converter.ts';
 
-/** Stands for a segment that no rule names. */
+/** A placeholder for a segment that no rule names. */
 const ANY_NAME = '\u0001';
 
 export function* addedDenials(rules: readonly PathRule[], product: Product): Steps<readonly PathRule[]> {

@@ -15,7 +15,7 @@ import { LACKING } from './policy-text-export.ts';
 export type Change = {
   readonly report: 'note' | 'lose';
   readonly text: string;
-  /** Gives the same rule if it needs no change. */
+  /** Returns the same rule if it needs no change. */
   readonly apply: (rule: PathRule) => PathRule;
 };
 

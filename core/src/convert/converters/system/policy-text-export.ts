@@ -1,6 +1,7 @@
 /**
- * The text of a policy for the target. It parses a stored policy at each use, and one that it cannot parse breaks every token that has
- * it. Holdfast's parser accepts more than Go's, so only the forms that both read alike are kept. All others are written anew.
+ * The text of a policy for the target. It parses a stored policy at each use, and one that it cannot parse breaks every token
+ * that has it. Holdfast's parser accepts more than Go's, so only the forms that both read alike are kept. All others are
+ * rewritten.
  */
 import type { HclItem, HclObject, HclValue } from '../../../base/hcl/ast.ts';
 import { repeatedKey } from '../../../base/hcl/blocks.ts';
@@ -36,7 +37,7 @@ const FORMS: Readonly<Record<string, Form>> = {
   denied_parameters: isParameterMap,
   min_wrapping_ttl: (value) => DURATION.test(literalOf(value)),
   max_wrapping_ttl: (value) => DURATION.test(literalOf(value)),
-  // OpenBao takes the zero time for one that has passed.
+  // OpenBao treats the zero time as one that has passed.
   expiration: (value) => TIME.test(literalOf(value)) && literalOf(value) !== ZERO_TIME,
 };
 
@@ -85,7 +86,7 @@ export function ruleText({ path, permissions, expireTime }: PathRule): string {
   return `path ${hclOf(templateText(path))} {\n${lines.join('')}}\n`;
 }
 
-/** Keeps the author's text in a policy that is written anew. */
+/** Preserves the author's text as a comment in a rewritten policy. */
 export function asComment(text: string): string {
   const lines = text
     .toWellFormed()

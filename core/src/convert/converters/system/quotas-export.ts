@@ -40,7 +40,7 @@ function pathOf(name: string): string {
 async function exportConfig(item: ExportItem): Promise<void> {
   const config = item.json<QuotaConfig>();
   const isVault = item.target.product === 'vault';
-  // The target takes these characters for a wildcard and an exception. Here such a path exempts nothing.
+  // The target treats these characters as a wildcard and an exception. Here such a path exempts nothing.
   const literal = (paths: readonly string[] = []) => paths.filter((path) => !/^!|\*$/.test(path));
   item.put(
     'sys/quotas/config',

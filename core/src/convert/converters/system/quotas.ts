@@ -49,7 +49,7 @@ async function convertRateLimit(item: Item): Promise<void> {
     ...stored.rest(),
   };
   // A remount leaves the former path in the stored quota, so the source loses such a limit at its next start too.
-  if (!arrives(item, namespace, mount))
+  if (!isConverted(item, namespace, mount))
     return item.note(
       pathOf(item.name),
       `not restored: it limits ${namespace + mount}, which was moved or is not restored`,
@@ -57,7 +57,7 @@ async function convertRateLimit(item: Item): Promise<void> {
   await item.write(pathOf(item.name), body);
 }
 
-function arrives(item: Item, namespace: string, mount: string): boolean {
+function isConverted(item: Item, namespace: string, mount: string): boolean {
   const mounts = item.namespaces().find((one) => namespacePath(one.namespace) === namespace)?.mounts ?? [];
   return mounts.some(
     ({ entry, converter }) => converter && (mount === '' || pathInNamespace(entry) === mount),

@@ -28,7 +28,7 @@ import { mountRowOf } from './mounts-export.ts';
 import { NAMESPACE_ROWS } from './namespaces.ts';
 import { mustRunOnTarget, withTargetPlugin } from './plugins-export.ts';
 
-/** The run takes the exporter from a mount that it leaves out. */
+/** A mount in the export plan. The run removes the exporter from one that it leaves out. */
 export type PlannedMount = Omit<ExportedMount, 'exporter'> & { exporter: Exporter | undefined };
 
 type PlanCall = {
@@ -40,11 +40,11 @@ type PlanCall = {
   exporterOf(entry: MountEntry): Exporter | undefined;
 };
 
-/** Both products create them. */
+/** The policies that both products create themselves. */
 const OWN_POLICIES: readonly string[] = ['control-group', 'default', 'default-ceiling', 'response-wrapping'];
-const UNLOCK_KEY_LETTERS = 24;
+const UNLOCK_KEY_LENGTH = 24;
 
-/** What a server has that a new one lacks, such as `the mount secret/`. */
+/** Names something that the target has and a new server lacks, such as `the mount secret/`. */
 export async function whyNotEmpty(env: Env, initial: SourceStorage): Promise<string | undefined> {
   if ((await initial.list(NAMESPACE_ROWS)).length > 0) return 'a namespace';
   const policy = (await initial.list('sys/policy/')).find((name) => !OWN_POLICIES.includes(name));
@@ -65,7 +65,10 @@ export async function whyNotEmpty(env: Env, initial: SourceStorage): Promise<str
   return undefined;
 }
 
-/** Parents first. The built-in mounts of the root namespace are those of the target, which has stored entries in them. */
+/**
+ * Plans the target's namespaces, parents first. The built-in mounts of the root namespace are the target's, which has stored
+ * entries in them.
+ */
 export async function planTables(call: PlanCall): Promise<readonly ExportedNamespace[]> {
   const { env, store, tx, pace, target } = call;
   const planned = new Map<string, ExportedNamespace & { readonly mounts: ExportedMount[] }>([
@@ -108,7 +111,7 @@ function planMount(
   };
 }
 
-/** Before the items of a mount: fails it unless the target can serve it. */
+/** Runs before a mount's items, and fails the mount unless the target can serve it. */
 export async function exportMountRow(item: ExportItem): Promise<void> {
   const { mount, target } = item;
   const { table, type, path, plugin, namespace } = mount.entry;
@@ -131,7 +134,7 @@ export async function exportMountRow(item: ExportItem): Promise<void> {
   item.verify(`/${namespace?.path ?? ''}sys/${table}/${path}tune`, { except: ['options'] });
 }
 
-/** After all items, with the system mount of the root namespace. */
+/** Writes the tables. It runs after all items, with the system mount of the root namespace. */
 export async function exportTables(item: ExportItem): Promise<void> {
   const own = await ownRows(item);
   for (const home of item.namespaces()) {
@@ -182,7 +185,7 @@ function lockFields(item: ExportItem, path: string, lock: string | undefined): J
     `/${path}`,
     'the namespace arrives locked, and its unlock key no longer works: unlock it with a root token',
   );
-  return { unlock_key: base62(item.env.entropy, UNLOCK_KEY_LETTERS) };
+  return { unlock_key: base62(item.env.entropy, UNLOCK_KEY_LENGTH) };
 }
 
 function ownRows({ env, target }: ExportItem): Promise<readonly MountRow[]> {

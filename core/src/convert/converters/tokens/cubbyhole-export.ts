@@ -1,4 +1,7 @@
-/** The inverse of `cubbyhole.ts`. Only its token can read a cubbyhole, so only those of given tokens return. */
+/**
+ * The inverse of `cubbyhole.ts`. Only its token can read a cubbyhole, so only those of tokens that the operator supplied are
+ * exported.
+ */
 import { utf8 } from '../../../base/bytes.ts';
 import { CUBBYHOLE_PREFIX } from '../../../model/tokens/keys.ts';
 import { isWrappingToken } from '../../../model/tokens/token.ts';
@@ -26,7 +29,7 @@ async function exportEntry(root: ExportItem): Promise<void> {
   const [id = ''] = root.name.split('/', 1);
   const path = root.name.slice(id.length + 1);
   const tokens = await targetTokens(root);
-  const token = await tokens.standingOf(id);
+  const token = await tokens.statusOf(id);
   if (token.kind !== 'returns') return;
   const isWrapping = isWrappingToken(token.entry);
   const client = `/${clientOf(token.entry)}`;

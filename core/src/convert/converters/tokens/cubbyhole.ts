@@ -28,7 +28,10 @@ export async function indexCubbyhole(
     putJson(item.links, OWNERS + folder, owner);
 }
 
-/** A UUID or a chosen ID has one in each namespace: its text, salted by the token store and then with the UUID of the mount. */
+/**
+ * Returns a token's cubbyhole folders. A UUID or a custom ID has one in each namespace: its text, salted by the token store and
+ * then with the mount's UUID.
+ */
 async function saltedFolders(item: Item, text: string): Promise<readonly string[]> {
   const folders: string[] = [];
   for (const { prefix, mounts } of item.namespaces()) {

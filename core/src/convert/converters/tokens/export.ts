@@ -53,7 +53,7 @@ async function start(item: ExportItem): Promise<void> {
   item.note('', BATCH_TOKENS);
   const pace = paceOf(item.env);
   for (const [at, id] of tokens.givenIds.entries()) {
-    const token = id === undefined ? undefined : await tokens.standingOf(id);
+    const token = id === undefined ? undefined : await tokens.statusOf(id);
     const position = `/token ${at + 1} of the -tokens file`;
     if (token?.kind === 'left-out') item.lose(position, `not exported: ${token.reason}`);
     else if (token?.kind !== 'returns')

@@ -1,6 +1,7 @@
 /**
- * The inverse of `lease.ts`: the lease of a secret, under its own ID. One that has ended is exported too, because its secret may still
- * exist in a database or a cloud. It arrives expired, and without its failed attempts, so the target revokes it at once.
+ * The inverse of `lease.ts`: the lease of a secret, under its own ID. One that has ended is exported too, because its secret may
+ * still exist in a database or a cloud. It is exported as expired, and without its failed attempts, so the target revokes it at
+ * once.
  */
 import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
@@ -138,7 +139,7 @@ async function lifeOf(
   // Its engine may still be creating the secret, so an earlier revocation could miss it.
   if (lease.unconfirmed) return { expireTime: lease.expireTime };
   const ended = { expireTime: Math.min(lease.expireTime, item.now) };
-  const token = lease.tokenId === '' ? undefined : await tokens.standingOf(lease.tokenId);
+  const token = lease.tokenId === '' ? undefined : await tokens.statusOf(lease.tokenId);
   if (lease.revoked || lease.irrevocable || token?.kind === 'dead') return ended;
   const pending = await pendingEndOf(item.tx, item, lease);
   if (pending !== undefined) return pending === 'released' ? pending : ended;
@@ -158,8 +159,9 @@ async function lifeOf(
 }
 
 /**
- * A service token without policies holds a lease that the target would otherwise mishandle. The lease ends with it, and with its parent.
- * - That of a batch token, which does not return.
+ * Creates a service token without policies to hold a lease that the target would otherwise mishandle. The lease ends with it, and
+ * with its parent.
+ * - That of a batch token, which is not exported.
  * - One without any token, which `sys/leases/tidy` would revoke.
  * - That of a token from a parent namespace, because OpenBao revokes only the leases in a token's own namespace.
  */
@@ -177,7 +179,7 @@ async function putHolder(
   const entry: TokenEntry = {
     type: 'service',
     id,
-    accessor: withNamespaceSuffix(tokens.lettersFor('accessor', id), namespace),
+    accessor: withNamespaceSuffix(tokens.randomTextFor('accessor', id), namespace),
     parent: '',
     policies: [],
     namespace,

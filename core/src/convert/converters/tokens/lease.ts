@@ -1,6 +1,7 @@
 /**
- * The lease of a secret, under its own ID. One that has expired, or whose token is dead, is converted too: its secret may still exist
- * in a database or a cloud. It is stored as revoked, so it gets no renewal and no grace, and the expiry job takes the secret back.
+ * The lease of a secret, under its own ID. One that has expired, or whose token is dead, is converted too: its secret may still
+ * exist in a database or a cloud. It is stored as revoked, so it gets no renewal and no grace, and the expiry job revokes the
+ * secret.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -142,7 +143,7 @@ function leaseOf(
   };
 }
 
-/** Undefined when the token is dead. The lease of a batch token ends with it, and with its parent. */
+/** Returns a lease's holder, or undefined if the token is dead. The lease of a batch token ends with it, and with its parent. */
 async function holderOf(item: Item, text: string): Promise<Holder | 'excluded' | undefined> {
   if (!isBatchText(text)) {
     const token = await liveToken(item, text).catch((error: unknown) => {

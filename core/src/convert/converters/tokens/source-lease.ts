@@ -7,8 +7,8 @@ export const LEASES_BY_TOKEN = 'sys/expire/token/';
 const CLOCK_READS_APART_MS_MAX = 1000;
 
 /**
- * A renewal without an increment repeats the last TTL, which Holdfast takes from this time and the expiry. Vault reads its clock once
- * for each, so an hour would become 59m59s.
+ * Returns the time of a lease's last renewal. A renewal without an increment repeats the last TTL, which Holdfast computes from
+ * this time and the expiry. Vault reads its clock once for each, so an hour would become 59m59s.
  */
 export function lastRenewalOf(lease: Stored, ttlMs: number): number | undefined {
   const renewed = lease.time('last_renewal_time');

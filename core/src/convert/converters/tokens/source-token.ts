@@ -1,8 +1,8 @@
 /**
  * Which tokens of the source are alive.
  *
- * An entry alone does not say: its expiry is in its lease, and Vault revokes a tree entry by entry, so a snapshot can catch any step.
- * Every item asks the source itself, and depends on no other item.
+ * An entry alone does not say: its expiry is in its lease, and Vault revokes a tree entry by entry, so a snapshot can catch any
+ * step. Every item reads the source itself, and depends on no other item.
  */
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, concat, toHex, tryText, utf8 } from '../../../base/bytes.ts';
@@ -33,7 +33,10 @@ export type LiveToken = {
   readonly mount: SourceMount | undefined;
 };
 
-/** Of one token, whatever its ancestors are. The children of a `dead` or `excluded` one end with it, and those of a `gone` one are orphans. */
+/**
+ * The state of one token, regardless of its ancestors. The children of a `dead` or `excluded` one end with it, and those of a
+ * `gone` one are orphans.
+ */
 type State =
   | { readonly kind: 'alive'; readonly token: LiveToken }
   | { readonly kind: 'dead' | 'excluded' | 'gone' };
@@ -54,12 +57,12 @@ export async function liveTokenIn(item: Item): Promise<LiveToken | undefined> {
   return undefined;
 }
 
-/** The same for a token text, of any namespace. It is `excluded` also by an ancestor, an auth mount or a namespace. */
+/** Like `liveTokenIn`, for a token's text in any namespace. An ancestor, an auth mount or a namespace can also make it `excluded`. */
 export async function liveToken(item: Item, text: string): Promise<LiveToken | 'excluded' | undefined> {
   return withAncestors(item, await stateOf(item, innerToken(text)));
 }
 
-/** What reports and exclusions call a token, below `auth/token/`. */
+/** Returns the name of a token in reports and exclusions, below `auth/token/`. */
 export function reportedPath(name: string, value: Bytes): string {
   return pathOf(name, tryParseJson(tryText(value) ?? ''));
 }
@@ -153,8 +156,9 @@ async function stateIn(store: Item, name: string, value: Bytes): Promise<State> 
 }
 
 /**
- * Of a token that is marked as revoked, and whose lease is gone. `revoke-orphan` deletes its accessor next, and then detaches the
- * children; the revocation of a tree has deleted them by that step. Before it the intent is unknown, and the children count as dead.
+ * Whether `revoke-orphan` was revoking a token that is marked as revoked, and whose lease is deleted. `revoke-orphan` deletes its
+ * accessor next, and then detaches the children; the revocation of a tree has deleted them by that step. Before it the intent is
+ * unknown, and the children count as dead.
  */
 async function isOrphaning(store: Item, stored: Stored): Promise<boolean> {
   return (
@@ -168,7 +172,7 @@ async function saltedName({ source, env, mount }: Item, text: string): Promise<s
   return salted({ env }, salt, mount.namespace, text);
 }
 
-/** Negative from the start of a revocation, and after the last use. */
+/** Returns the remaining uses: negative from the start of a revocation, and after the last use. */
 function usesOf(stored: Stored): number {
   const [current, old] = [stored.number('num_uses'), stored.number('NumUses')];
   return current !== 0 && old !== 0 ? Math.min(current, old) : current || old;

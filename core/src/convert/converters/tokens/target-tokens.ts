@@ -1,8 +1,8 @@
 /**
- * Which tokens return, and under which text. Holdfast stores no token text, and the target needs one in each entry.
+ * Which tokens are exported, and under which text. Holdfast stores no token text, and the target needs one in each entry.
  *
- * A token that the operator has not given gets a stand-in: an HMAC of its storage ID under a random key that ends with the export.
- * So a child and a lease find the text of their token without a table, and nobody can compute it afterwards.
+ * A token that the operator has not supplied gets a stand-in: an HMAC of its storage ID under a random key that is discarded
+ * after the export. So a child and a lease find their token's text without a table, and no one can compute it afterwards.
  */
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, toBase64, utf8 } from '../../../base/bytes.ts';
@@ -27,7 +27,7 @@ import { entryFieldsOf } from './token-entry-export.ts';
 /** A token as the target knows it. */
 export type TargetToken = { readonly home: ExportedNamespace; readonly text: string };
 
-export type ReturningToken = TargetToken & {
+export type ExportedToken = TargetToken & {
   readonly kind: 'returns';
   readonly entry: TokenEntry;
   readonly isGiven: boolean;
@@ -38,8 +38,9 @@ export type ReturningToken = TargetToken & {
   readonly parent: TargetToken | undefined;
 };
 
-export type Standing =
-  | ReturningToken
+/** Whether a token is exported, and if not, why. */
+export type TokenStatus =
+  | ExportedToken
   | { readonly kind: 'dead' }
   /** `isReported`: the report has the loss of its mount or namespace already. */
   | {
@@ -52,7 +53,7 @@ export type Standing =
 const KEY_BYTES = 32;
 const REMEMBERED_MAX = 4096;
 
-/** One for the export, whichever built-in mount `item` is of. */
+/** Returns the export's single TargetTokens, whichever built-in mount `item` belongs to. */
 export async function targetTokens(item: ExportItem): Promise<TargetTokens> {
   const root = await item.at(builtInMount(item, 'auth/token', item.namespaceOf('root')));
   return root.once('tokens', () => TargetTokens.open(root));
@@ -73,11 +74,11 @@ export class TargetTokens {
   readonly givenIds: (string | undefined)[] = [];
   readonly #root: ExportItem;
   readonly #key: Bytes;
-  /** It stands still, or a parent could expire between its own item and that of its child, which would then outlive it. */
+  /** A frozen clock. Otherwise a parent could expire between its own item and its child's, which would then outlive it. */
   readonly #clock: Clock;
   readonly #texts = new Map<string, string>();
   readonly #salts = new Map<Namespace['id'], Bytes>();
-  readonly #remembered = new Map<string, Standing>();
+  readonly #remembered = new Map<string, TokenStatus>();
 
   private constructor(root: ExportItem) {
     const { clock, entropy } = root.env;
@@ -111,24 +112,27 @@ export class TargetTokens {
     return salted(this.#root, this.saltOf(home), home.namespace, text);
   }
 
-  /** Random letters that are the same for the same arguments. */
-  lettersFor(purpose: 'token' | 'accessor' | 'cubbyhole', id: string): string {
+  /** Returns random characters that are the same for the same arguments. */
+  randomTextFor(purpose: 'token' | 'accessor' | 'cubbyhole', id: string): string {
     const mac = this.#root.env.crypto.macKey(this.#key).mac(utf8(`${purpose} ${id}`));
     return toBase64(mac).replace(/[+/=]/g, '').slice(0, RANDOM_LENGTH);
   }
 
   standIn(home: ExportedNamespace, id: string): TargetToken {
-    return { home, text: withNamespaceSuffix(SERVICE_PREFIX + this.lettersFor('token', id), home.namespace) };
+    return {
+      home,
+      text: withNamespaceSuffix(SERVICE_PREFIX + this.randomTextFor('token', id), home.namespace),
+    };
   }
 
-  async standingOf(id: string): Promise<Standing> {
+  async statusOf(id: string): Promise<TokenStatus> {
     const standing = this.#remembered.get(id) ?? (await this.#find(id));
     if (this.#remembered.size === REMEMBERED_MAX) this.#remembered.clear();
     this.#remembered.set(id, standing);
     return standing;
   }
 
-  async #find(id: string): Promise<Standing> {
+  async #find(id: string): Promise<TokenStatus> {
     const root = this.#root;
     const entry = await lookupTokenById(root.tx, { env: { clock: this.#clock } }, id);
     if (entry === undefined) return { kind: 'dead' };
@@ -147,7 +151,7 @@ export class TargetTokens {
       return leftOut(error.message);
     }
     // The parent of a live token is dead only after `revoke-orphan`.
-    const above = entry.parent === '' ? undefined : await this.standingOf(entry.parent);
+    const above = entry.parent === '' ? undefined : await this.statusOf(entry.parent);
     if (above?.kind === 'left-out') return leftOut('one of its ancestors is not exported', above.isReported);
     const isAsked = this.#texts.has(id) && entry.entityId === '' && entry.parent !== '';
     const creator = isAsked ? await creatorEntityState(root.tx, entry) : 'none';
@@ -164,7 +168,10 @@ export class TargetTokens {
     };
   }
 
-  /** Whoever unwraps a given token must get a token that works, so the one in its response is given too. */
+  /**
+   * Registers a supplied token. Whoever unwraps it must get a token that works, so the one in its wrapped response counts as
+   * supplied too.
+   */
   async #take(given: string): Promise<string | undefined> {
     const root = this.#root;
     const text = isJwt(given) ? await jwtTokenText(root.tx, root, given) : given;

@@ -19,7 +19,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { idInTarget } from '../identity/names-export.ts';
 import { LEASES } from './source-lease.ts';
 import { ACCESSORS, PARENTS, TOKENS, tokenLeaseId } from './source-token.ts';
-import { builtInMount, type ReturningToken, type TargetTokens, targetTokens } from './target-tokens.ts';
+import { builtInMount, type ExportedToken, type TargetTokens, targetTokens } from './target-tokens.ts';
 import { entryFieldsOf, SERVICE_TYPE } from './token-entry-export.ts';
 
 /** Every token of `auth/token/create` and `generate-root` has one of these, unless its creator chose a name. */
@@ -39,7 +39,7 @@ const TIDY_UNLINKS =
 
 export async function exportToken(root: ExportItem): Promise<void> {
   const tokens = await targetTokens(root);
-  const token = await tokens.standingOf(root.name);
+  const token = await tokens.statusOf(root.name);
   if (token.kind === 'dead') return;
   const client = clientOf(token.entry);
   if (token.kind === 'left-out') {
@@ -63,7 +63,7 @@ export async function exportToken(root: ExportItem): Promise<void> {
 export async function putToken(
   item: ExportItem,
   tokens: TargetTokens,
-  { home, text, parent, entry }: Pick<ReturningToken, 'home' | 'text' | 'parent' | 'entry'>,
+  { home, text, parent, entry }: Pick<ExportedToken, 'home' | 'text' | 'parent' | 'entry'>,
   auth: Json = {},
 ): Promise<void> {
   const { namespace, prefix } = home;
@@ -103,15 +103,18 @@ export async function putToken(
   });
 }
 
-/** '' for a UUID or a chosen ID, whose folder follows from its text. */
+/** Returns a token's cubbyhole ID; '' for a UUID or a custom ID, whose folder follows from its text. */
 export function cubbyholeIdOf(
   tokens: TargetTokens,
-  { text, entry }: Pick<ReturningToken, 'text' | 'entry'>,
+  { text, entry }: Pick<ExportedToken, 'text' | 'entry'>,
 ): string {
-  return text.includes('.') ? tokens.lettersFor('cubbyhole', entry.id) : '';
+  return text.includes('.') ? tokens.randomTextFor('cubbyhole', entry.id) : '';
 }
 
-/** What a report calls the holder of a token. The path of a plugin's login may hold a credential, so only its mount is named. */
+/**
+ * Returns the name of a token's holder in a report. The path of a plugin's login may contain a credential, so only its mount is
+ * named.
+ */
 export function clientOf({
   namespace,
   mountPath,
@@ -153,7 +156,7 @@ function authOf(token: TokenEntry): Json {
 /** Like Holdfast, both products refuse a token whose entity is disabled or absent. */
 async function entityOf(
   item: ExportItem,
-  { entry, home, isGiven }: ReturningToken,
+  { entry, home, isGiven }: ExportedToken,
 ): Promise<Entity | undefined> {
   const entity = entry.entityId === '' ? undefined : await entityOfToken(item.tx, entry.entityId);
   if (entity === undefined || !isGiven) return entity;
@@ -176,7 +179,7 @@ function withEntity(item: ExportItem, token: TokenEntry, entity: Entity | undefi
  */
 async function aliasesOf(
   item: ExportItem,
-  { entry, mount }: ReturningToken,
+  { entry, mount }: ExportedToken,
   entity: Entity | undefined,
 ): Promise<Json> {
   if (entity === undefined || mount === undefined) return {};
@@ -191,7 +194,7 @@ async function aliasesOf(
 }
 
 /** Nobody holds a token under a stand-in text, so its renewal is no loss. */
-async function renewalOf(item: ExportItem, { entry, mount, isGiven }: ReturningToken): Promise<Json> {
+async function renewalOf(item: ExportItem, { entry, mount, isGiven }: ExportedToken): Promise<Json> {
   if (!entry.renewable) return {};
   try {
     if (entry.role !== '') return await renewalByRole(item, entry);

@@ -35,7 +35,7 @@ export class Attempt {
   readonly findings: Findings = noFindings();
   /** The blockers that the converter has closed by itself, each with the accessors of the mounts that close too. */
   readonly substituted: Map<Finding, readonly string[]> = new Map();
-  /** Of the source. */
+  /** The source keys that were read. */
   readonly keysRead: string[] = [];
   /** The path of another closed item to which this one belongs. */
   keptWith: string | undefined;
@@ -52,7 +52,7 @@ export class Attempt {
     this.tx = new ItemTx({ output, rank, inputs, entryBytesMax: env.entryBytesMax, abort: this.#abort });
   }
 
-  /** Gives why `work` has failed, whose writes are then undone. */
+  /** Runs `work`. If it fails, undoes its writes and returns the reason. */
   async failureOf(work: () => Promise<void>): Promise<string | undefined> {
     const { findings } = this;
     const [outer, converted, leftOut, notes] = [
@@ -65,7 +65,7 @@ export class Attempt {
     try {
       await this.tx.savepoint(async () => {
         await work();
-        // The fields of a part that is left out stay untaken.
+        // The fields of a part that is left out stay unconsumed.
         const isLeftOut =
           this.#partsLeftOut > leftOut && findings.converted === converted && !this.tx.hasWritten();
         if (outer === undefined && !isLeftOut) this.#stored?.mustBeTaken();
@@ -80,7 +80,7 @@ export class Attempt {
     return failure;
   }
 
-  /** Here and below, `path` counts from the root, and begins with the path `namespace`. */
+  /** Here and below, `path` is relative to the root, and begins with the path `namespace`. */
   async part(path: string, namespace: string, work: () => Promise<void>): Promise<boolean> {
     if (this.findings.converted > 0) await this.#deps.pace().catch(this.#abort);
     if (!this.isExcluded(path, namespace)) {

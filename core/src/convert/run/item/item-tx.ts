@@ -17,7 +17,7 @@ export type ItemTxDeps = {
   readonly rank: string;
   readonly inputs: Inputs | undefined;
   readonly entryBytesMax: number | undefined;
-  /** Gets a failure of the scratch storage. */
+  /** Called with a failure of the scratch storage. */
   readonly abort: (error: unknown) => never;
 };
 
@@ -45,7 +45,7 @@ export class ItemTx implements Tx {
     const version: Omit<Version, 'rank'> = this.writes.has(key) ? this.#written(key) : await this.#read(key);
     if (version.value === undefined) return undefined;
     if (version.form?.parse !== parse) version.form = { parse, parsed: parse(version.value) };
-    // This very function made it.
+    // This same parse function produced it.
     return version.form.parsed as T;
   }
 

@@ -120,8 +120,8 @@ export function pathFromRoot({ entry }: SourceMount, path: string): string {
 }
 
 /**
- * For the item that converts the tables. Mounts never nest, so an earlier part above a path is its namespace. `leftOut` gets the paths
- * of the parts that are not converted.
+ * Returns the reporter for the item that converts the tables. Mounts never nest, so an earlier part above a path is its
+ * namespace. `leftOut` gets the paths of the parts that are not converted.
  */
 export function tablesReporter(attempt: Attempt, leftOut: Map<string, 'excluded' | 'failed'>): Reporter {
   const parts = new Set<string>();

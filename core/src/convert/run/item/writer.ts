@@ -54,7 +54,7 @@ type Replication = Core['replication'];
 const CALLS_OUTSIDE = 'writing it would call an external system, which a conversion never does';
 
 export class Writer {
-  /** Its clock stands still, so the entry of a feature does not change when its first user is converted again. */
+  /** Its clock is frozen, so that a feature's entry does not change when its first user is converted again. */
   readonly #featureEnv: Env;
   readonly #routes: readonly Route[] = [...systemRoutes, ...BACKENDS.flatMap(({ routes }) => routes)];
   readonly #router: Router = createRouter(this.#routes);
@@ -97,7 +97,7 @@ export class Writer {
     return attempt.tx.savepoint(async () => {
       const response = await handle(pass, attempt, offline).finally(async () => {
         await scope.end();
-        // A handler may go on without the answer, and store less.
+        // A handler may continue without the external response, and store less.
         if (hasCalled) throw new Unconvertible(CALLS_OUTSIDE);
       });
       if (response.refusal !== undefined) throw response.refusal;

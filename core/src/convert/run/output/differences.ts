@@ -12,7 +12,10 @@ import type { OutputKeys } from './output-keys.ts';
 const PAGE_ENTRIES_MAX = 512;
 const PAGE_BYTES = 256 * 1024;
 
-/** Gives undefined for each entry that is equal. One that the barrier cannot decrypt differs. */
+/**
+ * Compares the output with the barrier's entries, and yields undefined for each that is equal. One that the barrier cannot
+ * decrypt differs.
+ */
 export async function* compared(
   output: Output,
   keys: OutputKeys,

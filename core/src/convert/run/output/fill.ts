@@ -29,7 +29,7 @@ export async function fill(
     { key: EPOCHS_KEY, value: encodeEpochs([epoch]) },
     { key: KEYRING_KEY, value: keys.storedKeyring(rootKey) },
   ]);
-  // The data stands for the epoch's first WAL entry, which is not kept. So no follower can begin by streaming.
+  // The data represents the epoch's first WAL entry, which is not kept. So no secondary can begin by streaming.
   await staged.settle({
     ...staged.head(),
     epoch: { counter: epoch.counter, id: epoch.id },

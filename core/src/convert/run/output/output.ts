@@ -1,6 +1,6 @@
 /**
- * The converted entries. Each item has a rank, its place in the order of a run, and each of its writes is a version of a key. An item
- * reads the last version before its own rank. So it sees in a later run exactly what it would see in a run from scratch.
+ * The converted entries. Each item has a rank, its position in the order of a run, and each of its writes is a version of a key.
+ * An item reads the last version before its own rank. So it sees in a later run exactly what it would see in a run from scratch.
  *
  *   o/<key>                      the last version: the output
  *   v/<key length>/<key><rank>   earlier versions
@@ -18,7 +18,7 @@ import { rowsBelow, type ScratchRows } from './scratch-rows.ts';
 /** Plaintext by key; undefined deletes. */
 export type Writes = ReadonlyMap<string, Bytes | undefined>;
 
-/** Its readers share it, with what they have parsed. */
+/** One version of a key. Its readers share it, with what they have parsed. */
 export type Version = {
   readonly rank: string;
   readonly value: Bytes | undefined;
@@ -57,7 +57,7 @@ export class Output {
       : this.#versionOf(key, (await this.#before(key, rank))?.value);
   }
 
-  /** As the last item has left it. */
+  /** Returns a key's value as the last item left it. */
   async get(key: string): Promise<Bytes | undefined> {
     return this.#versionOf(key, await this.#rows.get(LAST + key)).value;
   }
@@ -77,7 +77,7 @@ export class Output {
     return found;
   }
 
-  /** For a conversion that runs once, and needs no versions. */
+  /** Applies writes in place, for a conversion that runs once and needs no versions. */
   overwrite(writes: Writes): Promise<void> {
     const rows: Write[] = [];
     for (const [key, value] of writes) {
