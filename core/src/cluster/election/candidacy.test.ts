@@ -77,7 +77,7 @@ test('a shared cause moves no role, neither when it begins nor when it ends', as
   await cluster.close();
 });
 
-test('a cause that only active nodes meet visits each node once', async () => {
+test('a cause that only active nodes encounter moves the role to each node only once', async () => {
   const { cluster } = await audited();
   for (const node of cluster.nodes) node.auditError = () => (node.state === 'active' ? full() : undefined);
   await write(cluster, 40);
@@ -120,7 +120,7 @@ test('a node whose commits keep failing gives up the lease', async () => {
   await cluster.close();
 });
 
-test('a Raft node with a full disk hands over once another voter has room', async () => {
+test('a Raft node with a full disk hands over once another voter has free space', async () => {
   const raft = new RaftNodes();
   const a = await raft.startLone('a');
   const b = await raft.startJoined('b', a);

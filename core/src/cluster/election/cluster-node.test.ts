@@ -232,7 +232,7 @@ test('a read notices that the database went back, though nothing else is written
   await put(active, 'k', 'kept');
   const replica = nodes.disk.clone();
   await put(active, 'k', 'lost and found');
-  // A pooler keeps its connections to the nodes, so that only the data tells.
+  // A pooler keeps its connections to the nodes, so that only the data shows the change.
   nodes.disk = replica;
   assert.equal(await get(others[0], 'k'), 'lost and found');
   await put(others[1], 'k', 'new');

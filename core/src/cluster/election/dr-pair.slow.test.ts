@@ -66,7 +66,7 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
   return { a, b, network, apis, isolate };
 }
 
-/** The nodes of `cluster` that stand by, or all of them when none is active. */
+/** A standby node of `cluster`, or any node if none is active. */
 function standby(cluster: SeveralNodes): Node {
   const found = cluster.nodes.find((node) => node !== cluster.active() && node.state === 'standby');
   assert.ok(found !== undefined, 'no node stands by');

@@ -134,7 +134,7 @@ for (const [workers, on] of [
     });
 
     await t.test('sees each write, new token, policy change and revocation at once', async () => {
-      // The clock stands still, so only a catch-up can bring them.
+      // The clock is stopped, so only a catch-up can bring them.
       const read = (token: string) => a.call(a.standby, 'read', 'kv/a', {}, token);
       const write = (path: string, body: Json) => a.call(a.standby, 'update', path, body);
       await write('sys/policy/reader', { policy: 'path "kv/*" { capabilities = ["read"] }' });

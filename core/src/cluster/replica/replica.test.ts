@@ -148,7 +148,7 @@ describe('a replica', () => {
     assert.deepEqual([...a.disk.folders], before);
   });
 
-  it('takes over on a full disk, and writes when there is room again', async (t) => {
+  it('takes over on a full disk, and writes when there is free space again', async (t) => {
     const { b, c } = await threeNodes(t);
     b.disk.isFull = true;
     await b.takeOver();
@@ -297,7 +297,7 @@ describe('a replica', () => {
     }
   });
 
-  it('becomes whole when every member has different damage below own/', async (t) => {
+  it('is repaired when every member has different damage below own/', async (t) => {
     const { env, a, b, c } = await threeNodes(t);
     await write(a.ledger, { 'own/0': '0', 'own/1': '1', 'own/2': '2' });
     const expected = await contents(a.ledger, 'own');
@@ -381,7 +381,7 @@ describe('a replica', () => {
     assert.deepEqual(await waitedFor(env, check()), { a: 'intact', b: 'intact', c: 'intact' });
   });
 
-  it('becomes whole when every member has different damage, of which only one knows', async (t) => {
+  it('is repaired when every member has different damage, of which only one knows', async (t) => {
     const { env, a, b, c } = await threeNodes(t);
     await write(a.ledger, { 'shared/0': '0', 'shared/1': '1', 'shared/2': '2' });
     const expected = await contents(a.ledger);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedWorld } from '../../requests/kernel/testing/mounted.ts';
+import { mountedFixture } from '../../requests/kernel/testing/mounted.ts';
 import { systemRoutes } from '../../requests/system/routes.ts';
 import { findMount } from '../mounts/table.ts';
 import { pathHelp } from './path-help.ts';
 
 async function help(path: string, endpointPath: string | undefined): Promise<Record<string, unknown>> {
-  const { store, routes } = await mountedWorld(systemRoutes);
+  const { store, routes } = await mountedFixture(systemRoutes);
   const found = await store.read((tx) => findMount(tx, path));
   assert.ok(found);
   const route = routes.find((one) => one.endpoint.path === endpointPath);

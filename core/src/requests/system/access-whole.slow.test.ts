@@ -10,7 +10,7 @@ import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
 import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
 import type { AuditDevice } from '../../model/audit/device.ts';
 import { createAuditBroker } from '../../model/audit/devices.ts';
-import { type Asked, systemNode } from './testing/system-node.ts';
+import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = {
   readonly data: Record<string, unknown>;
@@ -46,7 +46,7 @@ async function node() {
   await audit.start();
   Object.assign(made.core, { audit });
 
-  const ask = async (operation: OperationName, path: string, asked: Asked = {}) => {
+  const ask = async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
     const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
     return { status, body: body as Body };
   };
@@ -92,7 +92,7 @@ test('a login gives a token with the policies of the user and of its identity', 
   const second = await login('ann');
   assert.equal(second.body.auth['entity_id'], entityId);
   assert.deepEqual(second.body.auth['identity_policies'], ['writer']);
-  // The group holds for the token of before too.
+  // The group also applies to the earlier token.
   const { token } = first;
   assert.equal((await ask('update', 'secret/b', { token, body: { x: 1 } })).status, 204);
   assert.equal((await ask('read', 'secret/b', { token })).status, 403);
@@ -121,7 +121,7 @@ test('a changed policy holds for the very next request of a token that carries i
   assert.equal(await read(), 403);
 });
 
-test('a templated policy gives each user a place of its own', async () => {
+test('a templated policy gives each user a separate path', async () => {
   const { ask, policy, user, login } = await node();
   const mounts = (await ask('read', 'sys/auth')).body.data as Record<string, { accessor: string }>;
   const accessor = mounts['userpass/']?.accessor;
@@ -203,7 +203,7 @@ test('every request leaves a line before and one after, and no secret is in them
   assert.ok(!lines.join('\n').includes(token));
 });
 
-test('the audit line of a first login says that it made the entity', async () => {
+test('the audit line of a first login says that it created the entity', async () => {
   const { ask, user, login, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   await user('ann');
@@ -293,7 +293,7 @@ test('a renewal stays within the limits that the mount of the login has now', as
   assert.equal(await renewed(), 50 * 3600);
 });
 
-test('a renewal counts what the user’s settings say now, by every way there is', async () => {
+test('a renewal uses the user’s current settings, through every endpoint', async () => {
   const { ask, user, login } = await node();
   await user('ann', { token_ttl: '1h' });
   const { token, body } = await login('ann');
@@ -321,7 +321,7 @@ test('a renewal counts what the user’s settings say now, by every way there is
   assert.deepEqual(await renewals(), same(768 * 3600), 'no setting leaves it to the system');
 });
 
-test('audit lines say who asked, what granted it, and whom a login let in', async () => {
+test('audit lines name the caller, the granting policy, and the user of a login', async () => {
   const { ask, policy, user, login, tokenWith, lines } = await node();
   await policy('reader', 'path "secret/*" { capabilities = ["read"] }');
   await user('ann', { token_policies: 'reader' });
@@ -356,7 +356,7 @@ test('audit lines say who asked, what granted it, and whom a login let in', asyn
   assert.equal(last().request['client_id'], '0DHqvq2D77kL2/JTPSZkTMJbkFVmUu0TzMi0jiXcFy8=');
 });
 
-test('an order that ends a fence is answered as done, though no audit device works afterwards', async () => {
+test('a command that ends a fence reports success, though no audit device works afterwards', async () => {
   const { core, env, become, ask, breakDevice, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   // As the vault does: a fenced cluster has no audit devices in use, an active one has.

@@ -7,7 +7,7 @@ import { createAuditBroker } from '../../model/audit/devices.ts';
 import { auditHmac } from '../../model/audit/hmac.ts';
 import { auditEntryAt } from '../../model/audit/table.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
-import { handlerWorld } from '../kernel/testing/call.ts';
+import { handlerFixture } from '../kernel/testing/call.ts';
 import { auditPathRoute, auditRoute } from './audit.ts';
 import { auditHashRoute } from './audit-hash.ts';
 import {
@@ -36,7 +36,7 @@ function world() {
     },
     openLocalRecord: undefined,
   });
-  const made = handlerWorld({ core: { audit } });
+  const made = handlerFixture({ core: { audit } });
   const enable = (path: string, body: Record<string, unknown> = {}) =>
     made.call(auditPathRoute, 'update', { path: { path }, body: { type: 'file', ...body } });
   return { ...made, audit, lines, enable };
@@ -80,7 +80,7 @@ test('mistakes are refused and leave no row', async () => {
   assert.deepEqual(lines, []);
 });
 
-test('audit-hash tells the hash that the lines of the device hold', async () => {
+test("audit-hash returns the hash that the device's lines contain", async () => {
   const { call, enable, store, env } = world();
   await enable('file');
   const { data } = await call(auditHashRoute, 'update', { path: { path: 'file' }, body: { input: 'hvs.x' } });

@@ -11,7 +11,7 @@ import { loadAcl } from '../../model/policy/load.ts';
 import { putPolicy } from '../../model/policy/policies.ts';
 import { createToken } from '../../model/tokens/create.ts';
 import { SPEC } from '../../model/tokens/testing/world.ts';
-import { handlerWorld } from '../kernel/testing/call.ts';
+import { handlerFixture } from '../kernel/testing/call.ts';
 import { capabilitiesRoute } from './capabilities.ts';
 import { capabilitiesAccessorRoute } from './capabilities-accessor.ts';
 import { capabilitiesSelfRoute } from './capabilities-self.ts';
@@ -22,7 +22,9 @@ const refused = (message: string) => (error: unknown) =>
 const cipher = { seal: (plaintext: Uint8Array) => plaintext, open: (sealed: Uint8Array) => sealed };
 
 async function world() {
-  const { store, call, core, env } = handlerWorld({ core: { barrier: { cipher } as never, env: testEnv() } });
+  const { store, call, core, env } = handlerFixture({
+    core: { barrier: { cipher } as never, env: testEnv() },
+  });
   const deps = { env: core.env, cipher };
   await store.transact(async (tx) => {
     await putPolicy(tx, 'p', 'path "a/*" { capabilities = ["read", "create"] }');
@@ -33,7 +35,7 @@ async function world() {
   return { store, call, token, env };
 }
 
-test('capabilities are told by path, and again as "capabilities" for a single one', async () => {
+test('capabilities are returned by path, and again as "capabilities" for a single one', async () => {
   const { call, token } = await world();
   const { text, entry } = await token();
   const one = await call(capabilitiesRoute, 'update', { body: { token: text, paths: ['a/b'] } });
@@ -80,7 +82,7 @@ test('unknown tokens, accessors and missing paths are refused', async () => {
   );
 });
 
-test('a token whose entity is disabled may nothing any more, and has no capabilities to tell', async () => {
+test('a token whose entity is disabled is denied everything, and has no capabilities', async () => {
   const { store, call, token, env } = await world();
   const { entityId } = await store.transact((tx) => entityForAlias(tx, env, 'up_1', 'ann', {}));
   const { text, entry } = await token(entityId);
@@ -96,7 +98,7 @@ test('a token whose entity is disabled may nothing any more, and has no capabili
   await assert.rejects(without, refused('missing accessor'));
 });
 
-test('capabilities are told of so many paths and no more', async () => {
+test('the number of paths in a capabilities request is limited', async () => {
   const { call, token } = await world();
   const { text } = await token();
   const ask = (count: number) =>

@@ -10,7 +10,7 @@ import { mountsForJob } from '../../model/mounts/walk.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 import { storedPlaces } from './replication/stranded/stored-places.ts';
-import { type Asked, systemNode } from './testing/system-node.ts';
+import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = Json & { readonly data: Record<string, Json> };
 
@@ -19,7 +19,11 @@ async function nodeWith(mounts: number) {
   const { rootToken } = await node.open();
   node.barrier.setCaching(true);
   await node.barrier.transact((tx) => storeNumbered(tx, mounts));
-  const asRoot = async (operation: 'read' | 'update' | 'delete', path: string, asked: Asked = {}) => {
+  const asRoot = async (
+    operation: 'read' | 'update' | 'delete',
+    path: string,
+    asked: RequestOptions = {},
+  ) => {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return { status, body: body as Body };
   };
@@ -82,7 +86,7 @@ test('the entries and bytes that a request reads do not grow with the mounts', a
   }
 });
 
-test('mounts of a large table conflict, move, are tuned and go', async () => {
+test('mounts of a large table conflict, and are moved, tuned and disabled', async () => {
   const { barrier, core, asRoot, mount } = await nodeWith(3000);
   await mount('team/a', { local: true });
   for (const [path, used] of [
@@ -118,7 +122,7 @@ test('a large table is listed like a small one, to each caller what it may see',
   assert.deepEqual((await asRoot('read', 'sys/internal/ui/mounts')).body.data['secret'], body.data);
   assert.equal((await asRoot('read', 'sys/mounts', { wrapTtlMs: 60_000 })).status, 413);
 
-  const visible = async (asked: Asked) => {
+  const visible = async (asked: RequestOptions) => {
     const { data } = (await ask('read', 'sys/internal/ui/mounts', asked)).body as Body;
     return Object.keys(data['secret'] ?? {}).filter((path) => path.startsWith('m'));
   };
@@ -136,14 +140,14 @@ test('OpenAPI describes many mounts, and refuses too many', async () => {
   assert.equal((await (await nodeWith(5000)).asRoot('read', 'sys/internal/specs/openapi')).status, 413);
 });
 
-test('mounts that are made side by side meet no conflict', async () => {
+test('mounts that are created concurrently do not conflict', async () => {
   const { env, mount } = await nodeWith(10);
   const answers = await Promise.all(Array.from({ length: 20 }, (_, n) => mount(`n${n}`)));
   assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([204]));
   assert.equal(env.metrics.value('vault.barrier.conflict'), undefined);
 });
 
-test('a job meets each mount of its type once, and rests in between', async () => {
+test('a job visits each mount of its type once, and pauses in between', async () => {
   const { barrier, env, mount } = await nodeWith(100);
   await mount('m50-keys', { type: 'transit' });
   let rests = 0;

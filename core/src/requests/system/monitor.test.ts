@@ -32,7 +32,7 @@ test('the log is followed at the level and in the form that were asked for, unti
   assert.equal(usual.state.ended, false);
 });
 
-test('the line that tells of the end of the role is the last', async () => {
+test('the line that reports the end of the role is the last', async () => {
   const { follow, log, become } = await node();
   const { lines, state } = await follow();
   log('this node is changing its role');
@@ -43,7 +43,7 @@ test('the line that tells of the end of the role is the last', async () => {
   assert.equal(lines.at(-1), 'info standard another cluster serves');
 });
 
-test('a level or form that is none is refused, and so is a caller without a token', async () => {
+test('an invalid level or format is refused, and so is a caller without a token', async () => {
   const { ask, token } = await node();
   for (const [query, error] of [
     [{ log_level: 'loud' }, 'unknown log level'],

@@ -1,4 +1,4 @@
-/** Mounts and engines through the whole pipeline: tokens, policies, envelopes, one record per request. */
+/** Mounts and engines through the whole pipeline: tokens, policies, envelopes, one WAL entry per request. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
@@ -8,7 +8,7 @@ import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
 import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
 import { expireDue } from '../../model/leases/testing/expire.ts';
 import { tokenDeps } from '../kernel/matrix/steps.ts';
-import { type Asked, systemNode } from './testing/system-node.ts';
+import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown> & { readonly data: Record<string, unknown> };
 type Operation = Parameters<Awaited<ReturnType<typeof systemNode>>['ask']>[0];
@@ -22,7 +22,7 @@ async function node() {
     ...kvV2Routes,
   ]);
   const { rootToken } = await made.open();
-  const ask = async (operation: Operation, path: string, asked: Asked = {}) => {
+  const ask = async (operation: Operation, path: string, asked: RequestOptions = {}) => {
     const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
     return { status, body: body as Body };
   };
@@ -39,9 +39,9 @@ test('sys/mounts repeats its data beside the envelope', async () => {
   assert.equal(body['mount_type'], 'system');
 });
 
-test('one request is one record of the log', async () => {
+test('one request is one WAL entry', async () => {
   const { ask, barrier } = await node();
-  const records = async (operation: Operation, path: string, asked: Asked) => {
+  const records = async (operation: Operation, path: string, asked: RequestOptions) => {
     const before = barrier.ledger.head().index;
     await ask(operation, path, asked);
     return barrier.ledger.head().index - before;
@@ -155,7 +155,7 @@ test('the cubbyhole of a token cannot be read by root and ends with the token', 
   assert.deepEqual(left, []);
 });
 
-test('two writes at once make two versions', async () => {
+test('two concurrent writes create two versions', async () => {
   const { ask } = await node();
   const answers = await Promise.all(
     Array.from({ length: 8 }, (_, n) => ask('update', 'secret/data/a', { body: { data: { n } } })),

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
-import { mountedWorld } from '../kernel/testing/mounted.ts';
+import { mountedFixture } from '../kernel/testing/mounted.ts';
 import { systemRoutes } from './routes.ts';
 
 type Table = Record<string, Record<string, unknown>>;
 
-const world = () => mountedWorld(systemRoutes);
+const world = () => mountedFixture(systemRoutes);
 
 test('sys/mounts shows every mount with what clients read of it', async () => {
   const { ask } = await world();
@@ -75,7 +75,7 @@ test('a secrets engine is mounted, used, shown and unmounted, and its bytes are 
   assert.equal(store.dump().filter((key) => key.includes('/logical/')).length, 0);
 });
 
-test('what is not there is told in Vault’s words', async () => {
+test('a missing mount gets Vault’s error text', async () => {
   const { ask } = await world();
   assert.deepEqual(await ask('read', 'sys/mounts/none'), {
     status: 400,
@@ -114,7 +114,7 @@ test('tune shows the settings in force and changes them', async () => {
   });
 });
 
-test('auth methods are enabled, tuned through both doors, and disabled', async () => {
+test('auth methods are enabled, tuned through both paths, and disabled', async () => {
   const { ask, revoked, store } = await world();
   const body = { type: 'userpass', config: { token_type: 'batch' } };
   assert.deepEqual(await ask('update', 'sys/auth/people', { body }), { status: 204 });
@@ -143,7 +143,7 @@ test('kv enable-versioning turns version 1 into 2 and says so', async () => {
   assert.deepEqual((data as { data: unknown }).data, { a: 1 });
 });
 
-test('a move keeps the data, answers an id, and the id tells how it went', async () => {
+test('a move keeps the data, and returns an id whose status gives the result', async () => {
   const { ask } = await world();
   await ask('update', 'secret/data/x', { body: { data: { a: 1 } } });
   const { data } = await ask('update', 'sys/remount', { body: { from: 'secret', to: 'moved/here' } });
@@ -172,7 +172,7 @@ test('the record of moves stays small', async () => {
 });
 
 test('the settings of a mount are shown where they were set', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const lists = {
     audit_non_hmac_request_keys: ['a'],
     audit_non_hmac_response_keys: ['b'],
@@ -199,8 +199,8 @@ test('the settings of a mount are shown where they were set', async () => {
   assert.equal('external_entropy_access' in plain, false);
 });
 
-test('an auth method is shown by its path, and one that is not there is told', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+test('an auth method is shown by its path, and a missing one is an error', async () => {
+  const { ask } = await mountedFixture(systemRoutes);
   const { data } = await ask('read', 'sys/auth/token');
   assert.equal((data as Record<string, unknown>)['type'], 'token');
   assert.deepEqual(await ask('read', 'sys/auth/none'), {

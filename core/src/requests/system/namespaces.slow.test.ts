@@ -166,7 +166,7 @@ test('tokens belong to their namespace, and requests about them go there', async
   assert.deepEqual((await root.in('red').write('auth/token/create')).at('auth.policies'), ['default']);
 });
 
-test('a token that a parent namespace made needs sudo, and ends with its parent', async () => {
+test('a token that a parent namespace created needs sudo, and ends with its parent', async () => {
   const { site, red, root } = await cluster();
   await site.write('sys/policies/acl/admin', { policy: 'path "red/*" { capabilities = ["update"] }' });
   const weak = root.with(await tokenOf(root, { policies: ['admin'] })).in('red');

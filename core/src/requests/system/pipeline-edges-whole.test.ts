@@ -1,4 +1,4 @@
-/** What the request pipeline makes of unusual requests and answers. */
+/** How the request pipeline handles unusual requests and responses. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -18,7 +18,7 @@ import { findMount, storeMount } from '../../model/mounts/table.ts';
 import { createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
 import { tokenDeps } from '../kernel/matrix/steps.ts';
-import { type Asked, systemNode } from './testing/system-node.ts';
+import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 /** Stands in for an engine: its answers are what the pipeline has to deal with. */
 const answers = declare({
@@ -80,7 +80,7 @@ async function node() {
   barrier.ledger.onChange((keys) => audit.changed(keys));
   await audit.start();
   Object.assign(core, { audit });
-  const ask = async (operation: OperationName, path: string, asked: Asked = {}) => {
+  const ask = async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
     const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
     return { status, body: body as Body };
   };
@@ -118,7 +118,7 @@ test('a secret with a lease gets one that ends with the token that asked', async
   );
 });
 
-test('an answer without content is 204, of a read or of an empty LIST a 404 without words', async () => {
+test('an empty response is a 204, or for a read or an empty LIST a 404 without errors', async () => {
   const { ask } = await node();
   const got = async (operation: OperationName, path: string) => {
     const { status, body } = await ask(operation, path);
@@ -131,7 +131,7 @@ test('an answer without content is 204, of a read or of an empty LIST a 404 with
   assert.deepEqual(await got('update', 'engine/warned'), [204, '']);
 });
 
-test('a failure of the program tells the client nothing', async () => {
+test('an internal error reveals nothing to the client', async () => {
   const { ask, env } = await node();
   const { status, body } = await ask('read', 'engine/crash');
   assert.deepEqual([status, body.errors], [500, ['internal error']]);
@@ -192,7 +192,7 @@ test('a wrapped token is known by its accessor to whoever holds the wrapping', a
 test('every operation leaves a line before it is done and one before it is answered', async () => {
   const { ask, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
-  const calls: [OperationName, string, Asked, number][] = [
+  const calls: [OperationName, string, RequestOptions, number][] = [
     ['update', 'secret/data/a', { body: { data: {} } }, 200],
     ['patch', 'secret/data/a', { body: { data: {} } }, 200],
     ['read', 'secret/data/a', {}, 200],
@@ -213,7 +213,7 @@ test('every operation leaves a line before it is done and one before it is answe
   }
 });
 
-test('an answer that no audit device took is not given, though its work is done', async () => {
+test('a response that no audit device logged is withheld, though its work is done', async () => {
   const { ask, core } = await node();
   await ask('update', 'secret/data/a', { body: { data: { n: 1 } } });
   const { audit } = core;
@@ -236,7 +236,7 @@ test('an answer that no audit device took is not given, though its work is done'
   assert.deepEqual(data['data'], { n: 2 });
 });
 
-test('an answer that must be wrapped is wrapped as it says, and no longer than the client asks for', async () => {
+test('a response that must be wrapped is wrapped as it specifies, and for no longer than the client asks', async () => {
   const { ask } = await node();
   for (const [wrapTtlMs, ttl] of [
     [undefined, 30],
@@ -253,7 +253,7 @@ test('an answer that must be wrapped is wrapped as it says, and no longer than t
   }
 });
 
-test('a token pays for what it does to the node itself', async () => {
+test('a command about the node itself spends a token use', async () => {
   const { ask, stepDowns } = await node();
   await ask('update', 'sys/policies/acl/op', {
     body: { policy: 'path "sys/step-down" { capabilities = ["update", "sudo"] }' },
@@ -292,7 +292,7 @@ test('a DR operation is let in by the token in its body, else by that of the cal
   );
 });
 
-test('the policies of an entity are not those of a token that does without', async () => {
+test('a token without identity policies does not get those of its entity', async () => {
   const { core, barrier } = await node();
   const deps = tokenDeps(core);
   const caller = await barrier.transact(async (tx) => {
@@ -314,7 +314,7 @@ test('the policies of an entity are not those of a token that does without', asy
   );
 });
 
-test('a token pays where an endpoint asks for one by itself', async () => {
+test('an endpoint that checks the token itself spends a use', async () => {
   const { ask } = await node();
   await ask('update', 'sys/policies/acl/ha', {
     body: { policy: 'path "sys/ha-status" { capabilities = ["read"] }' },
@@ -326,7 +326,7 @@ test('a token pays where an endpoint asks for one by itself', async () => {
   assert.deepEqual(statuses, [200, 200, 403]);
 });
 
-test('what a listener keeps to itself is empty in status answers, and only there', async () => {
+test('fields that a listener redacts are empty in status responses, and only there', async () => {
   const { ask } = await node();
   const redacted = ['version', 'build_date', 'cluster_name', 'leader_address'];
   for (const path of ['sys/health', 'sys/seal-status', 'sys/leader']) {

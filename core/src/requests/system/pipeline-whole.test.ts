@@ -9,7 +9,7 @@ import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
 import type { AuditDevice } from '../../model/audit/device.ts';
 import { createAuditBroker } from '../../model/audit/devices.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';
-import { type Asked, systemNode } from './testing/system-node.ts';
+import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = {
   readonly data: Record<string, unknown>;
@@ -54,7 +54,7 @@ async function node() {
   barrier.ledger.onChange((keys) => audit.changed(keys));
   await audit.start();
   Object.assign(core, { audit, store });
-  const ask = async (operation: OperationName, path: string, asked: Asked = {}) => {
+  const ask = async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
     const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
     return { status, body: body as Body };
   };
@@ -109,7 +109,7 @@ test('a refused request takes a use, also the last one', async () => {
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 403);
 });
 
-test('a token bound to ranges is worth nothing from outside of them', async () => {
+test('a token bound to CIDR ranges is refused from outside of them', async () => {
   const { ask, create } = await node();
   await ask('update', 'auth/token/roles/here', { body: { token_bound_cidrs: ['10.0.0.0/8'] } });
   const token = await create({ policies: ['default'] }, 'auth/token/create/here');
@@ -146,11 +146,11 @@ test('a wrapping TTL is a second or more', async () => {
   assert.equal(await wrapped(1000), 200);
 });
 
-test('R25: what is answered about a path that is not there, or about what a path is for, was logged before', async () => {
+test('R25: requests for an unknown path or for help are audited before their response', async () => {
   const { ask, create, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   const token = await create({ policies: ['default'] });
-  const rows: [path: string, asked: Asked, status: number, mount: string | undefined][] = [
+  const rows: [path: string, asked: RequestOptions, status: number, mount: string | undefined][] = [
     ['nowhere/a', {}, 404, undefined],
     ['nowhere/a', { token }, 403, undefined],
     ['nowhere/a', { token: 'hvs.nobody' }, 403, undefined],
@@ -173,7 +173,7 @@ test('R25: what is answered about a path that is not there, or about what a path
       ]),
       [
         ['request', path, mount, status === 403],
-        // A 404 without a word has none to log either.
+        // A 404 without errors has none to log either.
         ['response', path, mount, status !== 200 && !(status === 404 && asked.query !== undefined)],
       ],
       `${path} ${status}`,
@@ -181,7 +181,7 @@ test('R25: what is answered about a path that is not there, or about what a path
   }
 });
 
-test('a token pays for every question, also for one about a path that is not there', async () => {
+test('every request spends a token use, also one for an unknown path', async () => {
   const { ask, create } = await node();
   const token = await create({ policies: ['default'], num_uses: 3 });
   assert.equal((await ask('read', 'nowhere/a', { token })).status, 403);
@@ -219,7 +219,7 @@ test('a removed audit device gets no lines any more, one whose removal failed ge
   assert.equal(lines.length, before);
 });
 
-test('an answer that comes when status says fenced is no acknowledgement, however late the audit device is', async () => {
+test('a response that is ready after the status says fenced is no acknowledgement, however late the audit device is', async () => {
   const { core, ask, become } = await node();
   const { audit } = core;
   Object.assign(core, {
@@ -247,7 +247,7 @@ test('a response waits for a check for a newer epoch that began during its reque
   assert.equal(answer.status, 503);
 });
 
-test('before it is known who reigns a node tells of itself, and begins no ceremony', async () => {
+test('before the check for a newer epoch ends, a node reports its status and begins no ceremony', async () => {
   const { core, ask } = await node();
   const known = Promise.withResolvers<void>();
   Object.assign(core.replication, { settled: () => known.promise });
@@ -259,7 +259,7 @@ test('before it is known who reigns a node tells of itself, and begins no ceremo
   assert.equal(Object((await began).body).started, true);
 });
 
-test('a parameter that nobody reads is named, where there is nothing else to answer too', async () => {
+test('an ignored parameter gets a warning, even in an otherwise empty response', async () => {
   const { ask } = await node();
   const role = await ask('update', 'auth/token/roles/r', { body: { allowed_policy: 'p', orphan: true } });
   assert.equal(role.status, 200);

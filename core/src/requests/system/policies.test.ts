@@ -5,7 +5,7 @@ import { testEnv } from '../../base/testing/env.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { parsePasswordPolicy } from '../../model/policy/password-policy.ts';
 import { createDefaultPolicies } from '../../model/policy/policies.ts';
-import { handlerWorld } from '../kernel/testing/call.ts';
+import { handlerFixture } from '../kernel/testing/call.ts';
 import { policiesAclNameRoute, policiesAclRoute } from './policies/acl.ts';
 import { policiesPasswordGenerateRoute } from './policies/password/generate.ts';
 import { policiesPasswordNameRoute, policiesPasswordRoute } from './policies/password.ts';
@@ -24,7 +24,7 @@ const refused = (status: number, message: string) => (error: unknown) =>
   error instanceof Refusal && error.status === status && error.message === message;
 
 test('an ACL policy is written, listed, read and deleted; its name is folded with a warning', async () => {
-  const { store, call } = handlerWorld();
+  const { store, call } = handlerFixture();
   await store.transact(createDefaultPolicies);
   const write = (name: string, policy: string) =>
     call(policiesAclNameRoute, 'update', { path: { name }, body: { policy } });
@@ -42,7 +42,7 @@ test('an ACL policy is written, listed, read and deleted; its name is folded wit
 });
 
 test('a policy may come as base64', async () => {
-  const { call } = handlerWorld();
+  const { call } = handlerFixture();
   const policy = Buffer.from(RULES).toString('base64');
   await call(policiesAclNameRoute, 'update', { path: { name: 'p' }, body: { policy } });
   assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'p' } }), {
@@ -51,7 +51,7 @@ test('a policy may come as base64', async () => {
 });
 
 test('mistakes are refused as Vault words them', async () => {
-  const { call } = handlerWorld();
+  const { call } = handlerFixture();
   const write = (name: string, body: object) =>
     call(policiesAclNameRoute, 'update', { path: { name }, body: { ...body } });
   await assert.rejects(write('p', {}), refused(400, "'policy' parameter not supplied or empty"));
@@ -68,7 +68,7 @@ test('mistakes are refused as Vault words them', async () => {
 });
 
 test('the old path shows rules and takes rules with a warning', async () => {
-  const { call } = handlerWorld();
+  const { call } = handlerFixture();
   const warnings = ["'rules' is deprecated, please use 'policy' instead"];
   assert.deepEqual(await call(policyNameRoute, 'update', { path: { name: 'p' }, body: { rules: RULES } }), {
     status: 200,
@@ -87,7 +87,7 @@ test('the old path shows rules and takes rules with a warning', async () => {
 });
 
 test('a generated password follows its policy', async () => {
-  const { call } = handlerWorld();
+  const { call } = handlerFixture();
   const policy = `length = 12
     rule "charset" { charset = "abc" min-chars = 3 }
     rule "charset" { charset = "0123456789" min-chars = 8 }`;
@@ -126,9 +126,9 @@ test('password policies that cannot be kept are refused', () => {
 });
 
 test('a text that only looks like base64 is taken as it is', async () => {
-  const { call } = handlerWorld();
+  const { call } = handlerFixture();
   const path = { name: 'p' };
-  // Letters that decode to bytes which are no text, and are no policy either.
+  // Characters that decode to bytes which are neither text nor a policy.
   const write = call(policiesAclNameRoute, 'update', { path, body: { policy: '/+/+' } });
   await assert.rejects(
     write,
@@ -137,7 +137,7 @@ test('a text that only looks like base64 is taken as it is', async () => {
 });
 
 test('a password policy is read as it was written, and deleted', async () => {
-  const { call } = handlerWorld();
+  const { call } = handlerFixture();
   const policy = 'length = 4 rule "charset" { charset = "abc" }';
   const path = { name: 'p' };
   await call(policiesPasswordNameRoute, 'update', { path, body: { policy } });
@@ -150,8 +150,8 @@ test('a password policy is read as it was written, and deleted', async () => {
   assert.deepEqual((await call(policiesPasswordRoute, 'list')).data, { keys: [] });
 });
 
-test('rules by their old name are taken only where there is no policy, and nothing is no policy', async () => {
-  const { call } = handlerWorld();
+test('the legacy field rules is used only without policy, and an empty policy is refused', async () => {
+  const { call } = handlerFixture();
   const write = (body: Record<string, unknown>) =>
     call(policyNameRoute, 'update', { path: { name: 'p' }, body });
   const shown = async () => (await call(policyNameRoute, 'read', { path: { name: 'p' } })).data?.['rules'];

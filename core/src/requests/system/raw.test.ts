@@ -18,7 +18,7 @@ async function node(rawStorageEndpoint: boolean) {
   return { ...made, ask, token };
 }
 
-test('entries are listed, read, written and deleted as they are behind the encryption', async () => {
+test('entries are listed, read, written and deleted in plaintext', async () => {
   const { ask } = await node(true);
   assert.deepEqual(await ask('list', ''), [200, { keys: ['local/', 'shared/'] }]);
   const [status, listed] = await ask('list', 'shared/core');
@@ -40,7 +40,7 @@ test('entries are listed, read, written and deleted as they are behind the encry
   assert.equal((await ask('read', 'shared/x/a'))[0], 404);
 });
 
-test('what opens the storage, and what belongs to this cluster alone, cannot be reached', async () => {
+test("the keys of the storage, and this cluster's own entries, cannot be accessed", async () => {
   const { ask } = await node(true);
   for (const key of ['shared/core/keyring', 'shared/core/sealed-root-key', 'own/core/cluster', 'own']) {
     for (const operation of ['read', 'update', 'delete', 'list'] as const) {

@@ -1,4 +1,4 @@
-/** Requests whose handlers reach beyond the cluster, through the real pipeline. */
+/** Requests whose handlers call external services, through the real pipeline. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declare } from '@holdfast/api';
@@ -19,7 +19,7 @@ const asks = declare({
   operations: { update: { summary: '', access: 'token' } },
 });
 
-/** An engine that counts its effects in the world, and adds each to one entry that all requests change. */
+/** An engine that counts its external effects, and adds each to one entry that all requests change. */
 async function world() {
   const state = { effects: 0, runs: 0, hold: false, release: () => {} };
   const engine = route(asks, {
@@ -52,7 +52,7 @@ const turns = async (count: number) => {
   for (let n = 0; n < count; n++) await new Promise((resolve) => setImmediate(resolve));
 };
 
-test('each of many requests at once has one effect outside, however often its transaction runs', async () => {
+test('each of many concurrent requests has one external effect, however often its transaction runs', async () => {
   const { state, write } = await world();
   const answers = await Promise.all(Array.from({ length: 8 }, () => write()));
   assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([200]));
@@ -62,7 +62,7 @@ test('each of many requests at once has one effect outside, however often its tr
   assert.equal(last.data.sum, 90);
 });
 
-test('a handler that can answer at once reaches only when it has to, and leaves no trace of its attempt', async () => {
+test('a handler with tryLocal makes its external call only when it has to, and leaves no trace of its attempt', async () => {
   const reached: string[] = [];
   const engine = route(asks, {
     update: withExternalCall({
@@ -94,7 +94,7 @@ test('a handler that can answer at once reaches only when it has to, and leaves 
   assert.deepEqual(reached, ['long']);
 });
 
-test('nothing is asked outside for a caller without rights or a wrong question', async () => {
+test('no external call is made for a caller without rights or for invalid input', async () => {
   const { node, state, write } = await world();
   const stranger = await node.tokenWith('path "other/*" { capabilities = ["read"] }');
   assert.equal((await write('a', stranger)).status, 403);
@@ -102,7 +102,7 @@ test('nothing is asked outside for a caller without rights or a wrong question',
   assert.equal(state.effects, 0);
 });
 
-test('a server that never answers holds up neither the seal nor anybody else', async () => {
+test('a server that never responds delays neither the seal nor other requests', async () => {
   const { node, state, write, rootToken } = await world();
   state.hold = true;
   const waiting = write();

@@ -135,7 +135,7 @@ describe('sys/init', () => {
 });
 
 describe('sys/seal-status', () => {
-  test('has the members of Vault in its order, before init, sealed and open', async () => {
+  test("has Vault's fields in Vault's order, before init, sealed and unsealed", async () => {
     const node = await systemNode();
     const read = async () => (await node.ask('read', 'sys/seal-status')).body as Body;
     const closed = {
@@ -207,7 +207,7 @@ describe('sys/unseal', () => {
     assert.equal((body as Body)['progress'], 0);
   });
 
-  test('refuses what is no key', async () => {
+  test('refuses an invalid key', async () => {
     const node = await systemNode();
     const ask = (body: Body) => node.ask('update', 'sys/unseal', { body });
     refused(await ask({}), 400, "'key' must be specified in request body as JSON, or 'reset' set to true");

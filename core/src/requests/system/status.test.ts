@@ -114,7 +114,7 @@ describe('sys/health', () => {
   });
 });
 
-/** What each way to ask says of one node: `leads` is undefined where the answer is that there is no leader. */
+/** What each status endpoint reports for one node. `leads` is undefined if it reports that there is no leader. */
 type Said = { readonly initialized: boolean; readonly sealed: boolean; readonly leads: boolean | undefined };
 
 test('health, seal-status, leader and ha-status never contradict each other, whatever the node is', async () => {
@@ -306,7 +306,7 @@ describe('sys/metrics', () => {
     assert.equal((await node.ask('read', 'sys/metrics', { unauthenticatedMetrics: true })).status, 200);
   });
 
-  test('tells a replaced primary from a node that stands by', async () => {
+  test('distinguishes a fenced primary from a standby node', async () => {
     const node = await systemNode();
     await node.open();
     for (const state of ['fenced', 'standby', 'active'] as const) {

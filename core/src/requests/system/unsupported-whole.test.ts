@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../../backends/backends.ts';
 import type { AnyJson } from '../../testing/backends/pki.ts';
-import { type Asked, systemNode } from './testing/system-node.ts';
+import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 async function node() {
   const made = await systemNode(
@@ -12,7 +12,7 @@ async function node() {
     BACKENDS.flatMap(({ routes }) => routes),
   );
   const { rootToken } = await made.open();
-  const ask = (operation: OperationName, path: string, asked: Asked = {}): Promise<AnyJson> =>
+  const ask = (operation: OperationName, path: string, asked: RequestOptions = {}): Promise<AnyJson> =>
     made.ask(operation, path, { token: rootToken, ...asked });
   const write = (path: string, body: object) => ask('update', path, { body: { ...body } });
   await write('sys/mounts/kv', { type: 'kv' });

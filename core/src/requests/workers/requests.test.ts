@@ -219,7 +219,7 @@ test('the encryptions of workers are counted as those of one thread', async () =
   assert.deepEqual([onWorkers, onWriter > 1], [onWriter, true]);
 });
 
-test('transit operations run on workers, and what makes a key runs on the writer', async () => {
+test('transit operations run on workers, and key generation runs on the writer', async () => {
   const { site, one, two } = await servedSite();
   await site.write('sys/mounts/transit', { type: 'transit' });
   const plaintext = { plaintext: 'c2VjcmV0' };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { approleRoutes } from '../../backends/auth/approle/routes.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 
 export type Answer = {
   readonly status: number;
@@ -21,17 +21,21 @@ export async function approleWorld() {
   const { rootToken } = await node.open();
 
   /** Asks with the root token unless told otherwise. */
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return { ...(body === '' ? {} : (body as object)), status } as Answer;
   }
   const at = (path: string) => `auth/approle/${path}`;
-  const write = (path: string, body: Asked['body'] = {}, asked: Asked = {}) =>
+  const write = (path: string, body: RequestOptions['body'] = {}, asked: RequestOptions = {}) =>
     ask('update', at(path), { body, ...asked });
   const read = (path: string) => ask('read', at(path));
 
   /** Makes the role `name`, unless it is there, and a secret id for it. */
-  async function credentials(name: string, role: Asked['body'] = {}, made: Asked['body'] = {}) {
+  async function credentials(
+    name: string,
+    role: RequestOptions['body'] = {},
+    made: RequestOptions['body'] = {},
+  ) {
     const { status } = await write(`role/${name}`, role);
     assert.ok(status === 204 || status === 200, `role ${name}`);
     const { role_id: roleId } = (await read(`role/${name}/role-id`)).data;

@@ -11,7 +11,7 @@ import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { ACCOUNT_ID, FakeAws } from '../../base/testing/aws.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
-import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 import type { Answer } from './jwt.ts';
 
 export const INSTANCE_ID = 'i-0123456789abcdef0';
@@ -77,7 +77,7 @@ export async function awsWorld() {
   const mounts = testMounts({ env, store: barrier, outside, role: createScope().signal });
   Object.assign(node.core, { mounts });
 
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return { ...(body as object), status } as Answer;
   }

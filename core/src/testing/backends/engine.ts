@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import type { Json } from '../../model/logical/request.ts';
 import { addMount } from '../../model/mounts/lifecycle.ts';
-import { mountedWorld, type Outcome } from '../../requests/kernel/testing/mounted.ts';
+import { mountedFixture, type Outcome } from '../../requests/kernel/testing/mounted.ts';
 import { declaredKeysOnly } from '../../requests/system/testing/declared-keys.ts';
 
 export async function engineWorld(type: string) {
-  const world = await mountedWorld([], declaredKeysOnly());
+  const world = await mountedFixture([], declaredKeysOnly());
   await world.store.transact((tx) => addMount(tx, world.deps, { table: 'mounts', path: type, type }));
   return {
     ...world,

@@ -4,7 +4,7 @@ import { entityRoute } from '../../backends/engines/identity/entity.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { Route } from '../../model/logical/context.ts';
 import { storeMount } from '../../model/mounts/table.ts';
-import { handlerWorld, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
+import { handlerFixture, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
 
 export const refused =
   (message: RegExp) =>
@@ -12,7 +12,7 @@ export const refused =
     error instanceof Refusal && error.status === 400 && message.test(error.message);
 
 export async function identityWorld() {
-  const { store, call, env } = handlerWorld();
+  const { store, call, env } = handlerFixture();
   await store.transact(async (tx) => {
     await storeMount(tx, { ...TEST_MOUNT, path: 'userpass/', type: 'userpass', accessor: 'up_1' });
     await storeMount(tx, { ...TEST_MOUNT, path: 'other/', type: 'userpass', accessor: 'up_2', uuid: 'u2' });

@@ -9,7 +9,7 @@ import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { unreachableOutside } from '../../base/testing/outside.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
-import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 
 export type Answer = {
   readonly status: number;
@@ -38,15 +38,15 @@ export async function jwtWorld() {
   Object.assign(node.core.replication, { versionGate: { use: async () => undefined } });
 
   /** Asks with the root token unless told otherwise. */
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return {
       ...(body === '' ? {} : typeof body === 'string' ? { body } : (body as object)),
       status,
     } as Answer;
   }
-  const write = (path: string, body: Asked['body'] = {}) => ask('update', `auth/${path}`, { body });
-  const login = (body: Asked['body'], remoteAddress = '192.0.2.1') =>
+  const write = (path: string, body: RequestOptions['body'] = {}) => ask('update', `auth/${path}`, { body });
+  const login = (body: RequestOptions['body'], remoteAddress = '192.0.2.1') =>
     ask('update', 'auth/jwt/login', { token: '', body: { ...body }, remoteAddress });
 
   for (const type of ['jwt', 'oidc']) {

@@ -7,7 +7,7 @@ import { X509Crl } from '@peculiar/x509';
 import { pkiBackend } from '../../backends/engines/pki/backend.ts';
 import type { AcmeValidation } from '../../base/outside.ts';
 import { unreachableOutside } from '../../base/testing/outside.ts';
-import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into answers of many shapes
 export type AnyJson = any;
@@ -25,7 +25,7 @@ export async function pkiWorld(validation?: AcmeValidation) {
   const ask = (
     operation: OperationName,
     path: string,
-    asked: Asked = {},
+    asked: RequestOptions = {},
   ): Promise<{ status: number; body: AnyJson }> =>
     node.ask(operation, path.startsWith('/') ? path.slice(1) : `pki/${path}`, { token, ...asked });
   const must =

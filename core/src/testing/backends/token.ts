@@ -10,7 +10,7 @@ import { createRootToken } from '../../model/tokens/create.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../model/tokens/token.ts';
-import { handlerWorld, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
+import { handlerFixture, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
 import type {} from '../../storage/barrier/store.ts';
 
 export const TOKEN_MOUNT = { ...TEST_MOUNT, path: 'token/', type: 'token', accessor: 'auth_token_1' };
@@ -24,7 +24,7 @@ const POLICIES: Readonly<Record<string, string>> = {
 };
 
 export async function tokenEndpoints() {
-  const world = handlerWorld({ mount: TOKEN_MOUNT });
+  const world = handlerFixture({ mount: TOKEN_MOUNT });
   const env = world.env as TestEnv;
   const deps: TokenDeps = {
     env,

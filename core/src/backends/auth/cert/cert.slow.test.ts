@@ -18,7 +18,7 @@ import {
   type TestCertificate,
 } from '../../../base/x509/testing/authority.ts';
 import { runJobs } from '../../../requests/kernel/testing/mounts.ts';
-import { type Asked, systemNode } from '../../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
 import { tokenRoutes } from '../token/routes.ts';
 import { certBackend } from './backend.ts';
 import { certRoutes } from './routes.ts';
@@ -72,7 +72,7 @@ async function certWorld(role: object = {}) {
   };
   const node = await systemNode({}, [...tokenRoutes, ...certRoutes], { outside: reachable });
   const { rootToken } = await node.open();
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return { ...(body as object), status } as Answer;
   }
@@ -118,7 +118,7 @@ test('a certificate below a trusted authority logs in, and its token says whose 
 });
 
 /** A header with a comma before each certificate but the first. */
-function withCommas(...shown: readonly TestCertificate[]): Asked {
+function withCommas(...shown: readonly TestCertificate[]): RequestOptions {
   return {
     clientCertificates: shown.map(({ der }) => der),
     appendedCertificates: [...shown.keys()].slice(1),

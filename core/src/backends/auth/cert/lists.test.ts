@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { toBase64 } from '../../../base/bytes.ts';
 import { UNPACED } from '../../../base/pace.ts';
 import { certify, longRevocationList, revocationList } from '../../../base/x509/testing/authority.ts';
-import { handlerWorld } from '../../../requests/kernel/testing/call.ts';
+import { handlerFixture } from '../../../requests/kernel/testing/call.ts';
 import { certNode } from '../../../testing/backends/cert.ts';
 import { warmReads } from '../../../testing/reads.ts';
 import { groupedSerials, isListed, putList, type Write } from './lists.ts';
@@ -32,7 +32,7 @@ test('a login and a renewal read no more with other CRLs, and follow each change
 });
 
 test('serial numbers of any sign and length are found, and none by its low bits alone', async () => {
-  const { store, instance } = handlerWorld();
+  const { store, instance } = handlerFixture();
   const listed = [0n, 1n, -1n, 128n, -129n, 2n ** 31n, 2n ** 32n - 2n, -(2n ** 40n) - 7n, 2n ** 150n + 5n];
   const write: Write = (work) => store.transact(async (tx) => work(await instance.view(tx)));
   const serials = await groupedSerials(listed.map(String), UNPACED);

@@ -8,7 +8,7 @@ import { createScope } from '../../../base/scope.ts';
 import { waitedFor } from '../../../base/testing/env.ts';
 import { unreachableOutside } from '../../../base/testing/outside.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
-import { type Asked, systemNode } from '../../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { tokenRoutes } from '../token/routes.ts';
@@ -29,16 +29,17 @@ async function githubWorld(config: object = {}) {
   const mounts = testMounts({ env: node.env, store: node.barrier, outside, role: createScope().signal });
   Object.assign(node.core, { mounts });
 
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await waitedFor(
       node.env,
       node.ask(operation, path, { token: rootToken, ...asked }),
     );
     return { ...(body as object), status } as Answer;
   }
-  const post = (path: string, body: object, asked: Asked = {}) =>
+  const post = (path: string, body: object, asked: RequestOptions = {}) =>
     ask('update', path, { body: { ...body }, ...asked });
-  const write = (path: string, body: object, asked?: Asked) => post(`auth/github/${path}`, body, asked);
+  const write = (path: string, body: object, asked?: RequestOptions) =>
+    post(`auth/github/${path}`, body, asked);
   const read = async (path: string) => (await ask('read', `auth/github/${path}`)).data;
   const login = (token = ANNS_TOKEN, remoteAddress = '192.0.2.1') =>
     write('login', { token }, { token: '', remoteAddress });

@@ -6,7 +6,7 @@ import type { ConnectionOwner } from '../../../base/connection-owner.ts';
 import type { Outside, PodFiles } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
-import { type Asked, systemNode } from '../../../requests/system/testing/system-node.ts';
+import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { signer } from '../jose/testing/issuer.ts';
@@ -43,7 +43,7 @@ async function kubernetesWorld(config: object = {}, role: object = {}) {
   });
   const key = await signer(env.crypto, 'RS256');
 
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answer> {
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return { ...(body as object), status } as Answer;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
-import { handlerWorld } from '../../../requests/kernel/testing/call.ts';
+import { handlerFixture } from '../../../requests/kernel/testing/call.ts';
 import { loginRoute } from './login.ts';
 import { passwordRoute } from './password.ts';
 import { policiesRoute } from './policies.ts';
@@ -14,7 +14,7 @@ const refused = (status: number, message: string | RegExp) => (error: unknown) =
 
 /** A world whose bcrypt is replaced by something that counts and is quick; one test below uses the real one. */
 function world() {
-  const made = handlerWorld();
+  const made = handlerFixture();
   const compared: string[] = [];
   const comparedFor: string[] = [];
   let hashed = 0;
@@ -88,7 +88,7 @@ test('CVE-2025-6011: a wrong password, an unknown user and an over-long password
 });
 
 test('with real bcrypt: the password opens, its hash may be given, nobody has the hash of unknown users', async () => {
-  const { call, env } = handlerWorld();
+  const { call, env } = handlerFixture();
   const user = (body: object) => call(userRoute, 'update', { path: { username: 'ann' }, body: { ...body } });
   const login = (username: string, password: string) =>
     call(loginRoute, 'update', { path: { username }, body: { password } });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
-import { mountedWorld } from '../../../requests/kernel/testing/mounted.ts';
+import { mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
   const token: TokenEntry = {
@@ -47,7 +47,7 @@ function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
 }
 
 test('each token has a space of its own', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const one = callerWith('aaaa');
   const two = callerWith('bbbb');
   assert.deepEqual(await world.ask('update', 'cubbyhole/x/y', { body: { a: 1 }, caller: one }), {
@@ -74,7 +74,7 @@ test('each token has a space of its own', async () => {
 });
 
 test('no name leads out of the own space', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const one = callerWith('aaaa');
   await world.ask('update', 'cubbyhole/x', { body: { a: 1 }, caller: callerWith('bbbb') });
   for (const path of ['cubbyhole/../bbbb/x', 'cubbyhole/bbbb/x', 'cubbyhole//bbbb/x']) {
@@ -83,7 +83,7 @@ test('no name leads out of the own space', async () => {
 });
 
 test('batch tokens and nobody have no cubbyhole', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const errors = ["cubbyhole operations are only supported by 'service' type tokens"];
   for (const operation of ['read', 'update', 'delete', 'list'] as const) {
     const asked = { body: { a: 1 }, caller: callerWith('', 'batch') };
@@ -93,7 +93,7 @@ test('batch tokens and nobody have no cubbyhole', async () => {
 });
 
 test('bad calls are refused in Vault’s words', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const caller = callerWith('aaaa');
   assert.deepEqual(await world.ask('update', 'cubbyhole/x', { caller }), {
     status: 400,
@@ -110,7 +110,7 @@ test('bad calls are refused in Vault’s words', async () => {
 });
 
 test('a folder of a cubbyhole holds nothing of one whose name begins alike', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const caller = callerWith('aaaa');
   for (const path of ['a/x', 'ab/y', 'a']) {
     await world.ask('update', `cubbyhole/${path}`, { body: { v: 1 }, caller });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedWorld } from '../../../requests/kernel/testing/mounted.ts';
+import { mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 test('a document is refused when it is larger than an entry, or has more members than are read at once', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const members = (count: number) =>
     Object.fromEntries(Array.from({ length: count }, (_, n) => [`k${n}`, n]));
   assert.equal((await world.ask('update', 'kv/x', { body: members(15_000) })).status, 204);

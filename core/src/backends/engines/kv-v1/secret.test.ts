@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tuneMount } from '../../../model/mounts/testing/mounts.ts';
-import { mountedWorld } from '../../../requests/kernel/testing/mounted.ts';
+import { mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 const DEFAULT_SECONDS = 2_764_800;
 
 test('a document comes back as it was written, with the default lease duration', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const body = { a: 'b', path: 'mine', after: 'x', limit: 'not a number', nested: { c: [1, true, null] } };
   assert.deepEqual(await world.ask('update', 'kv/team/app', { body }), { status: 204 });
   assert.deepEqual(await world.ask('read', 'kv/team/app'), {
@@ -27,7 +27,7 @@ test('lease_duration follows the document’s ttl or lease, or the mount', async
     [{ ttl: {} }, DEFAULT_SECONDS],
     [{ a: 1 }, DEFAULT_SECONDS],
   ];
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (const [body, seconds] of cases) {
     await world.ask('update', 'kv/x', { body: { ...body } });
     assert.equal((await world.ask('read', 'kv/x')).leaseDurationSeconds, seconds, JSON.stringify(body));
@@ -37,7 +37,7 @@ test('lease_duration follows the document’s ttl or lease, or the mount', async
 });
 
 test('a write replaces the whole document and a delete is not an error twice', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'kv/x', { body: { a: 1, b: 2 } });
   await world.ask('update', 'kv/x', { body: { c: 3 } });
   assert.deepEqual((await world.ask('read', 'kv/x')).data, { c: 3 });
@@ -47,7 +47,7 @@ test('a write replaces the whole document and a delete is not an error twice', a
 });
 
 test('bad writes are refused in Vault’s words', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   assert.deepEqual(await world.ask('update', 'kv/x'), { status: 400, errors: ['missing data fields'] });
   assert.deepEqual(await world.ask('update', 'kv/', { body: { a: 1 } }), {
     status: 400,
@@ -64,7 +64,7 @@ test('bad writes are refused in Vault’s words', async () => {
 });
 
 test('lists show the names below a path', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (const path of ['a', 'a/b', 'a/c/d', 'e']) await world.ask('update', `kv/${path}`, { body: { x: 1 } });
   const list = async (path: string, query: Record<string, string> = {}) =>
     (await world.ask('list', path, { query })).data;
@@ -76,7 +76,7 @@ test('lists show the names below a path', async () => {
 });
 
 test('numbers a double cannot hold are kept', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'kv/x', { text: '{"n":12345678901234567890.10}' });
   const key = world.store.dump().find((name) => name.endsWith('v1/x'));
   const bytes = await world.store.read((tx) => tx.get(key ?? ''));
@@ -84,7 +84,7 @@ test('numbers a double cannot hold are kept', async () => {
 });
 
 test('a listing holds what is below its folder, and nothing of one whose name begins alike', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (const path of ['a/x', 'ab/y', 'a', 'a/z/deep']) {
     await world.ask('update', `kv/${path}`, { body: { v: 1 } });
     await world.ask('update', `secret/data/${path}`, { body: { data: { v: 1 } } });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseJsonExact } from '../../../base/json.ts';
 import { ENTRY_BYTES_MAX } from '../../../base/limits.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
-import { type Mounted, mountedWorld, type Outcome } from '../../../requests/kernel/testing/mounted.ts';
+import { type Mounted, mountedFixture, type Outcome } from '../../../requests/kernel/testing/mounted.ts';
 
 const NOW = '2024-01-01T00:00:00Z';
 
@@ -22,7 +22,7 @@ function get(world: Mounted, path: string, version?: number): Promise<Outcome> {
 }
 
 test('a write answers with the metadata of the new version, a read with the data too', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const metadata = {
     created_time: NOW,
     custom_metadata: null,
@@ -41,7 +41,7 @@ test('a write answers with the metadata of the new version, a read with the data
 });
 
 test('old versions stay readable, unknown ones are an empty 404', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await put(world, 'app', { n: 1 });
   await put(world, 'app', { n: 2 });
   const read = async (version?: number) => (await get(world, 'app', version)) as { data: { data: unknown } };
@@ -54,7 +54,7 @@ test('old versions stay readable, unknown ones are an empty 404', async () => {
 });
 
 test('numbers, member names and order survive as they were written', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const text = '{"data":{"big":12345678901234567890,"float":1.0,"__proto__":"x","constructor":{"a":1}}}';
   await world.ask('update', 'secret/data/exact', { text });
   const key = world.store.dump().find((name) => name.endsWith('versions/exact/1'));
@@ -94,7 +94,7 @@ test('check-and-set: every combination of wish and state', async () => {
     [{ cas: 1.9 }, 1, false, undefined],
   ];
   for (const [options, before, required, refusal] of cases) {
-    const world = await mountedWorld();
+    const world = await mountedFixture();
     for (let i = 0; i < before; i++) await put(world, 'app', { i });
     if (required) await world.ask('update', 'secret/config', { body: { cas_required: true } });
     const outcome = await put(world, 'app', { last: true }, options);
@@ -108,7 +108,7 @@ test('check-and-set: every combination of wish and state', async () => {
 });
 
 test('a secret may demand check-and-set by itself', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'secret/metadata/app', { body: { cas_required: true } });
   assert.deepEqual(await put(world, 'app', {}), {
     status: 400,
@@ -196,7 +196,7 @@ async function act(world: Mounted, what: Act): Promise<Outcome> {
 test('the life of a version: every state and every act', async () => {
   assert.equal(LIFE.length, 5 * 5);
   for (const [from, what, to] of LIFE) {
-    const world = await mountedWorld();
+    const world = await mountedFixture();
     await bring(world, from);
     assert.equal(await observe(world), from);
     const outcome = await act(world, what);
@@ -211,7 +211,7 @@ test('the life of a version: every state and every act', async () => {
 });
 
 test('a deleted version is a 404 that shows its metadata', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await put(world, 'app', { a: 1 });
   await world.env.clock.advance(1500);
   await world.ask('delete', 'secret/data/app');
@@ -231,7 +231,7 @@ test('a deleted version is a 404 that shows its metadata', async () => {
 });
 
 test('deleting again does not move the time of deletion', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await put(world, 'app', { a: 1 });
   await world.ask('delete', 'secret/data/app');
   await world.env.clock.advance(60_000);
@@ -242,7 +242,7 @@ test('deleting again does not move the time of deletion', async () => {
 });
 
 test('a deletion touches the latest version only and the next write is live', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await put(world, 'app', { n: 1 });
   await put(world, 'app', { n: 2 });
   await world.ask('delete', 'secret/data/app');
@@ -254,7 +254,7 @@ test('a deletion touches the latest version only and the next write is live', as
 });
 
 test('versions that fall out of the window lose their data and their metadata', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (let n = 1; n <= 12; n++) await put(world, 'app', { n });
   const metadata = (await world.ask('read', 'secret/metadata/app')).data as {
     oldest_version: number;
@@ -270,7 +270,7 @@ test('versions that fall out of the window lose their data and their metadata', 
 });
 
 test('oldest_version is 0 until the window is full', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const seen: number[] = [];
   for (let n = 1; n <= 11; n++) {
     await put(world, 'app', { n });
@@ -281,7 +281,7 @@ test('oldest_version is 0 until the window is full', async () => {
 });
 
 test('the larger of the mount’s and the secret’s max_versions holds, at the next write', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const kept = () => world.store.dump().filter((key) => key.includes('versions/app/')).length;
   await world.ask('update', 'secret/config', { body: { max_versions: 2 } });
   for (let n = 1; n <= 4; n++) await put(world, 'app', { n });
@@ -308,7 +308,7 @@ test('delete_version_after: the shorter age holds, a negative one of the mount t
     ['0s', '1h', '2024-01-01T01:00:00Z'],
   ];
   for (const [mount, secret, expected] of cases) {
-    const world = await mountedWorld();
+    const world = await mountedFixture();
     if (mount !== undefined) {
       await world.ask('update', 'secret/config', { body: { delete_version_after: mount } });
     }
@@ -321,7 +321,7 @@ test('delete_version_after: the shorter age holds, a negative one of the mount t
 });
 
 test('a version counts as deleted from the moment its time has come', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'secret/config', { body: { delete_version_after: 10 } });
   await put(world, 'app', { a: 1 });
   await world.env.clock.advance(9_999);
@@ -354,7 +354,7 @@ test('a patch merges as RFC 7396 says and makes a new version', async () => {
     ['{"a":1}', '{"__proto__":{"a":2}}', '{"a":1,"__proto__":{"a":2}}'],
   ];
   for (const [before, change, after] of cases) {
-    const world = await mountedWorld();
+    const world = await mountedFixture();
     await world.ask('update', 'secret/data/app', { text: `{"data":${before}}` });
     const outcome = await world.ask('patch', 'secret/data/app', { text: `{"data":${change}}` });
     assert.equal((outcome.data as { version: number }).version, 2, change);
@@ -365,7 +365,7 @@ test('a patch merges as RFC 7396 says and makes a new version', async () => {
 });
 
 test('a patch honours check-and-set and finds nothing where nothing is', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const patch = (body: object) => world.ask('patch', 'secret/data/app', { body: { ...body } });
   assert.deepEqual(await patch({ data: { a: 1 } }), { status: 404, errors: [] });
   assert.deepEqual(await patch({}), { status: 400, errors: ['no data provided'] });
@@ -387,7 +387,7 @@ test('a patch honours check-and-set and finds nothing where nothing is', async (
 });
 
 test('bad writes are refused in Vault’s words and leave nothing behind', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const before = world.store.dump();
   const cases: [string, object, number, string][] = [
     ['secret/data/app', {}, 400, 'no data provided'],
@@ -416,7 +416,7 @@ test('bad writes are refused in Vault’s words and leave nothing behind', async
 });
 
 test('null as data is a version of its own, which can be patched', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const read = async () => (await world.ask('read', 'secret/data/app')).data as { data: unknown };
   const put = await world.ask('update', 'secret/data/app', { body: { data: null } });
   assert.equal((put.data as { version: number }).version, 1);
@@ -426,7 +426,7 @@ test('null as data is a version of its own, which can be patched', async () => {
 });
 
 test('settings of the mount are shown as they are in force', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const read = async () => (await world.ask('read', 'secret/config')).data;
   assert.deepEqual(await read(), { cas_required: false, delete_version_after: '0s', max_versions: 0 });
   const set = (body: object) => world.ask('update', 'secret/config', { body: { ...body } });
@@ -441,7 +441,7 @@ test('settings of the mount are shown as they are in force', async () => {
 });
 
 test('subkeys show the structure and no value', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'secret/data/app', {
     text: '{"data":{"a":"s3cret","b":{"c":1.0,"d":{"e":["x"],"f":{}}},"g":null}}',
   });
@@ -470,7 +470,7 @@ test('subkeys show the structure and no value', async () => {
 });
 
 test('hostile and foreign names are names like others', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const names = [
     'ключ/日本語/🗝️',
     '__proto__',
@@ -507,7 +507,7 @@ test('hostile and foreign names are names like others', async () => {
 });
 
 test('paths of version 1 and roots without a name answer 404 with a hint', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const hint = (subcommand: string) =>
     `Invalid path for a versioned K/V secrets engine. See the API docs for the appropriate API endpoints to use. If using the Vault CLI, use 'vault kv ${subcommand}' for this operation.`;
   const root = 'Non-listing operations on the root of a K/V v2 mount are not supported.';
@@ -538,7 +538,7 @@ test('paths of version 1 and roots without a name answer 404 with a hint', async
 });
 
 test('a write asks for create where nothing is and for update where something is', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (const path of ['secret/data/app', 'secret/metadata/app', 'kv/app']) {
     assert.equal(await world.asksFor(path), 'create', path);
   }

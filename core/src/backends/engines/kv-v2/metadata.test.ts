@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Mounted, mountedWorld } from '../../../requests/kernel/testing/mounted.ts';
+import { type Mounted, mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 function put(world: Mounted, path: string, data: object = {}) {
   return world.ask('update', `secret/data/${path}`, { body: { data } });
@@ -15,7 +15,7 @@ async function read(world: Mounted, path: string) {
 }
 
 test('metadata describes the secret and its versions as Vault does', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await put(world, 'app');
   await world.env.clock.advance(60_000);
   await put(world, 'app');
@@ -41,7 +41,7 @@ test('metadata describes the secret and its versions as Vault does', async () =>
 });
 
 test('metadata may come before the first version', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   assert.deepEqual(await set(world, 'app', { custom_metadata: { a: 'b' } }), { status: 204 });
   assert.deepEqual((await read(world, 'app'))['versions'], {});
   assert.deepEqual(await world.ask('read', 'secret/data/app'), { status: 404, errors: [] });
@@ -50,13 +50,13 @@ test('metadata may come before the first version', async () => {
 });
 
 test('an update that sets nothing makes nothing', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   assert.deepEqual(await set(world, 'app', {}), { status: 204 });
   assert.equal((await world.ask('read', 'secret/metadata/app')).status, 404);
 });
 
 test('deleting metadata deletes every byte of the secret', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (let i = 0; i < 3; i++) await put(world, 'a/b');
   await put(world, 'a/b/c');
   assert.deepEqual(await world.ask('delete', 'secret/metadata/a/b'), { status: 204 });
@@ -73,7 +73,7 @@ test('deleting metadata deletes every byte of the secret', async () => {
 });
 
 test('custom metadata has limits, named in Vault’s words', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const prefix = 'custom_metadata validation failed: ';
   const cases: [object, string][] = [
     [
@@ -127,7 +127,7 @@ test('custom metadata has limits, named in Vault’s words', async () => {
 });
 
 test('a patch of metadata changes what it names', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const patch = (body: object) => world.ask('patch', 'secret/metadata/app', { body: { ...body } });
   assert.deepEqual(await patch({ max_versions: 3 }), { status: 404, errors: [] });
   await set(world, 'app', {
@@ -155,7 +155,7 @@ test('a patch of metadata changes what it names', async () => {
 });
 
 test('patches cannot grow custom metadata past its limit', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const pairs = (from: number) =>
     Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`k${from + i}`, 'v']));
   await set(world, 'app', { custom_metadata: pairs(0) });
@@ -165,7 +165,7 @@ test('patches cannot grow custom metadata past its limit', async () => {
 });
 
 test('settings that cannot be are refused', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const cases: [object, string][] = [
     [{ max_versions: -1 }, 'max_versions must be between 0 and 4000'],
     [{ max_versions: 4001 }, 'max_versions must be between 0 and 4000'],
@@ -184,7 +184,7 @@ test('settings that cannot be are refused', async () => {
 });
 
 test('turning check-and-set off where the mount demands it is answered with a warning', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'secret/config', { body: { cas_required: true } });
   const warnings = [
     '"cas_required" set to false, but is mandated by backend config. This value will be ignored.',
@@ -198,7 +198,7 @@ test('turning check-and-set off where the mount demands it is answered with a wa
 });
 
 test('lists show names and folders in order and can be paged', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   for (const path of ['b', 'a/x', 'a/y/z', 'c', 'a', 'ä', '🗝', 'ￜ']) await put(world, path);
   const list = async (path: string, query: Record<string, string> = {}) =>
     (await world.ask('list', `secret/metadata/${path}`, { query })).data as { keys: string[] };
@@ -216,7 +216,7 @@ test('lists show names and folders in order and can be paged', async () => {
 });
 
 test('a detailed list has the metadata of each secret', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await put(world, 'a/x');
   await put(world, 'a/y/z');
   const { data } = await world.ask('list', 'secret/detailed-metadata/a/');
@@ -227,7 +227,7 @@ test('a detailed list has the metadata of each secret', async () => {
 });
 
 test('values of custom metadata are kept as texts, up to their limits', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const text = '{"custom_metadata":{"n":12345678901234567890,"f":1.0,"i":7,"t":true,"u":false,"s":"x"}}';
   await world.ask('update', 'secret/metadata/app', { text });
   assert.deepEqual((await read(world, 'app'))['custom_metadata'], {
@@ -245,7 +245,7 @@ test('values of custom metadata are kept as texts, up to their limits', async ()
 });
 
 test('a patch may not make custom metadata larger than a write may', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const pairs = (from: number, count: number) =>
     Object.fromEntries(Array.from({ length: count }, (_, i) => [`k${from + i}`, 'v']));
   const patch = (custom_metadata: object) =>
@@ -258,7 +258,7 @@ test('a patch may not make custom metadata larger than a write may', async () =>
 });
 
 test('details of nothing are a 404', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   assert.equal((await world.ask('list', 'secret/detailed-metadata/none/')).status, 404);
   await put(world, 'team/app');
   await put(world, 'team/sub/app');
@@ -271,7 +271,7 @@ test('details of nothing are a 404', async () => {
 });
 
 test('a patch that names nothing changes nothing, wherever it goes', async () => {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   const patch = (path: string) => world.ask('patch', `secret/metadata/${path}`, { body: {} });
   assert.equal((await patch('none')).status, 204);
   await put(world, 'app');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tuneMount } from '../../../model/mounts/testing/mounts.ts';
-import { type Mounted, mountedWorld } from '../../../requests/kernel/testing/mounted.ts';
+import { type Mounted, mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 /** `kv/` with documents of version 1, upgraded one second after they were written. */
 async function upgraded(): Promise<Mounted> {
-  const world = await mountedWorld();
+  const world = await mountedFixture();
   await world.ask('update', 'kv/app', { text: '{"a":12345678901234567890}' });
   await world.ask('update', 'kv/team/one', { body: { b: 2 } });
   await world.env.clock.advance(1000);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { handlerWorld } from '../../../requests/kernel/testing/call.ts';
+import { handlerFixture } from '../../../requests/kernel/testing/call.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { keyCount } from './counts.ts';
 
 test('a small count is always new, and a large one is kept until it is old or a tidy has ended', async () => {
-  const { env, instance } = handlerWorld();
+  const { env, instance } = handlerFixture();
   const counted = (keys: number, since?: number) => {
     const scan: Tx['scan'] = async (_, limit, after = '0') =>
       Array.from({ length: Math.min(limit, keys - Number(after)) }, (_, n) => String(Number(after) + n + 1));

@@ -213,7 +213,7 @@ test('a crash of all nodes at any step loses nothing', async () => {
   assert.ok(steps.includes('after beginning the log') && steps.includes('after deleting rows'), steps.join());
 });
 
-test('a dead node blocks the conversion until it is upgraded, and later takes a copy of rows that are going', async () => {
+test('a dead node blocks the conversion until it is upgraded, and later takes a copy of rows that are being deleted', async () => {
   const raft = await OldCluster.of('a', 'b', 'c');
   raft.kill(raft.node('c'));
   await raft.untilWarning(/node "c" last ran an earlier version and does not respond/);
@@ -307,7 +307,7 @@ test('the standby nodes finish without an unseal when the active node dies after
   await raft.close();
 });
 
-test('nodes without room after the freeze keep the frozen rows, and finish when there is room', async () => {
+test('nodes without free space after the freeze keep the frozen rows, and finish when there is space', async () => {
   const raft = await OldCluster.of('a', 'b');
   raft.machine('a').onStep = async () => {
     if ((await currentRows(raft.env, raft.engine)).isFrozen)

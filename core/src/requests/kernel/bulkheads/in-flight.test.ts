@@ -6,7 +6,7 @@ import { createInFlight } from './in-flight.ts';
 const request = (id: string, headers = {}, listener = {}) =>
   ({ id, remoteAddress: '::1', headers, listener }) as Request;
 
-test('exactly the requests at work are shown, in whatever order they end', () => {
+test('exactly the requests in flight are shown, in whatever order they end', () => {
   const inFlight = createInFlight({ now: () => 0 });
   const works = new Map([...'abcde'].map((id) => [id, inFlight.enter(request(id))]));
   for (const id of 'becad') {

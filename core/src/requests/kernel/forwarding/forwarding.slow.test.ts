@@ -155,7 +155,7 @@ test('uses of a token are spent once, on the secondary, also by concurrent reque
   assert.equal(await version(a, 'counted'), 2);
 });
 
-test('local mounts stay on the secondary, and shared ones are made on the primary', async () => {
+test('local mounts stay on the secondary, and shared ones are created on the primary', async () => {
   await write(b, 'sys/mounts/mine', { type: 'kv', local: true });
   await write(b, 'sys/mounts/ours', { type: 'kv' });
   await write(b, 'ours/secret', { value: 1 });
@@ -344,7 +344,7 @@ test('enable fails when the initial sync is abandoned', async () => {
   assert.match((await regions.settle(enabling)).text('errors'), /keeps its own data: .*revoked/);
 });
 
-test('during the initial sync a client hears why it is not served', async () => {
+test('during the initial sync a client is told why it is not served', async () => {
   const c = await regions.add('c');
   // The primary's disk never delivers the entries.
   a.vault.core.barrier.ledger.scan = () => new Promise(() => undefined);

@@ -71,7 +71,7 @@ test('MFA is enforced by accessor and by type, and holds on to its method', asyn
 
 for (const [type, limit] of Object.entries(LIMITS)) {
   for (const ns of ['', 'red/']) {
-    test(`a ${type} quota of "${ns}" limits only its own cluster's mount, and moves and goes with it`, async () => {
+    test(`a ${type} quota of "${ns}" limits only its own cluster's mount, and is moved and deleted with it`, async () => {
       const [path, quota] = [`auth/${type}`, `${ns}sys/quotas/${type}/q`];
       for (const site of [a, b]) await enable(site, ns + path);
       await b.write(quota, { path, ...limit(2) });

@@ -16,7 +16,7 @@ function counting() {
   return { counts, pass, allows: (...charges: Charge[]) => counts.take(charges).refused === undefined };
 }
 
-test('a client may ask so often in an interval, whatever others do, and again in the next', () => {
+test('a client may send its limit of requests in each interval, whatever others do', () => {
   const { allows, pass } = counting();
   const asked = () => allows(charge(2));
   assert.deepEqual([asked(), asked(), asked()], [true, true, false]);
@@ -27,7 +27,7 @@ test('a client may ask so often in an interval, whatever others do, and again in
   assert.deepEqual([asked(), asked(), asked()], [true, true, false]);
 });
 
-test('a client that asked too often can be refused for longer', () => {
+test('a client over its limit can be blocked for longer', () => {
   const { counts, allows, pass } = counting();
   const one = charge(1, { blockMs: 60_000 });
   assert.deepEqual(
@@ -60,7 +60,7 @@ test('headers say how many requests are left under the tightest limit', () => {
   });
 });
 
-test('clients without end cost a bounded memory', () => {
+test('memory is bounded for any number of clients', () => {
   const { allows } = counting();
   const from = (group: string) => allows(charge(1, { group }));
   assert.deepEqual([from('first'), from('second')], [true, true]);

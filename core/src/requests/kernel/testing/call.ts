@@ -28,7 +28,7 @@ export type Call = {
   readonly caller?: Caller;
   readonly requestPath?: string;
   readonly remoteAddress?: string;
-  /** On another node than usual. */
+  /** Runs the call on another node than the default. */
   readonly at?: { readonly node?: string; readonly apiAddress: string };
 };
 
@@ -55,7 +55,7 @@ export const PLAIN_CIPHER: SystemContext['cipher'] = {
 };
 
 /** A store with everything a handler of a mounted backend needs; `core` is for sys endpoints. */
-export function handlerWorld(
+export function handlerFixture(
   options: { readonly mount?: MountEntry; readonly core?: Partial<Core>; readonly outside?: Outside } = {},
 ) {
   const store = mapStore();
@@ -63,7 +63,7 @@ export function handlerWorld(
   const mount = options.mount ?? TEST_MOUNT;
   const mounts = testMounts({ env, store });
   const instance = mounts.of(mount);
-  // Handlers reach only the parts a test gives.
+  // Handlers use only the parts that a test provides.
   const core = {
     env,
     store,
@@ -75,7 +75,7 @@ export function handlerWorld(
     ...options.core,
   } as unknown as Core;
 
-  const world = worldOf(core, mount, options.outside);
+  const world = externalContextOf(core, mount, options.outside);
 
   async function call(route: Route, operation: OperationName, what: Call = {}): Promise<Response> {
     const handler = route.handlers[operation];
@@ -101,8 +101,8 @@ export function handlerWorld(
   return { store, env, instance, call, core };
 }
 
-/** What a handler of `mount` reaches. */
-export function worldOf(
+/** The ExternalContext of a handler of `mount`. */
+export function externalContextOf(
   { env, store, mounts }: Core,
   mount: MountEntry,
   outside: Outside = unreachableOutside,

@@ -24,7 +24,7 @@ import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import type { Core, CoreConfig, SystemContext } from '../core.ts';
 import { createRouter } from '../routing/path-router.ts';
 import { validateFields } from '../validation/fields.ts';
-import { contextOf, PLAIN_CIPHER, SYSTEM_TTL_MS, worldOf } from './call.ts';
+import { contextOf, externalContextOf, PLAIN_CIPHER, SYSTEM_TTL_MS } from './call.ts';
 import { testMounts } from './mounts.ts';
 
 export type Outcome = {
@@ -36,7 +36,7 @@ export type Outcome = {
   readonly bare?: unknown;
 };
 
-export type Asked = {
+export type RequestOptions = {
   /** JSON text, parsed as the edge parses it. */
   readonly text?: string;
   readonly body?: Json;
@@ -44,10 +44,10 @@ export type Asked = {
   readonly caller?: Caller;
 };
 
-export type Mounted = Awaited<ReturnType<typeof mountedWorld>>;
+export type Mounted = Awaited<ReturnType<typeof mountedFixture>>;
 
 /** Begins with the default mounts, `kv/` (version 1) and `secret/` (version 2). */
-export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWrite?: Env['checkWrite']) {
+export async function mountedFixture(systemRoutes: readonly Route[] = [], checkWrite?: Env['checkWrite']) {
   const store = mapStore(checkWrite);
   const env = testEnv();
   const routes = [...systemRoutes, ...BACKENDS.flatMap((backend) => backend.routes)];
@@ -73,7 +73,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
     maxLeaseTtlMs: SYSTEM_TTL_MS,
     apiLevel: '2.0.1',
   };
-  // Handlers of this family reach only these parts.
+  // These handlers use only these parts.
   const core = {
     env,
     store,
@@ -96,7 +96,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
   function locate<T>(
     operation: OperationName,
     path: string,
-    asked: Asked,
+    asked: RequestOptions,
     work: (found: Found) => Promise<T>,
   ): Promise<T> {
     const body =
@@ -124,8 +124,8 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
     });
   }
 
-  /** Asks as a client does; a refusal is an outcome like any other. */
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Outcome> {
+  /** Sends a request as a client does. A refusal is returned like any other outcome. */
+  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Outcome> {
     try {
       const handlerFor = ({ route }: Found) => {
         const handler = route.handlers[operation];
@@ -153,7 +153,8 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
           const { ahead } = handlerFor(found);
           return ahead && { ahead, mount: found.context.mount, question: await ahead.prepare(found.context) };
         });
-        const finding = asking && (await asking.ahead.call(asking.question, worldOf(core, asking.mount)));
+        const finding =
+          asking && (await asking.ahead.call(asking.question, externalContextOf(core, asking.mount)));
         return locate(operation, path, asked, (found) => answer(found, finding));
       };
       const isSeldom = await locate(
@@ -173,7 +174,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
     }
   }
 
-  /** What a policy is asked for by a write to `path`. */
+  /** The capability that a write to `path` needs. */
   function asksFor(path: string, caller?: Caller): Promise<'create' | 'update'> {
     return locate('update', path, caller === undefined ? {} : { caller }, async ({ route, context }) =>
       route.exists === undefined || (await route.exists(context)) ? 'update' : 'create',

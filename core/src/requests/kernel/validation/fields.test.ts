@@ -114,7 +114,7 @@ test('values of another type are refused and say which', () => {
   assert.doesNotThrow(() => ['90s', '12h', '7d'].map((ttl) => check({ ttl })));
 });
 
-test('what people carried here is taken as it was made, other texts as they were given', () => {
+test('pasted values are cleaned up, and other strings are left unchanged', () => {
   const text = { type: 'string', description: '' } as const;
   const pasted = declare({ ...endpoint, fields: { token: { ...text, pasted: true }, text } });
   const body = { token: ' "hvs.abc"\n', text: ' "hvs.abc"\n' };
@@ -124,7 +124,7 @@ test('what people carried here is taken as it was made, other texts as they were
   );
 });
 
-test('a UUID means the same in any letter case, and a name without the space behind it', () => {
+test('a UUID is accepted in any letter case, and a name with trailing space', () => {
   const id = '0d1f6c1e-aaaa-bbbb-cccc-0123456789ab';
   const fields = {
     id: { type: 'string', uuid: true, description: '' },
@@ -148,7 +148,7 @@ test('a UUID means the same in any letter case, and a name without the space beh
   );
 });
 
-test('what is required must be there and not be empty', () => {
+test('a required field must be present and not empty', () => {
   assert.throws(
     () => validateFields(endpoint, 'update', { name: 'n' }, {}, {}),
     /missing required field 'id'/,
@@ -166,7 +166,7 @@ test('unknown parameters are named in a warning, and the path wins over the body
   assert.deepEqual([...given].sort(), ['id', 'name']);
 });
 
-test('a slip of the pen is told which parameter it is near to', () => {
+test('a misspelled parameter gets a suggestion', () => {
   assert.deepEqual(check({ tagz: 'a' }).warnings, [
     'Endpoint ignored these unrecognized parameters: [tagz]',
     '"tagz" is an unrecognized parameter; did you mean "tags"?',
@@ -203,7 +203,7 @@ test('a private key is refused where public ones are asked for, and not shown', 
   assert.deepEqual(give({ keys: [publicKey] }).fields['keys'], [publicKey.trim()]);
 });
 
-test('a member called __proto__ changes no prototype', () => {
+test('a field called __proto__ changes no prototype', () => {
   const body = JSON.parse('{"id": "i", "meta": {"__proto__": "x"}}') as Record<string, unknown>;
   const meta = validateFields(endpoint, 'update', { name: 'n' }, body, {}).fields['meta'] as Record<
     string,
@@ -213,7 +213,7 @@ test('a member called __proto__ changes no prototype', () => {
   assert.deepEqual(Object.keys(meta), ['__proto__']);
 });
 
-test('a value of the wrong type is named with what it is', () => {
+test('the error for a value of the wrong type names that type', () => {
   for (const [body, field, wanted, got] of [
     [{ count: [] }, 'count', 'int', 'list'],
     [{ doc: 'x' }, 'doc', 'map', 'string'],
@@ -228,7 +228,7 @@ test('a value of the wrong type is named with what it is', () => {
   }
 });
 
-test('a query is read where there is no body to expect, and what is only for it nowhere else', () => {
+test('the query is read for requests without a body, and query-only fields nowhere else', () => {
   const asked = declare({
     backend: 'sys',
     path: 'y',

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedWorld } from '../../kernel/testing/mounted.ts';
+import { mountedFixture } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
 test('cross-origin rules are off until set, and off again when deleted', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   assert.deepEqual((await ask('read', 'sys/config/cors')).data, { enabled: false });
   const body = { allowed_origins: 'https://a.example,https://b.example', allowed_headers: ['X-One'] };
   assert.deepEqual(await ask('update', 'sys/config/cors', { body }), { status: 204 });
@@ -23,7 +23,7 @@ test('cross-origin rules are off until set, and off again when deleted', async (
 });
 
 test('cross-origin rules without a clear origin are refused', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   for (const body of [{}, { allowed_origins: [] }, { allowed_origins: '' }]) {
     assert.deepEqual(await ask('update', 'sys/config/cors', { body }), {
       status: 400,
@@ -40,7 +40,7 @@ test('cross-origin rules without a clear origin are refused', async () => {
 });
 
 test('headers of the web interface are set, shown, listed and removed whatever their case', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   assert.deepEqual((await ask('list', 'sys/config/ui/headers')).data, { keys: [] });
   const set = (name: string, values: unknown) =>
     ask('update', `sys/config/ui/headers/${name}`, { body: { values } });
@@ -57,8 +57,8 @@ test('headers of the web interface are set, shown, listed and removed whatever t
   assert.equal((await ask('read', 'sys/config/ui/headers/X-Frame-Options')).status, 404);
 });
 
-test('headers that would break the answer are refused', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+test('headers that would break the response are refused', async () => {
+  const { ask } = await mountedFixture(systemRoutes);
   const cases: [string, unknown, string][] = [
     ['X-Vault-Token', ['x'], 'X-Vault headers cannot be set'],
     ['X-One', [], 'header and values must be specified'],
@@ -73,8 +73,8 @@ test('headers that would break the answer are refused', async () => {
   }
 });
 
-test('so many headers of the web interface can be set and no more', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+test('the number of UI headers is limited', async () => {
+  const { ask } = await mountedFixture(systemRoutes);
   const set = (n: number) => ask('update', `sys/config/ui/headers/X-${n}`, { body: { values: ['v'] } });
   for (let n = 0; n < 64; n++) assert.equal((await set(n)).status, 204);
   assert.deepEqual((await set(64)).errors, ['at most 64 headers can be set']);

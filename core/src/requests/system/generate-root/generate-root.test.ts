@@ -28,7 +28,7 @@ async function token(node: Node, encoded: unknown, otp: string): Promise<string>
 }
 
 describe('sys/generate-root', () => {
-  test('makes a root token that works, from hex and base64 shares', async () => {
+  test('generates a root token that works, from hex and base64 shares', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     const { nonce, otp } = await start(node, ROOT);
@@ -68,7 +68,7 @@ describe('sys/generate-root', () => {
     assert.equal((body as { data: Body }).data['term'], 2);
   });
 
-  test('with a legacy OTP makes a root token in UUID form that works', async () => {
+  test('with a legacy OTP generates a root token in UUID form that works', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     const otp = 'HenFLWmt0AgrjWJp/RECzQ==';
@@ -116,7 +116,7 @@ describe('sys/generate-root', () => {
 });
 
 describe('a cancellation', () => {
-  test('names its attempt in the body or in the query, and may do so without end', async () => {
+  test('names its attempt in the body or in the query, and may be repeated', async () => {
     const node = await systemNode();
     await node.open();
     const path = `${ROOT}/attempt`;
@@ -136,7 +136,7 @@ describe('a cancellation', () => {
 });
 
 describe('generate-operation-token', () => {
-  test('is only there on a cluster that serves nobody', async () => {
+  test('exists only on a cluster that serves no clients', async () => {
     const node = await systemNode();
     refused(await node.ask('read', `${OPERATION_TOKEN}/attempt`), 400, 'server is not yet initialized');
     const { keys } = await node.open();
@@ -153,7 +153,7 @@ describe('generate-operation-token', () => {
     }
   });
 
-  test('is what a cluster that serves nobody offers in place of a root token, before a key is given', async () => {
+  test('is offered instead of a root token by a cluster that serves no clients, before a key is submitted', async () => {
     const node = await systemNode();
     await node.open();
     for (const role of ['dr-secondary', 'fenced'] as const) {
@@ -166,7 +166,7 @@ describe('generate-operation-token', () => {
     }
   });
 
-  test('makes the operation token and shares its slot with generate-root', async () => {
+  test('generates the operation token and shares its slot with generate-root', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     const root = await start(node, ROOT);

@@ -3,11 +3,11 @@ import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import type { Json } from '../../../model/logical/request.ts';
 import { addMount } from '../../../model/mounts/lifecycle.ts';
-import { mountedWorld } from '../../kernel/testing/mounted.ts';
+import { mountedFixture } from '../../kernel/testing/mounted.ts';
 import { importRoutes } from './routes.ts';
 
 async function importing() {
-  const { ask, store, deps } = await mountedWorld(importRoutes);
+  const { ask, store, deps } = await mountedFixture(importRoutes);
   return {
     mount: (path: string, type: string) =>
       store.transact((tx) => addMount(tx, deps, { table: 'mounts', path, type })),
@@ -90,7 +90,7 @@ test('a PKI key without its secret keeps id and name for the copy that comes lat
   assert.equal(Object((await root()).data).key_id, made.key_id);
 });
 
-test('an SSH authority without its secret shows its public key, and takes only its own private one', async () => {
+test('an SSH CA without its secret shows its public key, and takes only its own private one', async () => {
   const { write, read, mount } = await importing();
   const [own, other] = [1, 2].map(() => {
     const { privateKey, publicKey } = generateKeyPairSync('ed25519');

@@ -147,7 +147,7 @@ test('revoking a lease of a token ends the token, by each of the paths', async (
   }
 });
 
-test('a secret lease is renewed with the envelope members of Vault, and revoked', async () => {
+test('a secret lease is renewed with the envelope fields of Vault, and revoked', async () => {
   const { ask, secret } = await leaseNode();
   await ask('update', 'sys/mounts/database', { type: 'accounts' });
   const id = await secret();

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mountableTypes } from '@holdfast/api/backend-types';
-import { mountedWorld } from '../../kernel/testing/mounted.ts';
+import { mountedFixture } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
 test('the catalog lists what can be mounted, by kind and in detail', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const { data } = await ask('read', 'sys/plugins/catalog');
   const { auth, secret, detailed } = data as Record<string, unknown[]>;
   assert.deepEqual([auth, secret], [mountableTypes('auth'), mountableTypes('secret')]);
@@ -22,7 +22,7 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
 });
 
 test('one kind and one backend can be asked for', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   assert.deepEqual((await ask('list', 'sys/plugins/catalog/secret')).data, {
     keys: mountableTypes('secret'),
   });
@@ -36,7 +36,7 @@ test('one kind and one backend can be asked for', async () => {
 });
 
 test('everything in the catalog can really be mounted', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const { data } = await ask('read', 'sys/plugins/catalog');
   const { auth, secret } = data as Record<string, string[]>;
   for (const type of secret ?? []) {
@@ -48,7 +48,7 @@ test('everything in the catalog can really be mounted', async () => {
 });
 
 test('a reload of mounts is done at once; what is no mount is named', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const reload = (body: Record<string, unknown>) => ask('update', 'sys/plugins/reload/backend', { body });
   const mounts = { mounts: 'cubbyhole/,sys/auth/token' };
   assert.match(JSON.stringify((await reload(mounts)).data), /"reload_id":"[\da-f-]{36}"/);

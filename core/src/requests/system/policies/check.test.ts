@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Sites } from '../../../testing/sites.ts';
 import { Team } from '../../../testing/teams.ts';
-import { handlerWorld } from '../../kernel/testing/call.ts';
+import { handlerFixture } from '../../kernel/testing/call.ts';
 import { policiesAclNameRoute } from './acl.ts';
 import { policiesCheckRoute } from './check.ts';
 
@@ -19,7 +19,7 @@ path "sys/policies/acl/Admin" { capabilities = ["deny"] }
 `;
 
 async function check(path: string, policy = POLICY) {
-  const { call } = handlerWorld({ core: { routes: [policiesAclNameRoute] } });
+  const { call } = handlerFixture({ core: { routes: [policiesAclNameRoute] } });
   return (await call(policiesCheckRoute, 'update', { body: { policy, path } })).data ?? {};
 }
 

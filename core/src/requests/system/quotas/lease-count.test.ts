@@ -27,7 +27,7 @@ async function alone() {
   return { sites, site, root: new Team(site, ''), clock: sites.env.clock };
 }
 
-test('existing leases count, and one that ends makes room', async () => {
+test('existing leases count, and one that ends frees quota', async () => {
   const { sites, site, clock } = await alone();
   const first = await token(site);
   await token(site, { ttl: '5s' });
@@ -88,7 +88,7 @@ test('quotas that cannot hold are refused', async () => {
   }
 });
 
-test('concurrent requests stay within the limit without conflicts, and no refused one reaches outside', async () => {
+test('concurrent requests stay within the limit without conflicts, and no refused one makes an external call', async () => {
   const { sites, site } = await alone();
   await site.write(`${QUOTA}/tokens`, { path: 'auth/token', max_leases: 20 });
   await site.write(`${QUOTA}/accounts`, { path: 'accounts', max_leases: 4 });

@@ -70,7 +70,7 @@ test('limits that cannot hold are refused', async () => {
   await vault.close();
 });
 
-test('a limit moves with its mount, and goes with it', async () => {
+test('a limit moves with its mount, and is deleted with it', async () => {
   const { call, vault, set, read } = await limited();
   assert.equal((await call('update', 'sys/mounts/one', { type: 'kv' })).status, 204);
   assert.equal(await set('rate-limit/some', { rate: 500, path: 'one/a/*' }), 204);
@@ -81,7 +81,7 @@ test('a limit moves with its mount, and goes with it', async () => {
   await vault.close();
 });
 
-test("what holds for all limits is Vault's until it is set", async () => {
+test("the quota configuration has Vault's defaults until it is set", async () => {
   const { vault, set, read } = await limited();
   const settings = { enable_rate_limit_audit_logging: false, enable_rate_limit_response_headers: false };
   const { rate_limit_exempt_paths: exempt, ...others } = Object(await read('config'));

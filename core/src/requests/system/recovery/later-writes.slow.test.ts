@@ -217,7 +217,7 @@ test('without the WAL a PKI mount vouches for no certificate', async () => {
   assert.equal((await a.send('list', 'pki/certs/')).status, 404);
 });
 
-test('a database mount and a static role return with their last passwords, and never as a second keeper', async () => {
+test('a database mount and a static role return with their last passwords, and never as a second manager of the same accounts', async () => {
   const [world, server] = [new RecoveryWorld(), new AclServer()];
   world.outside = { ...world.accounts, databases: server };
   const { a } = await RecoveryWorld.with({ db: 'database', new: 'database' }, world);

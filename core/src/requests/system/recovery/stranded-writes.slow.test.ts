@@ -61,7 +61,7 @@ async function parted() {
   };
 }
 
-test('stranded revocations count for a mount, a stranded purge does not, and their keeper has to be connected', async () => {
+test('stranded revocations count for a mount, a stranded purge does not, and the cluster that holds them has to be connected', async () => {
   const { world, a, b, revoke, failOver, again, login, isRevoked } = await parted();
   await revoke();
   await world.remove(a, 'sys/auth/approle');

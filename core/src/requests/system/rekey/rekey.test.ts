@@ -22,7 +22,7 @@ async function start(node: Node, body: Body): Promise<Body> {
   return answer.body as Body;
 }
 
-/** Hands in the present shares and gives the answer with the new ones. */
+/** Submits the current shares, and returns the response with the new ones. */
 async function rekey(node: Node, keys: readonly string[], body: Body) {
   const { nonce } = await start(node, body);
   await update(node, keys[0], nonce);
@@ -97,7 +97,7 @@ describe('a rekey', () => {
     assert.equal(await opens(node, rootToken, keys.slice(0, 2)), true);
   });
 
-  test('puts the new shares in the place of the old ones in one record', async () => {
+  test('replaces the old shares with the new ones in one WAL entry', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     const { nonce } = await start(node, { secret_shares: 2, secret_threshold: 2 });

@@ -90,7 +90,7 @@ test('a conflict is overwritten only with the cas of its present state, and as a
   assert.equal((await b.read('kv/metadata/db')).at('data.current_version'), 4);
 });
 
-test('a set of many pages, with a record in several pieces, comes over whole', async () => {
+test('a set of many pages, with a WAL entry in several pieces, comes over whole', async () => {
   const large = 'x'.repeat(700_000);
   const { sites, b, putBack } = await failover({
     lost: (a) => Promise.all(Array.from({ length: 150 }, (_, n) => put(a, `n${n}`, n === 127 ? large : n))),
@@ -99,7 +99,7 @@ test('a set of many pages, with a record in several pieces, comes over whole', a
   assert.deepEqual([await got(b, 'n149'), await got(b, 'n127')], [149, large]);
 });
 
-test('an account that was made in the loss window gets its lease back, and ends with it', async () => {
+test('an account that was created in the loss window gets its lease back, and ends with it', async () => {
   const { sites, clock, list, putBack } = await failover({ lost: (a) => a.read('accounts/creds/app') });
   assert.deepEqual(await list('kind', 'state'), ['lease ready']);
   await putBack({ all: true });
@@ -286,7 +286,7 @@ test('a lost entity absorbs the one of a later login only with its cas, and keep
   assert.deepEqual(token.at('data.identity_policies'), ['buy', 'sell']);
 });
 
-test('an entity or a group that an operator has made again here is a conflict, and stays', async () => {
+test('an entity or a group that an operator has created again here is a conflict, and stays', async () => {
   const make = async (site: Site, policies: readonly string[]) => {
     await site.write('identity/entity', { name: 'anna', policies });
     await site.write('identity/group', { name: 'shops', policies });

@@ -43,7 +43,7 @@ import { testMounts } from '../../kernel/testing/mounts.ts';
 import { systemRoutes } from '../routes.ts';
 import { declaredKeysOnly } from './declared-keys.ts';
 
-export type Asked = {
+export type RequestOptions = {
   readonly id?: string;
   readonly body?: Json;
   readonly query?: Readonly<Record<string, string>>;
@@ -58,7 +58,7 @@ export type Asked = {
   readonly wrapFormat?: 'token' | 'jwt';
 };
 
-export type Answered = {
+export type TestResponse = {
   readonly status: number;
   readonly body: unknown;
   readonly contentType: string;
@@ -90,13 +90,13 @@ const CONFIG: CoreConfig = {
   sanitized: { api_addr: 'https://a.example:8200' },
 };
 
-export type SystemNodeWorld = { readonly backends?: readonly Backend[]; readonly outside?: Outside };
+export type SystemNodeOptions = { readonly backends?: readonly Backend[]; readonly outside?: Outside };
 
-/** Not initialised. `ask` sends a request the way the edge does. `mounted` are routes besides those of sys. */
+/** Creates an uninitialized node. `ask` sends a request the way the edge does. `mounted` are routes besides those of sys. */
 export async function systemNode(
   config: Partial<CoreConfig> = {},
   mounted: readonly Route[] = [],
-  { backends = BACKENDS, outside = unreachableOutside }: SystemNodeWorld = {},
+  { backends = BACKENDS, outside = unreachableOutside }: SystemNodeOptions = {},
 ) {
   const env = testEnv();
   const { barrier } = await memoryBarrier(
@@ -242,7 +242,11 @@ export async function systemNode(
       pathHelp([...systemRoutes, ...mounted], route, mount, path, CONFIG.apiLevel),
   });
 
-  async function ask(operation: OperationName, path: string, asked: Asked = {}): Promise<Answered> {
+  async function ask(
+    operation: OperationName,
+    path: string,
+    asked: RequestOptions = {},
+  ): Promise<TestResponse> {
     const request: Request = {
       id: asked.id ?? 'request-1',
       operation,
@@ -289,7 +293,7 @@ export async function systemNode(
     ask,
     open,
     operationTokens,
-    /** Of the latest answer. */
+    /** The headers of the latest response. */
     headers: () => headers,
     stepDowns: () => stepDowns,
     /** Hands a line to everybody who watches the log. Returns how many do. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedWorld } from '../../kernel/testing/mounted.ts';
+import { mountedFixture } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
 test('random bytes come in the number, form and from the source asked for', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const bytes = async (path: string, body: object = {}) => {
     const { data } = await ask('update', path, { body: { ...body } });
     return (data as { random_bytes: string }).random_bytes;
@@ -18,8 +18,8 @@ test('random bytes come in the number, form and from the source asked for', asyn
   assert.match((await ask('update', 'sys/tools/random/seal')).warnings?.[0] ?? '', /platform entropy/);
 });
 
-test('impossible wishes for random bytes are refused in Vault’s words', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+test('invalid requests for random bytes are refused with Vault’s texts', async () => {
+  const { ask } = await mountedFixture(systemRoutes);
   const cases: [string, object, string][] = [
     ['sys/tools/random', { bytes: 0 }, "'bytes' cannot be less than 1"],
     ['sys/tools/random/131073', {}, "'bytes' should be less than 131072"],
@@ -45,7 +45,7 @@ test('impossible wishes for random bytes are refused in Vault’s words', async 
 });
 
 test('hashes are those of FIPS 180-4 and FIPS 202', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const input = Buffer.from('abc').toString('base64');
   // The examples "abc" that NIST publishes with the standards.
   const cases: [string, string][] = [
@@ -79,7 +79,7 @@ test('hashes are those of FIPS 180-4 and FIPS 202', async () => {
 });
 
 test('what cannot be hashed is refused in Vault’s words', async () => {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const cases: [object, string][] = [
     [{ input: '!' }, 'unable to decode input as base64: illegal base64 data at input byte 0'],
     [{ input: 'YQ==', algorithm: 'md5' }, 'unsupported algorithm md5'],

@@ -35,7 +35,7 @@ async function wrappingNode() {
   return { ...node, ask, rootToken, wrap };
 }
 
-test('a wrapped answer tells nothing but the wrap info', async () => {
+test('a wrapped response reveals only the wrap info', async () => {
   const { ask, rootToken } = await wrappingNode();
   const answer = await ask('read', 'auth/token/lookup-self', { token: rootToken, wrapTtlMs: 300_000 });
   assert.deepEqual([answer.request_id, answer.data, answer.auth, answer.warnings], ['', null, null, null]);
@@ -127,7 +127,7 @@ test('wrap gives the body back, wrapped, and only wrapped', async () => {
   assert.equal((await ask('update', 'sys/wrapping/wrap', { body, wrapTtlMs: 60_000 })).status, 403);
 });
 
-test('rewrap moves the answer; the old token is worth nothing', async () => {
+test('rewrap moves the response, and invalidates the old token', async () => {
   const { ask, rootToken, wrap } = await wrappingNode();
   const old = String((await wrap())['token']);
   assert.equal((await ask('update', 'sys/wrapping/rewrap', { body: { token: old } })).status, 403);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../../base/bytes.ts';
-import { handlerWorld } from '../../../../requests/kernel/testing/call.ts';
+import { handlerFixture } from '../../../../requests/kernel/testing/call.ts';
 import { jwtWorld } from '../../../../testing/backends/jwt.ts';
 import { CLIENT } from '../../jose/testing/issuer.ts';
 import { isAllowedRedirect } from './address.ts';
@@ -168,7 +168,7 @@ test('an issuer without a login for browsers gives the parameters alone, and a l
 });
 
 test('somebody who begins logins without end pushes out none but its own', async () => {
-  const at = handlerWorld();
+  const at = handlerFixture();
   const login = {
     role: 'r',
     redirectUri: HERE,

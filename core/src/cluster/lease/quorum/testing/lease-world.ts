@@ -1,4 +1,4 @@
-/** Nodes that compete for the leader lease in simulated time. The world throws as soon as a read could be stale. */
+/** Nodes that compete for the leader lease in simulated time. The simulation throws as soon as a read could be stale. */
 import assert from 'node:assert/strict';
 import { setImmediate as settle } from 'node:timers/promises';
 import type { Timers } from '../../../../base/env.ts';

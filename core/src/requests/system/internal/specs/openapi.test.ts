@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
 import { openApiDocument } from '../../../../model/logical/openapi.ts';
-import { mountedWorld } from '../../../kernel/testing/mounted.ts';
+import { mountedFixture } from '../../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../../routes.ts';
 import { callerWith } from '../../testing/caller.ts';
 
@@ -22,7 +22,7 @@ type Document = {
 const METHODS = ['get', 'post', 'patch', 'delete'] as const;
 
 async function document(query: Record<string, string> = {}, policy = 'root'): Promise<Document> {
-  const { ask } = await mountedWorld(systemRoutes);
+  const { ask } = await mountedFixture(systemRoutes);
   const { bare } = await ask('read', 'sys/internal/specs/openapi', { query, caller: callerWith(policy) });
   return bare as Document;
 }

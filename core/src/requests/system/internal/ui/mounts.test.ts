@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedWorld } from '../../../kernel/testing/mounted.ts';
+import { mountedFixture } from '../../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../../routes.ts';
 import { callerWith } from '../../testing/caller.ts';
 
 type Mounts = { secret: Record<string, Record<string, unknown>>; auth: Record<string, unknown> };
 
 async function world() {
-  const made = await mountedWorld(systemRoutes);
+  const made = await mountedFixture(systemRoutes);
   const body = { type: 'kv', description: 'open', config: { listing_visibility: 'unauth' } };
   await made.ask('update', 'sys/mounts/open', { body });
   return made;

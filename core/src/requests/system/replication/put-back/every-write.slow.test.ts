@@ -160,7 +160,7 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
   assert.equal((await b.read('database/creds/narrow')).status, 200);
 });
 
-test('every lost tightening stands in revived, and is applied again', async () => {
+test('every lost tightening is listed in revived, and is applied again', async () => {
   const { sites, b, kept, nameOf, lacking } = await loseEveryWrite();
   const listed = async (field: string) => (await b.read(`${DR}/revived`)).rows('data.credentials', field);
   const paths = await listed('path');

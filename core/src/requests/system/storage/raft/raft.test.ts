@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Answered, systemNode } from '../../testing/system-node.ts';
+import { systemNode, type TestResponse } from '../../testing/system-node.ts';
 
 const DR_TOKEN = 'batch-dr-token';
 const AUTOPILOT = 'sys/storage/raft/autopilot/configuration';
@@ -22,12 +22,12 @@ async function raftNode() {
   return { node, token };
 }
 
-function data(answer: Answered): Readonly<Record<string, unknown>> {
+function data(answer: TestResponse): Readonly<Record<string, unknown>> {
   assert.equal(answer.status, 200, JSON.stringify(answer.body));
   return (answer.body as { data: Readonly<Record<string, unknown>> }).data;
 }
 
-function errors(answer: Answered, status = 400): readonly string[] {
+function errors(answer: TestResponse, status = 400): readonly string[] {
   assert.equal(answer.status, status, JSON.stringify(answer.body));
   return (answer.body as { errors: readonly string[] }).errors;
 }
