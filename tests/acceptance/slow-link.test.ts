@@ -23,7 +23,7 @@ test('the doctor says that replication cannot keep up, and the connection stays'
   assert.partialDeepStrictEqual(idle.links, [{ state: 'go', throughput_bytes_per_second: null }]);
 
   a.links.both({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 });
-  const stop = world.beside(async () => {
+  const stop = world.inBackground(async () => {
     await put(a.site, 'large', 'x'.repeat(5 * BYTES_PER_SECOND));
     await sleep(1000);
   });
@@ -44,7 +44,7 @@ test('the doctor says that replication cannot keep up, and the connection stays'
 test('on a performance link too, heartbeats pass a large secret, and the doctor reports the throughput', async (t) => {
   const world = new World(1);
   t.after(() => world.end());
-  const [a, b] = await Promise.all([world.place('a'), world.place('b')]);
+  const [a, b] = await Promise.all([world.addSite('a'), world.addSite('b')]);
   const login = { password: 'correct horse' };
   await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   await a.site.must('POST', 'sys/auth/userpass', { type: 'userpass' });
@@ -63,7 +63,7 @@ test('on a performance link too, heartbeats pass a large secret, and the doctor 
   const admin = { token: json.auth.client_token };
 
   a.links.both({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 });
-  const stop = world.beside(async () => {
+  const stop = world.inBackground(async () => {
     await put(a.site, 'large', 'x'.repeat(9 * BYTES_PER_SECOND));
     await sleep(2000);
   });

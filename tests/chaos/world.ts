@@ -1,4 +1,4 @@
-/** The stage of one scenario: seeded decisions, sites behind relays, and the order in which all is removed. */
+/** The fixture of one scenario: its seeded randomness, its sites behind relays, and the order in which they are torn down. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { Relay } from './relay.ts';
 import { Tally } from './tally.ts';
 
 /** A site, reached by its clients through one relay and by other clusters through another. */
-export type Place = {
+export type RelayedSite = {
   readonly name: string;
   readonly site: Site;
   readonly clients: Relay;
@@ -38,7 +38,7 @@ export class World implements Cleanup {
     return { extraConfig: this.workers === 0 ? '' : `request_workers = ${this.workers}` };
   }
 
-  /** Removes at the end what was just made; at once, with an Error, when the end is over. */
+  /** Registers a teardown step. If the world has already ended, it runs at once, with an Error. */
   after(end: () => Promise<void>): void {
     if (!this.#ended) {
       this.#ends.push(end);
@@ -48,7 +48,7 @@ export class World implements Cleanup {
     throw new Error('the scenario is over');
   }
 
-  /** Removes everything, last things first; the first failure is thrown when all is done. */
+  /** Tears everything down in reverse order. The first failure is thrown at the end. */
   async end(): Promise<void> {
     this.#ended = true;
     const failures: unknown[] = [];
@@ -58,7 +58,7 @@ export class World implements Cleanup {
     if (failures.length > 0) throw failures[0];
   }
 
-  /** A log of acknowledgements of its own, kept with those of the others. */
+  /** Creates a separate client history, which is kept with the others. */
   history(): History {
     const history = new History();
     this.histories.push(history);
@@ -66,10 +66,10 @@ export class World implements Cleanup {
   }
 
   /**
-   * Runs `turn` again and again beside the scenario. The function that comes back ends that and throws what a turn
-   * threw; it is called at the end of the world at the latest.
+   * Runs `turn` in a loop, concurrently with the scenario. The returned function stops the loop and rethrows its error. It is
+   * called at the end of the world at the latest.
    */
-  beside(turn: () => Promise<void>): () => Promise<void> {
+  inBackground(turn: () => Promise<void>): () => Promise<void> {
     let going = true;
     const done = (async () => {
       while (going) await turn();
@@ -83,7 +83,7 @@ export class World implements Cleanup {
     return stop;
   }
 
-  /** Progress of a long scenario. */
+  /** Reports the progress of a long scenario. */
   say(progress: string): void {
     console.log(`${process.uptime().toFixed(0).padStart(5)} s  ${progress}`);
   }
@@ -101,8 +101,8 @@ export class World implements Cleanup {
     return relay;
   }
 
-  /** A started, initialised, unsealed site. */
-  async place(name: string, options: Partial<NodeOptions> = {}): Promise<Place> {
+  /** Returns a started, initialised and unsealed site. */
+  async addSite(name: string, options: Partial<NodeOptions> = {}): Promise<RelayedSite> {
     const clients = await this.relay();
     const links = await this.relay();
     const site = await startSite(this, name, {
@@ -117,15 +117,20 @@ export class World implements Cleanup {
   }
 
   /** Two sites with a KV mount `secret`, the second a DR secondary of the first. */
-  async pair(options: Partial<NodeOptions> = {}): Promise<{ readonly a: Place; readonly b: Place }> {
-    const [a, b] = await Promise.all([this.place('a', options), this.place('b', options)]);
+  async pair(
+    options: Partial<NodeOptions> = {},
+  ): Promise<{ readonly a: RelayedSite; readonly b: RelayedSite }> {
+    const [a, b] = await Promise.all([this.addSite('a', options), this.addSite('b', options)]);
     await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
     await follow(a.site, b.site);
     return { a, b };
   }
 
-  /** A place that is not started, with the keys of `like`. */
-  async twin(like: Pick<Place, 'name' | 'site'>, options: Partial<NodeOptions> = {}): Promise<Place> {
+  /** Returns a site that is not started, with the keys of `like`. */
+  async twin(
+    like: Pick<RelayedSite, 'name' | 'site'>,
+    options: Partial<NodeOptions> = {},
+  ): Promise<RelayedSite> {
     const [clients, links] = [await this.relay(), await this.relay()];
     const node = await ClusterNode.create({
       name: `${like.name}-twin`,

@@ -1,4 +1,4 @@
-/** Passing faults of a host, after which it has to heal by itself. */
+/** Transient faults of a host, from which it must recover by itself. */
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

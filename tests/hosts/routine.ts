@@ -1,4 +1,4 @@
-/** What is done to the hosts as a routine. None of it may crash a server or fire an alert. */
+/** Routine maintenance of the hosts. None of it may crash a server or fire an alert. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

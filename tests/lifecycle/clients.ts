@@ -1,4 +1,4 @@
-/** The applications of a run: they write through the API, tell the model, and read back what it holds. */
+/** The applications of a run: they write through the API, update the model, and read back what it holds. */
 import assert from 'node:assert/strict';
 import type { Answer } from '../../tools/cluster/api.ts';
 import type { Random } from '../chaos/random.ts';
@@ -88,7 +88,7 @@ export class Clients {
     );
   }
 
-  /** The state of `holding`, or the response if it is none. */
+  /** Returns the state of `holding`, or the response itself if it shows no known state. */
   async read(server: Server, holding: Holding): Promise<string> {
     const state = ({ status, text }: Answer, absent: number, found: () => string): string =>
       status === 200 ? found() : status === absent ? ABSENT : `${status} ${text.trim()}`;

@@ -1,4 +1,4 @@
-/** A lease ends its IAM user on the promoted cluster, although IAM fails and lags behind. */
+/** Checks that a lease's IAM user is deleted on the promoted cluster, although IAM fails and lags behind. */
 import assert from 'node:assert/strict';
 import { refuse } from '@holdfast/core/base/testing/aws';
 import { startIam } from '../acceptance/iam.ts';

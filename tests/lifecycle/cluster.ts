@@ -41,7 +41,7 @@ export class Cluster extends Members<Server> {
     this.#create = options.create;
   }
 
-  /** A Raft node that none has joined. In the first release it names no leader while it is a DR secondary. */
+  /** Whether it is a Raft node that no other has joined. In the first release it names no leader while it is a DR secondary. */
   override get isLone(): boolean {
     return this.isRaft && this.everyServer.length === 1;
   }
@@ -79,7 +79,7 @@ export class Cluster extends Members<Server> {
     return super.resume(servers);
   }
 
-  /** The errors of all nodes since the last call. A lost quorum is none if the step itself took the quorum away. */
+  /** The errors of all nodes since the last call. A lost quorum does not count if the step itself took the quorum away. */
   takeErrors(): readonly string[] {
     const errors = this.everyServer
       .flatMap((server) => server.takeErrors())

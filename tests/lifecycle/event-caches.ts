@@ -15,7 +15,10 @@ const SUBSCRIBE = 'v1/sys/events/subscribe/kv*?json=true&namespaces=*';
 const RECONNECT_MS = 500;
 const RESPONSE_MS_MAX = 10_000;
 
-/** The result checks one cache for each node of the primary and the performance secondary, and fills it for the next step. */
+/**
+ * Returns a function that checks one cache for each node of the primary and the performance secondary, and fills it for the next
+ * step.
+ */
 export function eventCachesOf(deployment: Deployment): () => Promise<void> {
   const caches = new Map<string, EventCache>();
   deployment.world.after(async () => {

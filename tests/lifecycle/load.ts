@@ -17,7 +17,7 @@ export async function runUnderLoad(deployment: Deployment, { step, seed }: Move)
   const send = async (method: string, name: string, body?: object) => {
     const server = random.pick(deployment.primary.servers);
     const answer = await server.call(method, `secret/data/${name}`, body).catch(() => undefined);
-    // A 500 is judged with the log lines of the step.
+    // A 500 is checked together with the log lines of the step.
     if (answer === undefined || answer.status === 500 || UNAVAILABLE.includes(answer.status))
       return undefined;
     assert.ok(
@@ -26,7 +26,7 @@ export async function runUnderLoad(deployment: Deployment, { step, seed }: Move)
     );
     return answer.json.data;
   };
-  const stop = world.beside(async () => {
+  const stop = world.inBackground(async () => {
     const name = clients.newName('load');
     const written = await send('POST', name, { data: { value: name } });
     writes.set({ kind: 'secret', mount: 'secret', name }, written === undefined ? 'unknown' : 'acknowledged');

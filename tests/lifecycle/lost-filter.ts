@@ -9,7 +9,7 @@ import { type Deployment, PERFORMANCE } from './deployment.ts';
 const FILTER = `${PERFORMANCE}/primary/paths-filter/us`;
 const MOUNT = 'regional';
 
-/** Kills the performance secondary, and waits until the DR secondary knows that. Whether `loseFilter` will bring it back. */
+/** Kills the performance secondary, and waits until the DR secondary knows that. Returns whether `loseFilter` will bring it back. */
 export async function losePerformanceSecondary({
   primary,
   other,
@@ -30,7 +30,7 @@ export async function losePerformanceSecondary({
   return true;
 }
 
-/** Withholds one more mount while the DR secondary is down. Gives the check and the decision for after the failover. */
+/** Withholds one more mount while the DR secondary is down. Returns the check and the decision for after the failover. */
 export async function loseFilter(
   deployment: Deployment,
   isUnseen: boolean,

@@ -74,7 +74,7 @@ async function promoteStandby(deployment: Deployment, source: Server): Promise<v
   primary.drToken = undefined;
 }
 
-/** Waits until the RPO says that the standby has all that the source has now. */
+/** Waits until the RPO says that the warm standby has all that the source has now. */
 async function caughtUp(standby: Server): Promise<void> {
   const since = performance.now();
   await eventually(

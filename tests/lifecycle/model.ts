@@ -1,6 +1,7 @@
 /**
- * What clients hold, and the states that each holding may be in. A holding has several only while the outcome is open, as after
- * a write without a response. The next read decides, and from then on that state is the only correct one.
+ * The model of the clients' data. A holding is a secret, key or credential that a client has. It has several possible states only
+ * while an outcome is unknown, as after a write without a response. The next read decides, and from then on that state is the
+ * only correct one.
  */
 import assert from 'node:assert/strict';
 
@@ -50,7 +51,7 @@ export class Model {
     this.#states.set(holding, [holding.name]);
   }
 
-  /** An acknowledged write. */
+  /** Records an acknowledged write. */
   wrote(holding: Holding, state: string): void {
     this.#allow(holding, [state]);
     this.#past.set(holding, [...(this.#past.get(holding) ?? []), state]);

@@ -1,4 +1,4 @@
-/** What `rotate-root` and `rekey` share: somebody is away by chance, and the nodes that run need no unseal. */
+/** Shared by `rotate-root` and `rekey`: a randomly chosen node or secondary is down, and the running nodes need no unseal. */
 import assert from 'node:assert/strict';
 import type { Random } from '../chaos/random.ts';
 import type { Cluster } from './cluster.ts';
@@ -45,7 +45,7 @@ export async function replaceShares(primary: Cluster, server: Server): Promise<v
   primary.use(answer.keys_base64);
 }
 
-/** A secondary, a standby node that the primary's quorum can do without, or nobody. */
+/** Picks what is down: a secondary, a standby node that the primary's quorum can do without, or nothing. */
 async function chooseAbsence(deployment: Deployment, random: Random): Promise<Absence | undefined> {
   const { primary } = deployment;
   const secondaries = deployment.running().slice(1);

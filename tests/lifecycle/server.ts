@@ -19,7 +19,7 @@ export class Server extends Site {
   isReleased = false;
   /** `CLUSTER-NUMBER`, with which its errors begin. */
   label: string = this.node.name;
-  /** Of its listener with `chroot_namespace`. */
+  /** The address of its listener with `chroot_namespace`. */
   readonly chrootAddress: string | undefined;
   readonly #agent: Agent;
   readonly #config: string;

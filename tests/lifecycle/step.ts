@@ -28,7 +28,7 @@ export type Step = {
   readonly fromFormat?: number;
   /** Writes that are acknowledged while it runs may be stranded. */
   readonly strands?: true;
-  /** The 500s and log lines that are correct during this step. Each begins with the name of its node. Asked before it runs. */
+  /** The 500s and log lines that are correct during this step. Each begins with the name of its node. Called before it runs. */
   explains?(deployment: Deployment): readonly RegExp[];
   run(deployment: Deployment, random: Random): Promise<void>;
 };

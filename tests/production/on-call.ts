@@ -108,7 +108,7 @@ export class OnCall {
     return (await eventually(() => cluster.operate('GET', 'sys/replication/dr/status'))).data;
   }
 
-  /** A new cluster refuses the on-call token until it has the data of the deployment. */
+  /** Waits until `cluster` accepts the on-call token. A new cluster refuses it until it has the data of the deployment. */
   async acceptedBy(cluster: Cluster): Promise<void> {
     const options = { token: this.deployment.onCallToken };
     for (const server of cluster.servers)
@@ -122,7 +122,7 @@ export class OnCall {
     [this.primary, this.secondary] = [this.secondary, this.primary];
   }
 
-  /** What has to hold before and after each procedure. Returns the number of acknowledged writes. */
+  /** Checks what must hold before and after each procedure. Returns the number of acknowledged writes. */
   async assertProtected(): Promise<number> {
     await Promise.all([settled(this.primary), settled(this.secondary)]);
     await this.writers.nextWrite();

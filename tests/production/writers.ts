@@ -17,7 +17,7 @@ const TIMEOUT_MS = 20_000;
 
 export class Writers {
   readonly token: string;
-  /** Of all writes; 0 stands for no response. */
+  /** The statuses of all writes; 0 stands for no response. */
   readonly statuses: Set<number> = new Set();
   readonly #deployment: Deployment;
   readonly #mount: string;

@@ -25,7 +25,7 @@ export class Fleet {
     const { wires } = pair.directEntrance(pair.primary);
     const pending: Promise<unknown>[] = [];
     let turn = 0;
-    const stopSending = world.beside(async () => {
+    const stopSending = world.inBackground(async () => {
       turn += 1;
       const [wire, sentMs] = [wires[turn % wires.length], performance.now()];
       const token = pair.fleetTokens[turn % pair.fleetTokens.length] ?? '';

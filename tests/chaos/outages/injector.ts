@@ -83,7 +83,7 @@ export class Injector {
     while (this.#repairs.length > 0) await this.#repairs.pop()?.();
     const startExited = () => Promise.all(this.#servers.map(({ node }) => node.running || node.start()));
     await startExited();
-    const stop = world.beside(() => startExited().then(() => sleep(SUPERVISE_MS)));
+    const stop = world.inBackground(() => startExited().then(() => sleep(SUPERVISE_MS)));
     await this.#pair.arm().finally(stop);
     for (const { node } of this.#broken) node.mayExit = false;
     for (const [{ node }, pid] of this.#tainted) if (node.pid === pid) this.#lateExits.expect(node);

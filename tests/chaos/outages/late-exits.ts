@@ -12,7 +12,7 @@ export class LateExits {
   readonly #expected = new Set<ClusterNode>();
 
   constructor(world: World) {
-    world.beside(async () => {
+    world.inBackground(async () => {
       for (const node of this.#expected) {
         if (!node.hasExited) continue;
         this.forget(node);

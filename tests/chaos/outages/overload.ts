@@ -32,7 +32,7 @@ export async function runOverload(stage: Stage, minutes: number): Promise<string
   };
   let [sent, served, totalMs] = [0, 0, 0];
   const stops = Array.from({ length: CONNECTIONS }, (_, at) =>
-    world.beside(async () => {
+    world.inBackground(async () => {
       const startMs = performance.now();
       const answer = await send(at).catch(() => sleep(RECONNECT_MS, undefined));
       sent += 1;

@@ -8,9 +8,9 @@ import { assertNoComplaints, checkNothingLost } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { withClockOf } from '../tool-launch.ts';
-import type { Place } from '../world.ts';
+import type { RelayedSite } from '../world.ts';
 
-async function withClock(place: Place): Promise<(seconds: number) => void> {
+async function withClock(place: RelayedSite): Promise<(seconds: number) => void> {
   const file = join(place.site.node.folder, 'clock');
   const set = (seconds: number): void => {
     writeFileSync(file, `${seconds < 0 ? '-' : '+'}${Math.abs(seconds)}\n`);
@@ -37,7 +37,7 @@ export const clockScenario: Scenario = {
     const history = world.history();
     const token = async (ttl: string): Promise<string> =>
       (await a.site.must('POST', 'auth/token/create', { ttl, policies: ['default'] })).auth.client_token;
-    const valid = async (place: Place, value: string): Promise<boolean> =>
+    const valid = async (place: RelayedSite, value: string): Promise<boolean> =>
       (await place.site.call('GET', 'auth/token/lookup-self', undefined, { token: value })).status === 200;
     const short = await token('30m');
     const long = await token('6h');

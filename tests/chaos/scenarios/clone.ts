@@ -11,21 +11,21 @@ import { fenced } from '../failover-steps.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
-async function write(world: World, place: Place, history: History, name: string): Promise<void> {
+async function write(world: World, place: RelayedSite, history: History, name: string): Promise<void> {
   const load = new Load(world, place, history, world.seed, { name, clients: 2, tokens: 0.1 }).start();
   await load.reach(20);
   await load.stop();
 }
 
-function saveFolder(world: World, place: Place): string {
+function saveFolder(world: World, place: RelayedSite): string {
   const saved = join(world.folder('saved'), 'data');
   cpSync(place.site.node.dataFolder, saved, { recursive: true });
   return saved;
 }
 
-function putBack(place: Place, saved: string): void {
+function putBack(place: RelayedSite, saved: string): void {
   rmSync(place.site.node.dataFolder, { recursive: true });
   cpSync(saved, place.site.node.dataFolder, { recursive: true });
 }
@@ -94,7 +94,7 @@ export const rollbackSecondaryScenario: Scenario = {
  * Starts a second process on a copy of the folder of `original`, with its own ports. It cannot reach the original, so only the
  * replication link can detect it.
  */
-async function clone(world: World, original: Place): Promise<Place> {
+async function clone(world: World, original: RelayedSite): Promise<RelayedSite> {
   const twin = await world.twin(original);
   cpSync(original.site.node.dataFolder, twin.site.node.dataFolder, { recursive: true });
   rmSync(join(twin.site.node.dataFolder, LAST_RUN_FILE), { force: true });

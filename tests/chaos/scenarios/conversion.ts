@@ -13,7 +13,7 @@ import { buildOf } from '../other-build.ts';
 import type { Scenario } from '../scenario.ts';
 import { empty, fill, smallDisk } from '../small-disk.ts';
 import { withSyncFaults } from '../tool-launch.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
 const RELEASES: readonly string[] = (process.env['CHAOS_OTHER'] ?? 'bfbb7e1,bb850ac').split(',');
 const DISK_MIB = 256;
@@ -40,8 +40,8 @@ export const conversionScenario: Scenario = {
 async function upgradeFrom(world: World, release: string): Promise<string> {
   const { name, program, root } = buildOf(world, release);
   const old = { program };
-  const a = await world.place('a', { launch: old, dataFolder: smallDisk(world, 'disk', DISK_MIB) });
-  const b = await world.place('b', { launch: old });
+  const a = await world.addSite('a', { launch: old, dataFolder: smallDisk(world, 'disk', DISK_MIB) });
+  const b = await world.addSite('b', { launch: old });
   await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   await follow(a.site, b.site);
   const history = world.history();
@@ -94,7 +94,7 @@ async function restart(site: Site, launch: Launch): Promise<void> {
   await site.restart();
 }
 
-async function writeSome(world: World, place: Place, history: History): Promise<void> {
+async function writeSome(world: World, place: RelayedSite, history: History): Promise<void> {
   const options = { name: `conversion-${world.tally.cycles++}`, clients: 2, tokens: 0.1 };
   const load = new Load(world, place, history, world.seed, options).start();
   await load.reach(20);

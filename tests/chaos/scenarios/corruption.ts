@@ -10,7 +10,7 @@ import type { History } from '../history.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { Wire } from '../wire.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
 const KINDS: readonly FileKind[] = [
   'wal',
@@ -35,7 +35,7 @@ const WAYS: readonly Damage[] = ['flip', 'flip', 'zero', 'truncate', 'delete'];
 type DamageOutcome = 'halted' | 'refused' | 'fenced' | 'whole';
 
 /** Starts a damaged server and reads everything back. Throws Broken for a wrong response. */
-async function outcomeOf(place: Place, history: History): Promise<DamageOutcome> {
+async function outcomeOf(place: RelayedSite, history: History): Promise<DamageOutcome> {
   const { site } = place;
   try {
     await site.node.start();
@@ -88,8 +88,8 @@ const WRITES_FOR_PAGES = 300;
 
 async function prepare(
   world: World,
-  a: Place,
-  b: Place,
+  a: RelayedSite,
+  b: RelayedSite,
   history: History,
   name: string,
   writes = 60,
@@ -190,7 +190,12 @@ export const rotSecondaryScenario: Scenario = {
  * Returns the outcome for a damaged secondary: it halts, or it reaches its primary's Merkle root. In that case it is promoted
  * while cut off from its primary, and everything is read back.
  */
-async function secondaryOutcome(a: Place, b: Place, running: boolean, history: History): Promise<string> {
+async function secondaryOutcome(
+  a: RelayedSite,
+  b: RelayedSite,
+  running: boolean,
+  history: History,
+): Promise<string> {
   if (running) await b.site.node.stop('SIGTERM');
   try {
     await b.site.node.start();

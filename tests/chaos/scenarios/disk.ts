@@ -10,7 +10,7 @@ import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { empty, fill, smallDisk } from '../small-disk.ts';
 import { withSyncFaults } from '../tool-launch.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
 /** Restarts servers that exited because of their disk, now or later: a server may fail at work that it began earlier. */
 class Supervisor {
@@ -23,7 +23,7 @@ class Supervisor {
   }
 
   /** Restarts the server if it has exited, and returns whether it had. */
-  async raise(place: Place): Promise<boolean> {
+  async raise(place: RelayedSite): Promise<boolean> {
     if (place.site.node.running) return false;
     this.restarts += 1;
     await place.site.node.start();
@@ -35,7 +35,11 @@ class Supervisor {
   }
 
   /** Waits for `condition`, restarting servers that exit and retrying failed requests. */
-  async until(what: string, places: readonly Place[], condition: () => Promise<boolean>): Promise<void> {
+  async until(
+    what: string,
+    places: readonly RelayedSite[],
+    condition: () => Promise<boolean>,
+  ): Promise<void> {
     await until(what, async () => {
       try {
         for (const place of places) await this.raise(place);
@@ -46,17 +50,19 @@ class Supervisor {
     });
   }
 
-  async settle(a: Place, b: Place): Promise<void> {
+  async settle(a: RelayedSite, b: RelayedSite): Promise<void> {
     const hasSettled = async () => (await unsettled(a.site, b.site)).length === 0;
     await this.until(`${b.name} follows ${a.name}`, [a, b], hasSettled);
   }
 }
 
-async function placesOnSmallDisks(world: World): Promise<{ readonly a: Place; readonly b: Place }> {
+async function placesOnSmallDisks(
+  world: World,
+): Promise<{ readonly a: RelayedSite; readonly b: RelayedSite }> {
   const disks = { a: smallDisk(world, 'disk-a', 64), b: smallDisk(world, 'disk-b', 64) };
   const [a, b] = await Promise.all([
-    world.place('a', { dataFolder: disks.a }),
-    world.place('b', { dataFolder: disks.b }),
+    world.addSite('a', { dataFolder: disks.a }),
+    world.addSite('b', { dataFolder: disks.b }),
   ]);
   for (const { site } of [a, b]) site.node.mayExit = true;
   await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
@@ -64,7 +70,7 @@ async function placesOnSmallDisks(world: World): Promise<{ readonly a: Place; re
 }
 
 /** Writes large values until the disk is full. Every response must be a clean success or refusal. */
-async function writeUntilRefused(place: Place, name: string, history: History): Promise<number> {
+async function writeUntilRefused(place: RelayedSite, name: string, history: History): Promise<number> {
   const blob = 'x'.repeat(200_000);
   for (let i = 0; i < 400; i++) {
     const path = `${name}/${i}`;
@@ -96,7 +102,7 @@ export const diskFullScenario: Scenario = {
     const { a, b } = await placesOnSmallDisks(world);
     const history = world.history();
     /** An attempt at a token that could not be stored stays open, as in Vault, until somebody cancels it. */
-    const cancelAttempt = (place: Place) =>
+    const cancelAttempt = (place: RelayedSite) =>
       place.site.call('DELETE', 'sys/replication/dr/secondary/generate-operation-token/attempt', undefined, {
         token: '',
       });
@@ -104,8 +110,8 @@ export const diskFullScenario: Scenario = {
     const keeper = new Supervisor([b.site.keys, a.site.keys]);
     const story: string[] = [];
 
-    /** Sends a command to `place` while its disk is full, then with free space until it reaches `mode`. */
-    const bring = async (what: string, place: Place, mode: string, order: () => Promise<unknown>) => {
+    /** Sends a command to `addSite` while its disk is full, then with free space until it reaches `mode`. */
+    const bring = async (what: string, place: RelayedSite, mode: string, order: () => Promise<unknown>) => {
       const modeNow = async (): Promise<string> => (await place.site.drStatus()).mode;
       const before = await modeNow();
       const modes = new Set([before, mode, ...(mode === 'secondary' ? ['bootstrapping'] : [])]);

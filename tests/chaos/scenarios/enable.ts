@@ -14,15 +14,15 @@ export const watchedEnableScenario: Scenario = {
   about: 'status and health of a cluster are asked without a pause while it becomes a standby',
   rounds: 6,
   async run(world, rounds) {
-    const a = await world.place('a');
+    const a = await world.addSite('a');
     await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
     const complaints: string[] = [];
     let answers = 0;
     for (let round = 0; round < rounds; round++) {
-      const b = await world.place(`b${round}`);
+      const b = await world.addSite(`b${round}`);
       const token = await activationToken(a.site, `b${round}`);
       const wire = new Wire({ address: b.clients.address, caFile: b.site.node.tls.caFile });
-      const stop = world.beside(async () => {
+      const stop = world.inBackground(async () => {
         const status = await wire.call('GET', 'sys/replication/dr/status', '');
         if (status.status !== 200 || !MODES.has(status.json.data.mode))
           complaints.push(`status: ${status.status} ${status.text.slice(0, 100)}`);

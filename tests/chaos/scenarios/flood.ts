@@ -10,21 +10,21 @@ import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { squeezed } from '../squeeze.ts';
 import { Wire } from '../wire.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 import { idleConnections } from './files.ts';
 
 type Latencies = { readonly p99: number; readonly max: number; readonly failed: number };
 
 /**
- * Polls the health of `place`, to measure the latency that other clients see. The returned function stops polling, and returns
+ * Polls the health of `addSite`, to measure the latency that other clients see. The returned function stops polling, and returns
  * the 99th percentile and maximum in ms, and the number of failures.
  */
-function pollHealth(world: World, place: Place): () => Promise<Latencies> {
+function pollHealth(world: World, place: RelayedSite): () => Promise<Latencies> {
   const wire = new Wire({ address: place.clients.address, caFile: place.site.node.tls.caFile });
   const times: number[] = [];
   let failed = 0;
   world.after(async () => wire.close());
-  const stop = world.beside(async () => {
+  const stop = world.inBackground(async () => {
     const begun = performance.now();
     const answer = await wire.call('GET', 'sys/health', '').catch(() => undefined);
     if (answer?.status !== 200) failed += 1;
@@ -42,7 +42,7 @@ function pollHealth(world: World, place: Place): () => Promise<Latencies> {
 type RawExchange = { readonly socket: TLSSocket; readonly end: Promise<string> };
 
 /** Sends `text` as soon as the connection is open. `end` resolves to what was received until the connection closed. */
-function sendRaw(world: World, place: Place, ca: Buffer, text: string): Promise<RawExchange> {
+function sendRaw(world: World, place: RelayedSite, ca: Buffer, text: string): Promise<RawExchange> {
   return new Promise((resolve, reject) => {
     const socket = connectTls({ host: '127.0.0.1', port: place.site.node.apiPort, ca });
     world.after(async () => {
@@ -119,7 +119,7 @@ export const slowClientsScenario: Scenario = {
   about: '200 clients send heads and bodies a byte at a time: they are cut off, others notice nothing',
   rounds: 1,
   async run(world) {
-    const a = await world.place('a', {
+    const a = await world.addSite('a', {
       listenerConfig: '  http_read_header_timeout = "2s"\n  http_read_timeout = "4s"',
     });
     await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });

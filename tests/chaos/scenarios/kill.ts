@@ -2,11 +2,11 @@
 import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Place } from '../world.ts';
+import type { RelayedSite } from '../world.ts';
 
 const MOMENT_MS_MAX = 60;
 
-async function comeBack(places: readonly Place[]): Promise<void> {
+async function comeBack(places: readonly RelayedSite[]): Promise<void> {
   await Promise.all(
     places.map(async ({ site }) => {
       await site.node.start();

@@ -7,14 +7,14 @@ import { assertNoComplaints, checkBoth } from '../check.ts';
 import { Load } from '../load.ts';
 import { atDistance } from '../relay.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
-type Stage = { readonly a: Place; readonly b: Place; readonly load: Load };
+type Stage = { readonly a: RelayedSite; readonly b: RelayedSite; readonly load: Load };
 
 /** Injects a fault into the link, and waits until it has taken effect. */
 type Cut = { readonly name: string; readonly make: (stage: Stage, world: World) => Promise<void> };
 
-const head = async (place: Place): Promise<number> => (await place.site.drStatus()).last_wal;
+const head = async (place: RelayedSite): Promise<number> => (await place.site.drStatus()).last_wal;
 
 /** Checks that writes acknowledged from now on do not reach the DR secondary. */
 async function nothingArrives({ a, b, load }: Stage): Promise<void> {

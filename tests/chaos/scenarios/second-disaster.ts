@@ -8,7 +8,7 @@ import { activationToken, get, operationToken, promote, rejoin } from '../../acc
 import { assertNoComplaints, checkEqual } from '../check.ts';
 import { demoteFenced, fenced } from '../failover-steps.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Place } from '../world.ts';
+import type { RelayedSite } from '../world.ts';
 
 const NAMES = Array.from({ length: 60 }, (_, n) => `app/${n}`);
 const SECRET_BYTES = 20_000;
@@ -61,23 +61,23 @@ export const secondDisasterScenario: Scenario = {
   },
 };
 
-async function writeAll({ site }: Place, state: string): Promise<void> {
+async function writeAll({ site }: RelayedSite, state: string): Promise<void> {
   const data = { value: state.padEnd(SECRET_BYTES) };
   await Promise.all(NAMES.map((name) => site.must('POST', `secret/data/${name}`, { data })));
 }
 
-async function kill({ site, links }: Place): Promise<void> {
+async function kill({ site, links }: RelayedSite): Promise<void> {
   await site.node.stop('SIGKILL');
   links.reset();
   links.heal();
 }
 
-async function restart({ site }: Place): Promise<void> {
+async function restart({ site }: RelayedSite): Promise<void> {
   await site.node.start();
   await site.unseal();
 }
 
-async function restartFenced(place: Place): Promise<void> {
+async function restartFenced(place: RelayedSite): Promise<void> {
   await restart(place);
   await fenced(place);
   await demoteFenced(place);

@@ -5,24 +5,24 @@ import { activationToken, follow, operationToken, promote, put } from '../../acc
 import { assertNoComplaints, checkEqual, holdingsOf, strandedPaths, strandedSetsOf } from '../check.ts';
 import { Random } from '../random.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
 const OPERATORS = 3;
 const COMMANDS = 25;
 
 type OperatorCommand = {
   readonly name: string;
-  readonly give: (here: Place, there: Place) => Promise<Answer>;
+  readonly give: (here: RelayedSite, there: RelayedSite) => Promise<Answer>;
 };
 
 const NOBODY = { token: '' };
 
-async function activation(there: Place, id: string): Promise<string> {
+async function activation(there: RelayedSite, id: string): Promise<string> {
   const answer = await there.site.call('POST', 'sys/replication/dr/primary/secondary-token', { id });
   return answer.json.wrap_info?.token ?? 'none';
 }
 
-const operation = (here: Place): Promise<string> => operationToken(here.site).catch(() => 'none');
+const operation = (here: RelayedSite): Promise<string> => operationToken(here.site).catch(() => 'none');
 
 const KNOWN_COMMANDS: readonly OperatorCommand[] = [
   {
@@ -68,7 +68,7 @@ class Epochs {
   readonly #writers = new Map<string, string>();
   readonly complaints: string[] = [];
 
-  note(place: Place, status: AnyJson): void {
+  note(place: RelayedSite, status: AnyJson): void {
     if (status.mode !== 'primary' || status.fenced !== null || status.epoch === null) return;
     const before = this.#writers.get(status.epoch.id) ?? place.name;
     this.#writers.set(status.epoch.id, before);
@@ -86,7 +86,11 @@ class Epochs {
  * Makes `first` the primary, and joins all others to it. One of them may know a newer epoch and fence it; that one then becomes
  * the primary instead. Returns the final primary.
  */
-async function gather(world: World, places: readonly Place[], first: Place): Promise<Place> {
+async function gather(
+  world: World,
+  places: readonly RelayedSite[],
+  first: RelayedSite,
+): Promise<RelayedSite> {
   let primary = first;
   for (let successions = 0; ; successions += 1) {
     const newer = await join(world, places, primary);
@@ -97,7 +101,11 @@ async function gather(world: World, places: readonly Place[], first: Place): Pro
 }
 
 /** Joins all clusters to `primary`. Returns the cluster that fenced it, or undefined if all follow it. */
-async function join(world: World, places: readonly Place[], primary: Place): Promise<Place | undefined> {
+async function join(
+  world: World,
+  places: readonly RelayedSite[],
+  primary: RelayedSite,
+): Promise<RelayedSite | undefined> {
   await demoteIfPrimary(primary, (status) => status.fenced !== null);
   const { mode, role } = await primary.site.drStatus();
   if (mode === 'secondary') {
@@ -139,14 +147,14 @@ async function join(world: World, places: readonly Place[], primary: Place): Pro
 }
 
 async function firstOf(
-  places: readonly Place[],
+  places: readonly RelayedSite[],
   is: (status: AnyJson) => boolean,
-): Promise<Place | undefined> {
+): Promise<RelayedSite | undefined> {
   for (const place of places) if (is(await place.site.drStatus())) return place;
   return undefined;
 }
 
-async function demoteIfPrimary(place: Place, when: (status: AnyJson) => boolean): Promise<void> {
+async function demoteIfPrimary(place: RelayedSite, when: (status: AnyJson) => boolean): Promise<void> {
   const status = await place.site.drStatus();
   if (status.mode === 'primary' && when(status))
     await place.site.must('POST', 'sys/replication/dr/primary/demote', {});
@@ -159,7 +167,7 @@ export const stormScenario: Scenario = {
   rounds: 1,
   async run(world) {
     const { a, b } = await world.pair();
-    const c = await world.place('c');
+    const c = await world.addSite('c');
     await follow(a.site, c.site, 'third');
     const places = [a, b, c];
     const history = world.history();
@@ -168,7 +176,7 @@ export const stormScenario: Scenario = {
     const done = new Map<string, number>();
     const writers = places.map((place) => {
       let i = 0;
-      return world.beside(async () => {
+      return world.inBackground(async () => {
         const path = `storm-${world.seed}/${place.name}/${i++}`;
         const answer = await put(place.site, path, path).catch(() => undefined);
         const outcome =

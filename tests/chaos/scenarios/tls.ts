@@ -9,12 +9,12 @@ import { activationToken, operationToken, put } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Place, World } from '../world.ts';
+import type { RelayedSite, World } from '../world.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Gives `place` another certificate from the same CA, and reloads it with SIGHUP. */
-async function renew(place: Place, options: TlsOptions = {}): Promise<void> {
+/** Gives `addSite` another certificate from the same CA, and reloads it with SIGHUP. */
+async function renew(place: RelayedSite, options: TlsOptions = {}): Promise<void> {
   await writeTlsFiles(place.site.node.folder, { authority: place.site.node.tls.authority, ...options });
   place.site.node.signal('SIGHUP');
 }
@@ -81,7 +81,7 @@ export const tlsRotationScenario: Scenario = {
 };
 
 /** Returns what an unauthenticated peer gets from the cluster port. */
-function knock(world: World, place: Place, options: object): Promise<string> {
+function knock(world: World, place: RelayedSite, options: object): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({
       host: '127.0.0.1',
@@ -106,8 +106,8 @@ export const tlsStrangersScenario: Scenario = {
   about: 'a wrong authority at enable, strangers at the cluster port, a revoked secondary and its old token',
   rounds: 1,
   async run(world) {
-    const a = await world.place('a');
-    const b = await world.place('b');
+    const a = await world.addSite('a');
+    const b = await world.addSite('b');
     await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
     await b.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
     await put(b.site, 'own', 'of b');

@@ -27,8 +27,8 @@ export const upgradeScenario: Scenario = {
       ['up', old, {}],
       ['down', {}, old],
     ] as const) {
-      const source = await world.place(`${name}-source`, { launch: from });
-      const copy = await world.place(`${name}-copy`, { launch: to });
+      const source = await world.addSite(`${name}-source`, { launch: from });
+      const copy = await world.addSite(`${name}-copy`, { launch: to });
       await source.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
       const told = world.history();
       const load = new Load(world, source, told, world.seed, { name, clients: 2, tokens: 0.1 }).start();

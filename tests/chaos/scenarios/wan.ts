@@ -90,7 +90,7 @@ async function measureClients(world: World, pair: Pair, rounds: number): Promise
   };
   const write = (name: string) =>
     time('writeMs', `secret/data/${name}`, rootToken, { data: { value: name } });
-  const stopClients = world.beside(async () => {
+  const stopClients = world.inBackground(async () => {
     turn += 1;
     const requests = [
       () => time('renewalMs', 'auth/token/renew-self', tokens[turn % TOKENS] ?? '', {}),
@@ -102,7 +102,7 @@ async function measureClients(world: World, pair: Pair, rounds: number): Promise
       await sleep(TURN_MS / requests.length);
     }
   });
-  const stopWatching = world.beside(async () => {
+  const stopWatching = world.inBackground(async () => {
     world.tally.samples.push({ isArmed: Number((await pair.witness.tenure()).required !== 'open') });
     await sleep(TURN_MS);
   });

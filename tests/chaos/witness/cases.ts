@@ -65,7 +65,7 @@ function isolateA(run: Episode): Promise<void> {
   return replaceA(run, () => run.pair.heal());
 }
 
-/** The requests of the pause wait in A's sockets, and it resumes where nobody can tell it of the failover. */
+/** Pauses A. Requests wait in its sockets, and it resumes while cut off, so that it cannot learn of the failover. */
 function pauseA(run: Episode): Promise<void> {
   run.a.signal('SIGSTOP');
   run.pair.isolatePrimary();
@@ -95,7 +95,7 @@ async function killAAndWitness(run: Episode): Promise<void> {
   await run.a.start();
 }
 
-/** A still serves on renewals, and only the witness can stop it. */
+/** Fails over by command. A still serves on renewals, and only the witness can stop it. */
 async function failOverByCommand(run: Episode): Promise<void> {
   run.pair.cut(run.b, run.a);
   await disarmed(run);
@@ -121,7 +121,7 @@ async function race(run: Episode): Promise<void> {
   run.pair.heal();
 }
 
-/** A slow disk holds B between its claim and its promotion. When it returns, it withdraws the claim. */
+/** Kills B between its claim and its promotion, where a slow disk holds it. When it returns, it withdraws the claim. */
 async function killClaimant(run: Episode, whileDown?: () => Promise<void>): Promise<void> {
   run.pair.isolatePrimary();
   const [repair] = await Promise.all([run.b.slowDisks(SLOW_SYNC_MS), run.pair.witness.nextClaim()]);
@@ -222,7 +222,7 @@ async function restartBoth(run: Episode): Promise<void> {
   await run.a.start();
 }
 
-/** The copy is that of an armed secondary. The pair then arms again, at a position that the copy lacks. */
+/** Rolls B back to a copy of an armed secondary, after the pair has armed again at a position that the copy lacks. */
 async function rollBackB(run: Episode): Promise<void> {
   await run.b.kill();
   const rollBack = run.b.copyDisks();
@@ -258,7 +258,7 @@ async function restartA(run: Episode): Promise<void> {
   await Promise.all([run.outlastDelay(), run.a.start()]);
 }
 
-/** In the order of an upgrade: the secondary first, and on each site the active node last. */
+/** Restarts the nodes in the order of an upgrade: the secondary first, and on each site the active node last. */
 async function restartEachNode(run: Episode): Promise<void> {
   for (const site of [run.b, run.a]) {
     const active = await site.active();
@@ -270,7 +270,7 @@ async function restartEachNode(run: Episode): Promise<void> {
   }
 }
 
-/** Each node that takes over is sealed in its turn. */
+/** Seals A's nodes one by one, each as it takes over. */
 async function sealA(run: Episode): Promise<void> {
   await until('every node is sealed', async () => {
     for (const node of run.a.nodes) await node.call('PUT', 'sys/seal');

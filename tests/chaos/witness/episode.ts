@@ -1,5 +1,5 @@
 /**
- * One run: an armed pair under traffic, a fault, its repair, and the checker's verdict. It ends only when the pair has armed again by
+ * One run: an armed pair under traffic, a fault, its repair, and the final check. It ends only when the pair has armed again by
  * itself. The status of the servers decides when a step begins, and is never evidence.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

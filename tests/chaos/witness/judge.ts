@@ -1,7 +1,7 @@
 /**
- * Judges one run of a pair with automatic failover. Pure. It knows only what clients sent, were told and read back: no status, log
- * or code of the product. All times come from one monotonic clock. A request took effect between `sentMs` and `answeredMs`, so the
- * rules about order and loss use the end that a slow client cannot turn into a complaint.
+ * Checks one run of a pair with automatic failover. Pure. It knows only what clients sent, were told and read back: no status,
+ * log or code of the product. All times come from one monotonic clock. A request took effect between `sentMs` and `answeredMs`,
+ * so the rules about order and loss use the end that a slow client cannot turn into a complaint.
  */
 import type { Outcome } from '../history.ts';
 

@@ -15,10 +15,10 @@ import { EtcdWitness, WITNESS_HOST } from './etcd-witness.ts';
 import { RaftSite } from './raft-site.ts';
 import { READ_PATH } from './traffic.ts';
 
-/** As the API takes them, in seconds. */
+/** The settings of automatic failover as the API takes them, in seconds. */
 export type Settings = { readonly ttl: number; readonly delay: number; readonly max_loss: number };
 
-type Place = { readonly hosts: readonly string[] };
+type Party = { readonly hosts: readonly string[] };
 
 /** The next run begins only when the former primary of a switchover has stopped forwarding. */
 const SHORT_FORWARDING = 'replication {\n  switchover_forwarding = "20s"\n}';
@@ -47,7 +47,7 @@ export function keepEvidence(nodes: readonly Site[], history: object): string {
 
 export class Pair {
   readonly witness: EtcdWitness;
-  /** As `armed` saw them last. */
+  /** The roles as `armed` last saw them. */
   primary: RaftSite;
   secondary: RaftSite;
   readonly #lan: Lan;
@@ -68,7 +68,7 @@ export class Pair {
     return pair;
   }
 
-  /** The same before `replicate`. */
+  /** Like `start`, but without calling `replicate`. */
   static async startApart(world: World, lan: Lan, nodes: number): Promise<Pair> {
     const witness = new EtcdWitness(world, lan, needEtcd());
     await witness.start();
@@ -113,8 +113,8 @@ export class Pair {
     return this.#settled(({ armed, witness }) => armed && witness.state === 'reachable');
   }
 
-  /** Drops all packets between two places until `heal`. It takes effect host by host of `one`. */
-  cut(one: Place, other: Place): void {
+  /** Drops all packets between two parties until `heal`. It takes effect host by host of `one`. */
+  cut(one: Party, other: Party): void {
     for (const host of one.hosts) this.#repairs.push(this.#lan.part(host, other.hosts));
   }
 

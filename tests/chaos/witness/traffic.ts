@@ -8,9 +8,9 @@ import type { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
 import { isStored, type Request } from './judge.ts';
 
-/** The way of one client into the pair. */
+/** One client's route into the pair. */
 export type Entrance = {
-  /** Used in turn. */
+  /** Connections, used round-robin. */
   readonly wires: readonly Wire[];
   readonly token: string;
   siteOf(answer: Answer | undefined): string;
@@ -40,7 +40,7 @@ export class Traffic {
     this.#name = name;
     this.#entrances = entrances;
     let turn = 0;
-    this.#stopSending = world.beside(async () => {
+    this.#stopSending = world.inBackground(async () => {
       for (const entrance of entrances) this.#pending.push(this.#send(entrance, turn));
       turn += 1;
       await sleep(INTERVAL_MS);

@@ -36,7 +36,7 @@ export const plugins: Step = {
     const active = await primary.active();
     const stateOfCall = async () =>
       (await (await primary.active()).must('GET', `${name}/storage/slow`)).data.value;
-    // The first look may overtake the call.
+    // The first poll may overtake the call.
     await active.must('POST', `${name}/storage/slow`, { value: 'not begun' });
     const slow = active.call('POST', `${name}/fault/slow`, {});
     await eventually(stateOfCall, (state) => state === 'begun');

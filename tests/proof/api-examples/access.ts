@@ -104,7 +104,7 @@ export async function jwt(show: Show, site: Site): Promise<void> {
   );
 }
 
-/** A stand-in for the API server answers the token review. */
+/** A mock API server responds to the token review. */
 export async function kubernetes(show: Show, site: Site): Promise<void> {
   const user = { username: 'system:serviceaccount:production:shop', uid: crypto.randomUUID() };
   const { token } = await signed({

@@ -1,4 +1,7 @@
-/** What snapshot.test.ts and export.test.ts ask of each file in `areas/`. All areas share one source, so each names its mounts after itself. */
+/**
+ * What snapshot.test.ts and export.test.ts require of each file in `areas/`. All areas share one source, so each names its mounts
+ * after itself.
+ */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
@@ -6,7 +9,7 @@ import type { ExportReport } from '@holdfast/api/export-status';
 import type { Cleanup, Site } from '../../acceptance/site.ts';
 import type { SourceName } from './source.ts';
 
-/** By name. They run in order, after the source has stopped and the server with its data has restarted at its address. */
+/** Checks by name. They run in order, after the source has stopped and the server with its data has restarted at its address. */
 export type Checks = Readonly<Record<string, (target: Site) => Promise<void>>>;
 
 type Context = { readonly name: SourceName; readonly t: Cleanup };
@@ -26,7 +29,7 @@ export function areasIn(folder: string): readonly string[] {
   return readdirSync(new URL(folder, import.meta.url)).map((file) => file.replace(/\.ts$/, ''));
 }
 
-/** Those that the environment variable names, or all. */
+/** Returns the items that the environment variable names, or all. */
 export function selected<T extends string>(variable: string, all: readonly T[]): readonly T[] {
   const names = process.env[variable]?.split(',');
   return (
@@ -42,8 +45,8 @@ export function findingAt(findings: readonly ConversionFinding[], path: string):
 }
 
 /**
- * Reads `paths` on the source now, and gives the check that Holdfast answers the same. Fields that
- * only Holdfast shows, and those named in `except`, are not compared, and all empty values are equal.
+ * Reads `paths` on the source now, and returns a check that Holdfast responds the same. Fields that only Holdfast shows, and
+ * those named in `except`, are not compared, and all empty values are equal.
  */
 export async function sameReads(
   source: Site,

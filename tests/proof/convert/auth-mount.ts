@@ -7,7 +7,7 @@ import { type Area, type Checks, findingAt, sameReads } from './area.ts';
 type Body = Readonly<Record<string, unknown>>;
 type Context = Parameters<Area>[1];
 
-/** None has its default. */
+/** Token settings, none of which has its default value. */
 export const TOKEN_FIELDS = {
   token_ttl: 1800,
   token_max_ttl: 7200,
@@ -66,7 +66,7 @@ export async function authMount(source: Site, type: string, name: string) {
       assert.deepEqual(missing, [], `${at(path)} also takes ${missing}`);
       await write(path, body);
     },
-    /** For all that was written, and `more`. */
+    /** Compares the reads of all that was written, and of `more`. */
     sameReads: (more: readonly string[] = [], except: readonly string[] = []) =>
       sameReads(source, [...written, ...more.map(at)], except),
     /** Logs in on the source. */
@@ -128,7 +128,7 @@ export async function externalGroup(source: Site, mount: string, name: string): 
   await source.must('POST', 'identity/group-alias', { name, mount_accessor: accessor, canonical_id: id });
 }
 
-/** One check of several. */
+/** Combines several checks into one. */
 export function each(...checks: readonly ((target: Site) => Promise<void>)[]) {
   return async (target: Site): Promise<void> => {
     for (const check of checks) await check(target);

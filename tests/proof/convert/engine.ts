@@ -13,7 +13,7 @@ export async function mountEngine(source: Site, mount: string, type: string) {
     write,
     read: async (site: Site, path: string): Promise<AnyJson> =>
       (await site.must('GET', `${mount}/${path}`)).data,
-    /** Writes each to the source, and gives the paths. */
+    /** Writes each body to the source, and returns the paths. */
     async fill(bodies: Readonly<Record<string, object>>): Promise<readonly string[]> {
       for (const [path, body] of Object.entries(bodies)) await write(source, path, body);
       return Object.keys(bodies);
@@ -32,7 +32,7 @@ export async function mountEngine(source: Site, mount: string, type: string) {
   };
 }
 
-/** For an export to a target without this engine. */
+/** Returns the checks for an export to a target without this engine. */
 export async function lackingEngine(
   source: Site,
   mount: string,
@@ -52,7 +52,7 @@ export async function revoke(site: Site, { lease_id }: AnyJson): Promise<void> {
   await site.must('PUT', 'sys/leases/revoke', { lease_id, sync: true });
 }
 
-/** Gives the new TTL in seconds. */
+/** Renews a lease, and returns the new TTL in seconds. */
 export async function renew(site: Site, { lease_id }: AnyJson, increment: number): Promise<number> {
   return (await site.must('PUT', 'sys/leases/renew', { lease_id, increment })).lease_duration;
 }

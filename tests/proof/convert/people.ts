@@ -62,7 +62,7 @@ class Place {
     return this.write(`auth/${mount}/users/${user}`, { password: user });
   }
 
-  /** Undefined when it is refused. */
+  /** Logs in. Returns undefined if the login is refused. */
   async logIn(user: string, mount = 'identity-users') {
     return (await this.call('POST', `auth/${mount}/login/${user}`, { password: user }, '')).json.auth;
   }

@@ -16,7 +16,7 @@ export function programOf(name: SourceName): string {
   return name === 'openbao' ? needOpenBao() : needVault(name.slice('vault-'.length));
 }
 
-/** Initialized and active; by default on Raft, with two of three shares. */
+/** Starts an initialized and active source server; by default on Raft, with two of three shares. */
 export async function startSource(t: Cleanup, name: SourceName, options: SiteOptions = {}): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-source-data-'));
   const dataFolder = join(folder, 'data');
@@ -46,7 +46,7 @@ export async function sourceCli({ node, rootToken }: Site, args: readonly string
   await promisify(execFile)(node.launch.program ?? '', args, { env: node.clientEnv(rootToken) });
 }
 
-/** Gives the path of the file. */
+/** Saves a snapshot, and returns the path of the file. */
 export async function saveSnapshot(source: Site): Promise<string> {
   const file = join(source.node.folder, 'source.snap');
   const args = ['operator', 'raft', 'snapshot', 'save', file];

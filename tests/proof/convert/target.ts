@@ -38,7 +38,7 @@ export function exportCommand(site: Site, target: Site, { flags = [], tokens }: 
   };
 }
 
-/** By default it types the keys of both. */
+/** Runs `operator export`. By default it enters the keys of both servers. */
 export function runExport(site: Site, target: Site, options: Options = {}): Promise<CliResult> {
   const { args, env } = exportCommand(site, target, options);
   return runCli(args, { env, stdin: options.stdin ?? [...quorumOf(target), ...quorumOf(site)].join('\n') });

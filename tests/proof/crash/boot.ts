@@ -1,4 +1,4 @@
-/** Opens the real server's own parts on the image of a disk, without a socket. */
+/** Starts the real server's components on a disk image, without a listener. */
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -20,7 +20,7 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Image } from './disk.ts';
 import type { Recording } from './recording.ts';
 
-export type Asked = { readonly status: number; readonly json: AnyJson };
+export type ApiResponse = { readonly status: number; readonly json: AnyJson };
 
 export type Booted = {
   readonly core: Core;
@@ -29,11 +29,11 @@ export type Booted = {
     operation: Request['operation'],
     path: string,
     body?: Record<string, unknown>,
-  ): Promise<Asked>;
+  ): Promise<ApiResponse>;
   close(): Promise<void>;
 };
 
-/** Tells `complain` of the lines that say that files are damaged, or lack what the start needed. */
+/** Returns a log that calls `complain` for lines that report damaged files, or missing data that the start needed. */
 function watchedLog(complain: (text: string) => void): Log {
   const log: Log = {
     write(_level, message) {
@@ -54,7 +54,7 @@ function layOut(image: Image, folder: string): void {
   }
 }
 
-/** Throws what the server would end with when it can't open. `folder` is emptied and used. */
+/** Boots a disk image. Throws the error that the server would exit with if it cannot open it. `folder` is emptied and used. */
 export async function bootImage(
   recording: Recording,
   image: Image,

@@ -23,7 +23,7 @@ export function boundariesByKind({
   return new Map([...groups].map(([kind, group]) => [kind, group.map(({ at }) => at)]));
 }
 
-/** Most syncs are commits. In this order the first few boundaries already see every kind of file, and all of the run. */
+/** Orders the boundaries. Most syncs are commits, so this order makes the first few cover every kind of file and the whole run. */
 export function boundariesInTurn(trace: Trace): readonly Boundary[] {
   return [...boundariesByKind(trace)]
     .flatMap(([kind, all]) =>

@@ -1,4 +1,4 @@
-/** Boots an image, and says what of the promises it breaks. */
+/** Boots a disk image, and reports which guarantees it violates. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
@@ -8,9 +8,9 @@ import { type Booted, bootImage } from './boot.ts';
 import type { Image } from './disk.ts';
 import type { Acknowledged, Identity, Mode, Recording } from './recording.ts';
 
-/** Newest acknowledged writes that every image is asked for, besides a sample of all. */
-const NEWEST_ASKED = 12;
-const SAMPLE_ASKED = 12;
+/** How many of the newest acknowledged writes are read from every image, besides a sample of all. */
+const NEWEST_CHECKED = 12;
+const SAMPLE_CHECKED = 12;
 const LOG_BYTES_READ = 64 * 1024 * 1024;
 
 /** The last acknowledged value of each path before `time`, newest first. */
@@ -79,7 +79,7 @@ async function checkLog(booted: Booted, complain: Complain): Promise<void> {
   if (previous !== undefined && previous !== head.hash) complain('R4: the head is not the last record');
 }
 
-/** What followed is a prefix of the primary's history, and has all that its own status once told. */
+/** Checks that a secondary's data is a prefix of the primary's history, and contains everything that its status ever reported. */
 function checkFollowed(recording: Recording, booted: Booted, time: number, complain: Complain): void {
   const head = booted.core.barrier.ledger.head();
   const told = recording.heads.findLast((seen) => seen.time < time);
@@ -108,9 +108,9 @@ async function checkWrites(
   complain: Complain,
 ): Promise<void> {
   const wanted = expected(identity.writes, time);
-  const step = Math.max(1, Math.floor(wanted.length / SAMPLE_ASKED));
+  const step = Math.max(1, Math.floor(wanted.length / SAMPLE_CHECKED));
   for (const [i, write] of wanted.entries()) {
-    if (i >= NEWEST_ASKED && i % step !== 0) continue;
+    if (i >= NEWEST_CHECKED && i % step !== 0) continue;
     const answer = await booted.ask(identity.rootToken, 'read', `secret/data/${write.path}`);
     const value = answer.json.data?.data?.value;
     if (!allowed(identity.writes, write).has(value)) {
@@ -151,7 +151,7 @@ async function check(recording: Recording, image: Image, booted: Booted, complai
   if (mode === 'disabled' || mode === 'primary') await checkWrites(booted, identity, image.time, complain);
 }
 
-/** Complaints about one image, each one sentence; none when every promise holds. `folder` is emptied and used. */
+/** Returns the complaints about one image, one sentence each, or none if every guarantee holds. `folder` is emptied and used. */
 export async function checkImage(
   recording: Recording,
   image: Image,

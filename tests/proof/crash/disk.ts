@@ -1,7 +1,7 @@
 /**
- * The disk after a power cut. Synced data is there. Of the rest, each write may be there, be missing, or
- * lack some sectors, in any combination. Names follow a journal (ext4, xfs): a sync that ended made every
- * earlier change of names durable; of the later ones a prefix is.
+ * Models the disk after a power cut. Synced data survives. Each unsynced write may survive, be missing, or lack some sectors, in
+ * any combination. Directory entries are journaled (ext4, xfs): a completed sync makes every earlier change of names durable, and
+ * a prefix of the later ones survives.
  */
 import type { Random } from '../fuzz/mutate.ts';
 import { type DiskEvent, moveNames, type Trace } from './trace.ts';
@@ -11,7 +11,7 @@ const SECTOR_BYTES = 512;
 export type Image = {
   /** Files by path below the folder. */
   readonly files: ReadonlyMap<string, Buffer>;
-  /** Event behind which the power went. */
+  /** The event after which the power was cut. */
   readonly at: number;
   readonly time: number;
 };
@@ -53,7 +53,7 @@ function survivors(write: Written, path: string, random: Random): readonly Writt
     sectors.push({ offset: offset + at, bytes: bytes.subarray(at, end) });
     at = end;
   }
-  // LevelDB relies on a file system that shows appended bytes in their order, and so it may for its manifest.
+  // LevelDB relies on appended bytes becoming visible in order, and the model grants that for its manifest.
   const chance = random.below(path.includes('MANIFEST') ? 3 : 4);
   if (chance < 2) return chance === 0 ? [] : [write];
   return chance === 2
@@ -76,7 +76,7 @@ function covered(
   return { files: byFile, names };
 }
 
-/** One image of a power cut right behind event `at`. */
+/** Returns one possible image after a power cut right after event `at`. */
 export function powerCut({ events: all, paths }: Trace, at: number, random: Random): Image {
   const events = all.slice(0, at + 1);
   const durable = covered(events, paths.length);

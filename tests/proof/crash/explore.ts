@@ -21,7 +21,7 @@ export type Explored = {
 const PROBLEMS_MAX = 20;
 /** An image waits for its engine half of the time. */
 const IMAGES_AT_ONCE = 4;
-/** Furthest event behind a boundary at which the power goes. */
+/** The maximum number of events after a boundary at which the power is cut. */
 const EVENTS_BEHIND = 12;
 
 /**
@@ -52,7 +52,7 @@ export async function explore(
       const boundary = boundaries[number % boundaries.length] ?? { at: 0, kind: '' };
       visited.add(boundary.at);
       kinds.add(boundary.kind);
-      // Just before the sync ends, when most is torn; right at its end; or some events behind it.
+      // Cut just before the sync ends, when most is torn; right at its end; or some events after it.
       const behind = [-1, -1, 0, random.below(EVENTS_BEHIND)][random.below(4)] ?? 0;
       const at = Math.min(recording.trace.events.length - 1, boundary.at + behind);
       const image = powerCut(recording.trace, at, random);

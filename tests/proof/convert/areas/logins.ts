@@ -1,4 +1,4 @@
-/** The auth methods of people: userpass, GitHub and LDAP. */
+/** The auth methods for human users: userpass, GitHub and LDAP. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { ACME, ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';

@@ -16,7 +16,7 @@ const inAnHour = () => ({ iat: Math.floor(Date.now() / 1000), exp: Math.floor(Da
 
 type Request = (site: Site) => Promise<{ readonly status: number }>;
 
-/** Sends `requests` to the source now, and gives the check that the target admits the same ones. */
+/** Sends `requests` to the source now, and returns a check that the target admits the same ones. */
 async function sameDecisions(source: Site, requests: readonly Request[]) {
   async function decisions(site: Site) {
     const admitted: boolean[] = [];

@@ -45,7 +45,7 @@ async function mountUsers(site: Site, at: string): Promise<string> {
   return (await site.must('GET', `${at}sys/auth/${USERS}`)).data.accessor;
 }
 
-/** Undefined when it is refused. */
+/** Logs in. Returns undefined if the login is refused. */
 async function logIn(site: Site, user: string, at = '') {
   return (await site.call('POST', `${at}auth/${USERS}/login/${user}`, { password: user }, { token: '' })).json
     .auth;

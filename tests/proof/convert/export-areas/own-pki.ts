@@ -44,7 +44,7 @@ const NAMES = [
   'localhost',
   'ann@example.com',
 ];
-const WISHES = [
+const REQUESTS = [
   {},
   { alt_names: 'other.example' },
   { ip_sans: '10.1.2.3' },
@@ -93,7 +93,7 @@ async function restrictions(source: Site, { name, exported }: Context): Promise<
   async function decisions(site: Site): Promise<readonly string[]> {
     const all: string[] = [];
     for (const role of Object.keys(ROLES)) {
-      for (const body of NAMES.flatMap((common_name) => WISHES.map((wish) => ({ common_name, ...wish })))) {
+      for (const body of NAMES.flatMap((common_name) => REQUESTS.map((wish) => ({ common_name, ...wish })))) {
         const { status, json } = await site.call('POST', `own-pki/issue/${role}`, body);
         const hours = status === 200 && Math.round((json.data.expiration - Date.now() / 1000) / 3600);
         all.push(`${role} ${JSON.stringify(body)}: ${hours || 'refused'}`);

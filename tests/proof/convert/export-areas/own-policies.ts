@@ -12,7 +12,7 @@ type Case = {
   readonly token: string;
   readonly requests: readonly Asked[];
 };
-/** By question. A request that is allowed has the one right `allow`. */
+/** The rights by query. A request that is allowed has the one right `allow`. */
 type Rights = ReadonlyMap<string, readonly string[]>;
 
 const CASES = Number(process.env['POLICY_CASES'] ?? 24);
