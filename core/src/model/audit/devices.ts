@@ -130,8 +130,13 @@ const SMALL_LENGTH_MAX = 4096;
 
 /** The parts of a line that may be large. */
 function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: boolean): readonly unknown[] {
-  const answer = [envelope?.['data'], envelope?.['warnings'] ?? response?.warnings, response?.bare, errors];
-  return withHead ? [request.body, request.query, answer] : answer;
+  const responseParts = [
+    envelope?.['data'],
+    envelope?.['warnings'] ?? response?.warnings,
+    response?.bare,
+    errors,
+  ];
+  return withHead ? [request.body, request.query, responseParts] : responseParts;
 }
 
 function isSmall({ response }: AuditRecord, data: readonly unknown[]): boolean {

@@ -162,8 +162,8 @@ function loginAuth(record: AuditRecord, style: LineStyle): string {
 
 function policyResults({ caller, allowed, asked, operation, request }: AuditRecord): string {
   if (allowed === undefined) return '';
-  const question = { path: request.path, ...asked, operation: operation ?? request.operation };
-  const policies = allowed ? (caller?.acl.grantingPolicies(question) ?? []) : [];
+  const accessRequest = { path: request.path, ...asked, operation: operation ?? request.operation };
+  const policies = allowed ? (caller?.acl.grantingPolicies(accessRequest) ?? []) : [];
   const granting = policies
     .map(({ name, namespace }) => grantingPolicy(name, namespace ?? caller?.token.namespace))
     .join();
@@ -189,7 +189,7 @@ function tokenFields(
   const known = kept?.get(token.id);
   if (known?.token === token && known.all === all) return known;
   const shownAccessor = accessor(token.accessor, style);
-  const made = {
+  const built = {
     token,
     all,
     clientId: field('client_id', record.clientId?.()),
@@ -206,8 +206,12 @@ function tokenFields(
     issueTime: field('token_issue_time', rfc3339(token.creationTime)),
   };
   // The size counts the token itself, and its strings once more in the fields.
-  kept?.set(token.id, made, TOKEN_OVERHEAD_BYTES + 2 * (JSON.stringify(token).length + made.policies.length));
-  return made;
+  kept?.set(
+    token.id,
+    built,
+    TOKEN_OVERHEAD_BYTES + 2 * (JSON.stringify(token).length + built.policies.length),
+  );
+  return built;
 }
 
 function policyFields(all: readonly string[], token: TokenEntry): string {
@@ -269,13 +273,13 @@ function mountFields({ mount, running }: AuditRecord, { mounts }: LineStyle): Mo
       field('mount_class', mount.table === 'auth' ? 'auth' : 'secret'),
       field('mount_is_external_plugin', mount.plugin && true),
     ].join('');
-  const made = {
+  const built = {
     request: members('mount_running_version'),
     response: members('mount_running_plugin_version'),
   };
   // A pin or a registration changes the version without changing the mount.
-  if (!mount.plugin) mounts?.set(mount, made);
-  return made;
+  if (!mount.plugin) mounts?.set(mount, built);
+  return built;
 }
 
 /** Body and query together, the way Vault treats both as data of the request. */

@@ -86,20 +86,20 @@ export function* hashedJson(document: Fields, rules: HashRules): Steps<string> {
     open.separator = ',';
     if (open.outer === undefined) isClients = rules.numbers(key);
     const isShown = open.outer === undefined && rules.shown.includes(key);
-    const letters = textOf(value);
-    if (isShown || (letters !== undefined && clear?.has(key))) {
+    const valueText = textOf(value);
+    if (isShown || (valueText !== undefined && clear?.has(key))) {
       parts.push(yield* jsonText(value));
-    } else if (letters !== undefined && (isClients || typeof value === 'string')) {
+    } else if (valueText !== undefined && (isClients || typeof value === 'string')) {
       parts.push(
-        `"${letters.length < LONG_TEXT_MIN ? rules.hmac(letters) : yield* rules.longHmac(letters)}"`,
+        `"${valueText.length < LONG_TEXT_MIN ? rules.hmac(valueText) : yield* rules.longHmac(valueText)}"`,
       );
-    } else if (letters === undefined && typeof value === 'object' && value !== null) {
+    } else if (valueText === undefined && typeof value === 'object' && value !== null) {
       open = opened(value, key, open);
       parts.push(open.names === undefined ? '[' : '{');
     } else {
       parts.push(JSON.stringify(value) ?? 'null');
     }
-    seen += 1 + Math.floor(((letters?.length ?? 0) + (name?.length ?? 0)) / CHARACTERS_PER_VALUE);
+    seen += 1 + Math.floor(((valueText?.length ?? 0) + (name?.length ?? 0)) / CHARACTERS_PER_VALUE);
     if (seen < STEP_VALUES) continue;
     done += parts.join('');
     parts = [];

@@ -84,13 +84,13 @@ export function filterInput({ request, mount, operation }: AuditRecord): FilterI
 export function* withoutExcluded(line: string, { exclusions }: Selection): Steps<string> {
   if (exclusions.length === 0) return line;
   const entry = yield* readJsonExact(line);
-  const places = exclusions
+  const targets = exclusions
     .filter(({ condition }) => condition?.(entry) ?? true)
     .flatMap(({ fields }) => fields)
     .filter((path) => valueAt(entry, path) !== undefined)
     .map((path) => ({ parent: valueAt(entry, path.slice(0, -1)), name: path.at(-1) ?? '' }));
-  if (places.length === 0) return line;
-  for (const { parent, name } of places) {
+  if (targets.length === 0) return line;
+  for (const { parent, name } of targets) {
     // An item of a list becomes null, so that the others keep their numbers.
     if (Array.isArray(parent)) parent.fill(null, Number(name), Number(name) + 1);
     else Reflect.deleteProperty(Object(parent), name);

@@ -33,7 +33,7 @@ export type RaftServer = RaftCandidate & {
   readonly hasOldVoters?: boolean | undefined;
   /** False while it waits for etcd's learner slot, as a client of the other members. */
   readonly hasMember: boolean;
-  /** The state of its etcd member. Undefined if it has none yet, or that did not answer just now. */
+  /** The state of its etcd member. Undefined if it has none yet, or that did not respond just now. */
   readonly raft: { readonly term: number; readonly appliedIndex: number } | undefined;
   /** Absent while the cluster keeps its data in etcd, as version 0.2.0 does. */
   readonly store?: StoreStatus | 'unknown' | undefined;

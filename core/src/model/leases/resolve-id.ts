@@ -64,17 +64,17 @@ async function findStored(tx: ReadTx, given: string): Promise<string | undefined
 /** The path of an absent namespace is known only to its leases. Refusal 400 when there are too many folders to tell. */
 async function searchFolders(tx: ReadTx, given: string): Promise<string | undefined> {
   const folders = [''];
-  let room = SEARCHED_NAMES_MAX;
+  let budget = SEARCHED_NAMES_MAX;
   for (const folder of folders) {
     const [first] = await tx.list(LEASE_PREFIX + folder, { limit: 1 });
     if (!first?.endsWith('/')) continue;
-    const names = await tx.list(LEASE_PREFIX + folder, { limit: room });
+    const names = await tx.list(LEASE_PREFIX + folder, { limit: budget });
     for (const name of names.filter((one) => one.endsWith('/') && isNamespaceName(one.slice(0, -1)))) {
       if (await isStored(tx, folder + name + given)) return folder + name + given;
       folders.push(folder + name);
     }
-    room -= names.length;
-    if (room === 0)
+    budget -= names.length;
+    if (budget === 0)
       throw badRequest(
         'invalid lease: its namespace is not on this cluster; put the former path of that namespace before the ID',
       );

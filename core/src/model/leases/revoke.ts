@@ -57,8 +57,8 @@ export async function claimRevocation(
 export async function revokeUndelivered(tx: Tx, deps: TokenDeps, id: string): Promise<void> {
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind !== 'secret') return;
-  const { unconfirmed: _over, cancelled: _known, ...made } = row;
-  hasten(tx, deps, made, false, row);
+  const { unconfirmed: _over, cancelled: _known, ...created } = row;
+  hasten(tx, deps, created, false, row);
 }
 
 /** Removes the lease of a secret that is revoked, or was never created. */

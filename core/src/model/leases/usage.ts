@@ -52,11 +52,11 @@ async function* eachPage<T>(
   let after: string | undefined;
   for (let seen = 0; seen < USAGE_ROWS_MAX; ) {
     const limit = Math.min(pageRows, USAGE_ROWS_MAX - seen);
-    const { keys, made } = await readUnvalidated(store, async (tx) => {
+    const { keys, made: result } = await readUnvalidated(store, async (tx) => {
       const found = await tx.scan(prefix, limit, after);
       return { keys: found, made: await read(tx, found) };
     });
-    yield made;
+    yield result;
     seen += keys.length;
     if (keys.length < limit) return;
     after = keys.at(-1);

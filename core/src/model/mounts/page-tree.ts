@@ -126,13 +126,13 @@ export class PageTree<V, T extends ReadTx = Tx> {
     fresh: () => number,
   ): Promise<Page | undefined> {
     const { height, items } = page;
-    const place = floorIndex(items, key);
+    const floor = floorIndex(items, key);
     if (height === 0) {
-      const replaced = items[place]?.[0] === key ? 1 : 0;
+      const replaced = items[floor]?.[0] === key ? 1 : 0;
       const added: Item[] = value === undefined ? [] : [[key, value]];
-      return { height, items: items.toSpliced(place + 1 - replaced, replaced, ...added) };
+      return { height, items: items.toSpliced(floor + 1 - replaced, replaced, ...added) };
     }
-    const at = Math.max(0, place);
+    const at = Math.max(0, floor);
     const child = await this.#changed(await this.#read(childAt(page, at), page), key, value, fresh);
     return child === undefined ? undefined : this.#withChild(page, at, child, fresh);
   }

@@ -180,7 +180,7 @@ export async function filtersFollowMount(tx: Tx, { before, after }: MountChange)
   if (tx.isOutsideSet || (after ?? before)?.local || (before && after && slotOf(before) === slotOf(after)))
     return;
   for (const filter of await allFilters(tx)) {
-    const next = after ? placed(filter, after, before === undefined) : before && removed(filter, before);
+    const next = after ? withMountAt(filter, after, before === undefined) : before && removed(filter, before);
     if (next === undefined || next === filter) continue;
     putJson(tx, filterKey(filter.id), before && after ? await revised(tx, next) : next);
   }
@@ -222,7 +222,7 @@ export function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): bo
   return isListed || (builtinOf !== undefined && paths.some((path) => path.startsWith(builtinOf.path)));
 }
 
-function placed(filter: PathsFilter, mount: MountEntry, isNew: boolean): PathsFilter {
+function withMountAt(filter: PathsFilter, mount: MountEntry, isNew: boolean): PathsFilter {
   const { uuid } = mount;
   const path = mountRequestPath(mount);
   const byPath = passesByPath(filter, mount);

@@ -63,17 +63,17 @@ export function parsePasswordPolicy(source: string): PasswordPolicy {
  * sets, then shuffled.
  */
 export function generatePassword(entropy: Entropy, policy: PasswordPolicy): string {
-  const letters: string[] = [];
+  const characters: string[] = [];
   for (const rule of policy.rules) {
-    for (let i = 0; i < rule.minChars; i++) letters.push(pick(entropy, rule.charset));
+    for (let i = 0; i < rule.minChars; i++) characters.push(pick(entropy, rule.charset));
   }
   const all = [...new Set(policy.rules.flatMap((rule) => rule.charset))];
-  while (letters.length < policy.length) letters.push(pick(entropy, all));
-  for (let i = letters.length - 1; i > 0; i--) {
+  while (characters.length < policy.length) characters.push(pick(entropy, all));
+  for (let i = characters.length - 1; i > 0; i--) {
     const j = below(entropy, i + 1);
-    [letters[i], letters[j]] = [letters[j] ?? '', letters[i] ?? ''];
+    [characters[i], characters[j]] = [characters[j] ?? '', characters[i] ?? ''];
   }
-  return letters.join('');
+  return characters.join('');
 }
 
 function charsetRule(block: Block): PasswordPolicy['rules'][number] {
@@ -82,12 +82,12 @@ function charsetRule(block: Block): PasswordPolicy['rules'][number] {
   const charset = lastItemNamed(block.body, 'charset')?.value;
   if (charset?.kind !== 'string' || charset.value === '')
     throw new HclError('no charset specified', block.position);
-  const letters = [...new Set(charset.value)];
-  if (letters.length > PASSWORD_CHARSET_MAX) throw new HclError('charset is too large', block.position);
-  if (letters.some((letter) => !/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(letter))) {
+  const characters = [...new Set(charset.value)];
+  if (characters.length > PASSWORD_CHARSET_MAX) throw new HclError('charset is too large', block.position);
+  if (characters.some((character) => !/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(character))) {
     throw new HclError('non-printable character in charset', block.position);
   }
-  return { charset: letters, minChars: integer(block.body, 'min-chars', 0) };
+  return { charset: characters, minChars: integer(block.body, 'min-chars', 0) };
 }
 
 function integer(object: HclObject, name: string, absent?: number): number {
@@ -99,8 +99,8 @@ function integer(object: HclObject, name: string, absent?: number): number {
   return value.value;
 }
 
-function pick(entropy: Entropy, letters: readonly string[]): string {
-  return letters[below(entropy, letters.length)] ?? '';
+function pick(entropy: Entropy, characters: readonly string[]): string {
+  return characters[below(entropy, characters.length)] ?? '';
 }
 
 /** Returns a uniformly random number from 0 to `bound` - 1. */

@@ -96,9 +96,9 @@ export async function cleanRevoked(
   ]);
   const rows = children.length === 0 ? 0 : await cleanChildren(tx, id, note, children);
   if (children.length === childrenMax) return { rows, done: false };
-  const room = Math.max(1, rowsMax - rows);
-  for (const key of cubbyhole.slice(0, room)) tx.delete(key);
-  return { rows: rows + Math.min(room, cubbyhole.length), done: cubbyhole.length < room };
+  const budget = Math.max(1, rowsMax - rows);
+  for (const key of cubbyhole.slice(0, budget)) tx.delete(key);
+  return { rows: rows + Math.min(budget, cubbyhole.length), done: cubbyhole.length < budget };
 }
 
 function timeRevocation(tx: Tx, { env }: TokenDeps, name: string): void {

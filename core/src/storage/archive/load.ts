@@ -18,14 +18,14 @@ const PATCHED_AT_ONCE_MAX = 64;
 export class SnapshotLoader implements StateSink {
   readonly begin: string = BEGIN_NAME;
   readonly #ledger: Reading & Following;
-  #filling: BulkLoad | undefined;
+  #bulkLoad: BulkLoad | undefined;
   #last: Key = '';
   readonly #waiting: (readonly EncodedRecord[])[] = [];
   #waitingBytes = 0;
 
   constructor(ledger: Reading & Following) {
     this.#ledger = ledger;
-    this.#filling = ledger.bulkLoad();
+    this.#bulkLoad = ledger.bulkLoad();
   }
 
   async entries(entries: readonly Entry[]): Promise<void> {
@@ -33,29 +33,29 @@ export class SnapshotLoader implements StateSink {
       ({ key }, at) => compareKeys(entries[at - 1]?.key ?? this.#last, key) < 0,
     );
     this.#last = entries.at(-1)?.key ?? this.#last;
-    if (this.#filling !== undefined && isInOrder) return this.#filling.add(entries);
-    await this.#endFilling();
+    if (this.#bulkLoad !== undefined && isInOrder) return this.#bulkLoad.add(entries);
+    await this.#endBulkLoad();
     for (let at = 0; at < entries.length; at += PATCHED_AT_ONCE_MAX) {
       await this.#ledger.patch(entries.slice(at, at + PATCHED_AT_ONCE_MAX));
     }
   }
 
   async records(records: readonly EncodedRecord[]): Promise<void> {
-    if (this.#filling === undefined) return this.#ledger.patchFromWal(records);
+    if (this.#bulkLoad === undefined) return this.#ledger.patchFromWal(records);
     // Copy the bytes: a view would retain the whole chunk of the file.
     this.#waiting.push(records.map((record) => ({ ...record, bytes: new Uint8Array(record.bytes) })));
     for (const { bytes } of records) this.#waitingBytes += bytes.length;
-    if (this.#waitingBytes > WAITING_BYTES_MAX) await this.#endFilling();
+    if (this.#waitingBytes > WAITING_BYTES_MAX) await this.#endBulkLoad();
   }
 
   async end(head: Head): Promise<void> {
-    await this.#endFilling();
+    await this.#endBulkLoad();
     await this.#ledger.settle(head);
   }
 
-  async #endFilling(): Promise<void> {
-    await this.#filling?.finish(() => undefined);
-    this.#filling = undefined;
+  async #endBulkLoad(): Promise<void> {
+    await this.#bulkLoad?.finish(() => undefined);
+    this.#bulkLoad = undefined;
     for (const records of this.#waiting.splice(0)) await this.#ledger.patchFromWal(records);
   }
 }

@@ -854,10 +854,10 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   #sealOwn(key: string, plaintext: Bytes, keyring: OpenKeyring): Bytes {
-    const place = { use: USE_ENTRY, barrierId: keyring.id, name: utf8(key) } as const;
+    const context = { use: USE_ENTRY, barrierId: keyring.id, name: utf8(key) } as const;
     const [own] = keyring.own;
     assert(own !== undefined, 'a keyring has a key for own entries');
-    return sealEnvelope(own.handle, own.term, place, plaintext, this.#env.entropy);
+    return sealEnvelope(own.handle, own.term, context, plaintext, this.#env.entropy);
   }
 
   #openFor(use: typeof USE_CIPHER, name: Bytes, sealed: Bytes, keyring: OpenKeyring): Bytes | undefined {

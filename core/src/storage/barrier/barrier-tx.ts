@@ -274,10 +274,10 @@ export class BarrierTx implements Tx {
     const handle = own ? own.shift()?.handle : keyring.handles.get(term ?? -1);
     // A key rotation has just committed, and the keyring in memory is about to be updated.
     if (term !== undefined && handle === undefined) throw new Conflict('the entry is under a newer key');
-    const place: EnvelopeContext = { use: USE_ENTRY, barrierId: keyring.id, name: slabUtf8(key) };
-    let value = handle && openEnvelope(handle, place, stored);
+    const context: EnvelopeContext = { use: USE_ENTRY, barrierId: keyring.id, name: slabUtf8(key) };
+    let value = handle && openEnvelope(handle, context, stored);
     // The term of an `own/` entry is part of a root key's ID, so two keys may share it.
-    if (own) for (const other of own) value ??= openEnvelope(other.handle, place, stored);
+    if (own) for (const other of own) value ??= openEnvelope(other.handle, context, stored);
     if (value === undefined)
       throw new Fault('a stored entry cannot be decrypted: it is damaged or belongs to another barrier');
     return value;

@@ -15,9 +15,9 @@ export function derive<T>(
   compute: (tx: ReadTx) => Promise<T>,
 ): Promise<T> {
   const { namespace, isOutsideSet } = tx;
-  const place = namespace === undefined ? '' : JSON.stringify([namespace.id, namespace.path]);
+  const scope = namespace === undefined ? '' : JSON.stringify([namespace.id, namespace.path]);
   const derived = inNamespace(tx, undefined).derived?.({
-    key: [kind.name, isOutsideSet ? '' : 'set', place, name].join(' '),
+    key: [kind.name, isOutsideSet ? '' : 'set', scope, name].join(' '),
     kind,
     reader: namespace,
     isOutsideSet,

@@ -118,8 +118,8 @@ class NamespaceTx implements Tx {
     const stored = storedKey(this.namespace, prefix);
     if (stored === prefix) return this.root.scan(prefix, limit, after, this.namespace);
     if (after !== undefined && !after.startsWith(prefix) && after > prefix) return [];
-    const behind = after?.startsWith(prefix) ? stored + after.slice(prefix.length) : undefined;
-    return (await this.root.scan(stored, limit, behind, this.namespace)).map(
+    const storedAfter = after?.startsWith(prefix) ? stored + after.slice(prefix.length) : undefined;
+    return (await this.root.scan(stored, limit, storedAfter, this.namespace)).map(
       (key) => prefix + key.slice(stored.length),
     );
   }

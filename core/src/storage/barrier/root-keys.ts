@@ -201,10 +201,10 @@ export class RootKeys {
     }
   }
 
-  #sealUnder(next: Bytes, place: EnvelopeContext, entropy: Entropy): Bytes {
+  #sealUnder(next: Bytes, context: EnvelopeContext, entropy: Entropy): Bytes {
     const plain = concat(EMPTY, ...this.#held.values());
     try {
-      return sealEnvelope(this.#crypto.aeadKey(next), 0, place, plain, entropy);
+      return sealEnvelope(this.#crypto.aeadKey(next), 0, context, plain, entropy);
     } finally {
       wipe(plain);
     }
@@ -218,10 +218,10 @@ function envelopeContextOf(key: string, header: Bytes = EMPTY): EnvelopeContext 
 function openKeys(
   crypto: Crypto,
   rootKey: Bytes,
-  place: EnvelopeContext,
+  context: EnvelopeContext,
   envelope: Bytes,
 ): readonly Bytes[] | undefined {
-  const plain = openEnvelope(crypto.aeadKey(rootKey), place, envelope);
+  const plain = openEnvelope(crypto.aeadKey(rootKey), context, envelope);
   return (
     plain &&
     Array.from({ length: plain.length / KEY_BYTES }, (_, n) =>

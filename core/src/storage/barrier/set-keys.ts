@@ -35,7 +35,7 @@ const OF_EACH_CLUSTER: readonly string[] = [
   'shared/import/',
 ];
 
-/** The same as key ranges. */
+/** The keys of `OF_EACH_CLUSTER`, as key ranges. */
 export const RANGES_OF_EACH_CLUSTER: readonly { readonly from: Key; readonly to: Key }[] =
   OF_EACH_CLUSTER.map((from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }));
 

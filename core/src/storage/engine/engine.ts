@@ -151,11 +151,11 @@ export function isEmbedded(engine: StorageEngine): engine is EmbeddedEngine {
 export function prefixEnd(prefix: string): Key {
   assert(prefix !== '', 'prefixEnd of the empty prefix');
   if (prefix.endsWith('/')) return `${prefix.slice(0, -1)}0`;
-  const letters = [...prefix];
-  for (let last = letters.pop(); last !== undefined; last = letters.pop()) {
+  const characters = [...prefix];
+  for (let last = characters.pop(); last !== undefined; last = characters.pop()) {
     const point = last.codePointAt(0) as number;
     if (point === 0x10ffff) continue;
-    return letters.join('') + String.fromCodePoint(point === 0xd7ff ? 0xe000 : point + 1);
+    return characters.join('') + String.fromCodePoint(point === 0xd7ff ? 0xe000 : point + 1);
   }
   throw new RangeError('no key comes after this prefix');
 }

@@ -249,7 +249,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.indexed.written(keys);
     for (const record of draft.records) this.tail.push(record);
     for (const listener of this.#indexListeners) this.#call(() => listener(draft.indexChanges));
-    this.#tell(keys, draft.records);
+    this.#notify(keys, draft.records);
   }
 
   /**
@@ -299,7 +299,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.indexed.clear();
     if (!hasSameFiles) this.integrity.compared([], false);
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
-    this.#tell([], []);
+    this.#notify([], []);
     this.onWritten?.();
   }
 
@@ -351,7 +351,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     });
   }
 
-  #tell(keys: readonly Key[], records: readonly EncodedRecord[]): void {
+  #notify(keys: readonly Key[], records: readonly EncodedRecord[]): void {
     const head = this.#content.head;
     if (keys.length > 0)
       for (const listener of this.#changeListeners) this.#call(() => listener(keys, head, records));

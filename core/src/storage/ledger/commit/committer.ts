@@ -40,7 +40,7 @@ export class Committer {
   clock: Clock;
   readonly #machine: StateMachine;
   readonly #inbox: Inbox | undefined;
-  readonly #gathering: CommitDelay | undefined;
+  readonly #commitDelay: CommitDelay | undefined;
   #queue: Waiting[] = [];
   #draining = false;
   #frozen: Error | undefined;
@@ -49,7 +49,7 @@ export class Committer {
     this.clock = machine.env.clock;
     this.#inbox = inbox;
     this.#machine = machine;
-    this.#gathering = machine.membership && new CommitDelay(machine.env);
+    this.#commitDelay = machine.membership && new CommitDelay(machine.env);
   }
 
   commit(
@@ -60,7 +60,7 @@ export class Committer {
     assert(transaction.machine === this.#machine, 'commit: the transaction is of another ledger');
     return new Promise((resolve, reject) => {
       this.#queue.push({ transaction, epoch, passesFreeze, resolve, reject });
-      this.#gathering?.arrived(this.#queue.length);
+      this.#commitDelay?.arrived(this.#queue.length);
       if (!this.#draining) void this.#drain();
     });
   }
@@ -94,7 +94,7 @@ export class Committer {
   }
 
   async #commitGroup(): Promise<void> {
-    const gathered = this.#gathering?.wait(this.#queue.length);
+    const gathered = this.#commitDelay?.wait(this.#queue.length);
     if (gathered !== undefined) await gathered;
     const { clock } = this.#machine.env;
     const begun = clock.monotonic();
@@ -126,7 +126,7 @@ export class Committer {
     const mayGrow = this.#queue.length === 0 && refused.length === 0;
     try {
       if (placed.length > 0 && draft.entries.size > 0) await this.#machine.write(draft, 'noted');
-      if (mayGrow) this.#gathering?.committed(taken + this.#queue.length, clock.monotonic() - begun);
+      if (mayGrow) this.#commitDelay?.committed(taken + this.#queue.length, clock.monotonic() - begun);
       for (const { waiting, result } of placed) waiting.resolve(result);
     } catch (error) {
       for (const { waiting } of placed) waiting.reject(error);

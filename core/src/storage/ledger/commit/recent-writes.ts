@@ -85,7 +85,7 @@ export class RecentWrites {
     return this.changedAmong({ includes: (key) => isWithin(key, range) }, sequence);
   }
 
-  /** The same for any set of keys. */
+  /** Like `changedWithin`, for any set of keys. */
   changedAmong(reads: { includes(key: Key): boolean }, sequence: number): boolean {
     if (sequence < this.#floor) return true;
     if (

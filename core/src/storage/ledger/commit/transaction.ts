@@ -70,7 +70,7 @@ export class Transaction implements LedgerTransaction {
           throw error;
         await machine.repairPages?.();
       });
-      // The index pages are new, or another generation has replaced this one, whose rows are being deleted.
+      // The pages are new, or another generation has replaced this one, whose rows are being deleted.
       if (isIntact === undefined || machine.content.rows !== content.rows) continue;
       if (isIntact) return value;
       const { catchUp } = machine;

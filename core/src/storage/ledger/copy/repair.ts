@@ -51,14 +51,14 @@ export function mustBeAt(content: Content, head: Head): void {
 export async function sweepLog(machine: StateMachine): Promise<boolean> {
   const { rows, oldest, head } = machine.content;
   const stale: Key[] = [];
-  const places = [
+  const ranges = [
     { from: rows.log, to: rows.logRow(oldest) },
     { from: rows.logRow(head.index + 1), to: rows.logRow(Number.MAX_SAFE_INTEGER) },
   ];
-  for (const place of places) {
+  for (const bounds of ranges) {
     const limit = SWEEP_ROWS_MAX - stale.length;
     if (limit > 0) {
-      const found = await machine.engine.range({ ...place, limit, keysOnly: true });
+      const found = await machine.engine.range({ ...bounds, limit, keysOnly: true });
       stale.push(...found.map(({ key }) => key));
     }
   }

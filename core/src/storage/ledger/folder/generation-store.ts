@@ -304,7 +304,7 @@ export class GenerationStore implements GenerationFolder {
       await this.checkRoom(bytes.length, need);
       const { oldest } = this.#log;
       this.#take(frame, all, await this.#segments.append(bytes));
-      this.#workBehind(oldest !== this.#log.oldest);
+      this.#startBackgroundWork(oldest !== this.#log.oldest);
     });
   }
 
@@ -443,7 +443,7 @@ export class GenerationStore implements GenerationFolder {
     this.#log = advanced(this.#log, frame, position);
   }
 
-  #workBehind(hasTruncated: boolean): void {
+  #startBackgroundWork(hasTruncated: boolean): void {
     if (!this.#isDraining && (this.#data.isDue || this.#own.isDue)) {
       this.#isDraining = true;
       // The next commit reports a failure.

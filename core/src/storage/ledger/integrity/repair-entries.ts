@@ -19,7 +19,7 @@ const BATCH_BYTES_MAX: number = 512 * 1024;
 /** Writes those of `candidates` that repair known damage, and returns how many did. */
 export async function repairEntries(machine: StateMachine, candidates: readonly Write[]): Promise<number> {
   const waiting = candidates.filter(({ key }) => machine.integrity.has(key));
-  let healed = 0;
+  let repaired = 0;
   while (waiting.length > 0) {
     await machine.exclusive(async () => {
       const draft = machine.draft();
@@ -30,10 +30,10 @@ export async function repairEntries(machine: StateMachine, candidates: readonly 
           draft.write(write.key, write.value);
       }
       if (draft.entries.size > 0) await machine.write(draft, 'new', machine.locally);
-      healed += draft.entries.size;
+      repaired += draft.entries.size;
     });
   }
-  return healed;
+  return repaired;
 }
 
 /**
@@ -50,19 +50,19 @@ export async function salvage(
   const pace = paceOf(machine.env);
   const read: Write[] = [];
   const owners = new Map<string, Key>();
-  let healed = 0;
+  let repaired = 0;
   for (const { keyClass, keyHash, key } of integrity.findings()) {
     const hash = fromHex(keyHash);
     const valueHash = hash && lookup(machine.content[keyClass], hash);
     if (valueHash !== undefined && key !== undefined) {
       owners.set(toHex(valueHash), key);
       read.push({ key, value: await readableValue(machine, key) });
-      if (read.length === BATCH_ENTRIES_MAX) healed += await repairEntries(machine, read.splice(0));
+      if (read.length === BATCH_ENTRIES_MAX) repaired += await repairEntries(machine, read.splice(0));
     }
     await pace();
   }
-  healed += await repairEntries(machine, read);
-  if (integrity.isUnlocated || integrity.isIndexLost) return healed;
+  repaired += await repairEntries(machine, read);
+  if (integrity.isUnlocated || integrity.isIndexLost) return repaired;
   for (const keyClass of REPLICATED_CLASSES) {
     for await (const page of pagesOf(engine, rows.dataRow(`${keyClass}/`))) {
       const found = page
@@ -77,16 +77,16 @@ export async function salvage(
         else renamed.push({ key, value: stray.value });
       }
       await repairEntries(machine, renamed);
-      healed += await repairEntries(machine, found);
+      repaired += await repairEntries(machine, found);
       if (others.length > 0) await keep(others);
-      healed += await repairEntries(
+      repaired += await repairEntries(
         machine,
         strays.map(({ key }) => ({ key, value: undefined })),
       );
       await pace();
     }
   }
-  return healed;
+  return repaired;
 }
 
 /** Deletes the damaged values that `isUseless` picks. They stay in the index, as missing entries. */

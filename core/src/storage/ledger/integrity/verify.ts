@@ -113,10 +113,10 @@ async function findingsAt(
 ): Promise<DamageFinding[]> {
   const pace = paceOf(machine.env);
   const findings: DamageFinding[] = [];
-  for (const place of paths) {
+  for (const classPath of paths) {
     if (findings.length >= FINDINGS_MAX) break;
-    const keyClass = place.startsWith('shared/') ? 'shared' : 'local';
-    const path = place.slice(keyClass.length + 1);
+    const keyClass = classPath.startsWith('shared/') ? 'shared' : 'local';
+    const path = classPath.slice(keyClass.length + 1);
     const stored = new Map(hashesBelow(found[keyClass], path, machine.sha256));
     const indexed = new Map(hashesBelow(expected[keyClass], path, machine.sha256));
     for (const keyHash of new Set([...stored.keys(), ...indexed.keys()])) {

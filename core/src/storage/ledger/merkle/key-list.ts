@@ -20,10 +20,10 @@ export class KeyList {
 
   at(number: number): Bytes {
     const block = this.#blocks[Math.floor(number / BLOCK_KEYS)];
-    const place = number % BLOCK_KEYS;
-    if (block === undefined) return this.#newest[place] as Bytes;
+    const position = number % BLOCK_KEYS;
+    if (block === undefined) return this.#newest[position] as Bytes;
     const { bytes, ends } = block;
-    return slabConcat(bytes.subarray(0, ends[0]), bytes.subarray(ends[place], ends[place + 1]));
+    return slabConcat(bytes.subarray(0, ends[0]), bytes.subarray(ends[position], ends[position + 1]));
   }
 }
 

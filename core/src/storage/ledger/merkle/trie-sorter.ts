@@ -65,16 +65,16 @@ export class TrieSorter {
 }
 
 function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
-  const chunkOf = (place: number) => chunks[Math.floor(place / CHUNK_ENTRIES)] as Bytes;
+  const chunkOf = (position: number) => chunks[Math.floor(position / CHUNK_ENTRIES)] as Bytes;
   const count = arrivals.length;
   // Plain numbers sort without a call for each pair. The first byte is equal, and the next three tell nearly all apart.
   const numbers = new Float64Array(count);
-  for (let place = 0; place < count; place++) {
-    const chunk = chunkOf(place);
-    const at = offsetOf(place);
+  for (let position = 0; position < count; position++) {
+    const chunk = chunkOf(position);
+    const at = offsetOf(position);
     const bits =
       ((chunk[at + 1] as number) << 16) | ((chunk[at + 2] as number) << 8) | (chunk[at + 3] as number);
-    numbers[place] = bits * POSITIONS + place;
+    numbers[position] = bits * POSITIONS + position;
   }
   yield;
   numbers.sort();
@@ -90,13 +90,16 @@ function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
       while (alikeEnd < count && bitsAt(alikeEnd) === bitsAt(i)) alikeEnd += 1;
       if (alikeEnd > i + 1) numbers.subarray(i, alikeEnd).sort(byHash);
     }
-    const place = placeOf(numbers[i] as number);
-    entries.set(chunkOf(place).subarray(offsetOf(place), offsetOf(place) + ENTRY_BYTES), i * ENTRY_BYTES);
-    inOrder[i] = arrivals[place] as number;
+    const position = placeOf(numbers[i] as number);
+    entries.set(
+      chunkOf(position).subarray(offsetOf(position), offsetOf(position) + ENTRY_BYTES),
+      i * ENTRY_BYTES,
+    );
+    inOrder[i] = arrivals[position] as number;
   }
   return { entries, arrivals: inOrder };
 }
 
-function offsetOf(place: number): number {
-  return (place % CHUNK_ENTRIES) * ENTRY_BYTES;
+function offsetOf(position: number): number {
+  return (position % CHUNK_ENTRIES) * ENTRY_BYTES;
 }

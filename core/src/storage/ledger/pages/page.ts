@@ -97,7 +97,7 @@ export class PageEncoder {
 export class PageCursor {
   /** The key that was decoded last, and the number of its entry. */
   #key: Bytes = new Uint8Array(KEY_BYTES);
-  #keyPlace = -1;
+  #keyPosition = -1;
   /** Number of the current entry. */
   #position = -1;
   /** Where the keys up to the current one begin in the page. */
@@ -112,7 +112,7 @@ export class PageCursor {
     this.#count = count;
     this.#at = count * ENTRY_BYTES;
     this.#position = -1;
-    this.#keyPlace = -1;
+    this.#keyPosition = -1;
   }
 
   /** Moves forward to the entry with the key hash at `offset` of `hashes`. If there is none, it stops before the first greater one. */
@@ -133,13 +133,13 @@ export class PageCursor {
     const length = uint16At(page, start) + uint16At(page, start + 2);
     this.#key = withCapacity(this.#key, length);
     const key = this.#key;
-    for (let place = this.#position, missing = length; place > this.#keyPlace; place--) {
-      const at = this.#starts[place] as number;
+    for (let position = this.#position, missing = length; position > this.#keyPosition; position--) {
+      const at = this.#starts[position] as number;
       const shared = uint16At(page, at);
       for (; missing > shared; missing--)
         key[missing - 1] = page[at + KEY_HEADER_BYTES + missing - 1 - shared] as number;
     }
-    this.#keyPlace = this.#position;
+    this.#keyPosition = this.#position;
     return key.subarray(0, length);
   }
 

@@ -174,7 +174,7 @@ export class PagedIndex {
 
   async #build(keyClass: ReplicatedClass, trie: Trie, pace: Pace, keys: PageKeys): Promise<PagedClass> {
     const depth = Directory.depthFor(trie.count);
-    await this.#needRoom(trie.count * PAGED_ENTRY_BYTES);
+    await this.#requireFreeSpace(trie.count * PAGED_ENTRY_BYTES);
     return this.#write({
       trie,
       depth,
@@ -288,7 +288,7 @@ export class PagedIndex {
     }
   }
 
-  async #needRoom(bytes: number): Promise<void> {
+  async #requireFreeSpace(bytes: number): Promise<void> {
     if (bytes > 0 && !(await this.#folder.hasFreeSpace(bytes)))
       throw new NoFreeSpace('no space left on device');
   }
@@ -334,8 +334,8 @@ export class PagedIndex {
     const isWorthIt =
       wanted !== pages.depth || file.size - liveBytes > Math.max(liveBytes, GARBAGE_BYTES_MIN);
     const rewrites = changes === 'all' || (isWorthIt && (await this.#folder.hasFreeSpace(liveBytes)));
-    if (changes === 'all') await this.#needRoom(liveBytes);
-    else if (!rewrites) await this.#needRoom(liveBytes * Math.min(1, changes / slots));
+    if (changes === 'all') await this.#requireFreeSpace(liveBytes);
+    else if (!rewrites) await this.#requireFreeSpace(liveBytes * Math.min(1, changes / slots));
     const target = rewrites ? await this.#newFile(keyClass) : file;
     const depth = rewrites ? wanted : pages.depth;
     return this.#write({ trie, depth, target, before: { pages, isInTarget: !rewrites }, keys, pace });

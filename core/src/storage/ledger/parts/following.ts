@@ -19,7 +19,7 @@ export type FollowingDeps = {
 };
 
 export function following({ machine, log, inbox, isFillable, sweep }: FollowingDeps): Following {
-  let filling = isFillable ? new BulkLoader(machine) : undefined;
+  let loader = isFillable ? new BulkLoader(machine) : undefined;
   const endings = new Mutex();
   function beginLogAnew(): void {
     log.beginAnew();
@@ -42,8 +42,8 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
     patch: (writes) => machine.exclusive(() => patch(machine, writes)),
     bulkLoad() {
       const { shared, local } = machine.content;
-      if (shared.count + local.count > 0 || filling?.isFinished) filling = undefined;
-      return filling;
+      if (shared.count + local.count > 0 || loader?.isFinished) loader = undefined;
+      return loader;
     },
     patchFromWal: (records) => machine.exclusive(() => patchFromWal(machine, records)),
     async settle(head) {

@@ -125,10 +125,14 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  async function start(asked: RekeyOptions, address: string, needsNoShares = false): Promise<RekeyStatus> {
+  async function start(
+    requested: RekeyOptions,
+    address: string,
+    needsNoShares = false,
+  ): Promise<RekeyStatus> {
     deps.rekeyGuard?.mustAllow?.();
     const keepsShares = target === 'barrier' && (await hasRecoveryKeys(deps));
-    const options = keepsShares ? withoutShares(asked) : asked;
+    const options = keepsShares ? withoutShares(requested) : requested;
     if (options.backup && options.pgpKeys.length === 0) {
       throw badRequest('cannot request a backup of the new keys without providing PGP keys for encryption');
     }

@@ -121,10 +121,10 @@ function ceremony(deps: CeremonyDeps, slot: Slot, strategy: Strategy): TokenCere
     start: (options, address) => slot.alone.run(() => start(deps, slot, strategy, options, address)),
     update: (share, nonce, address, deliver = false, rejectsWrong = false) =>
       slot.alone.run(async () => {
-        const answer = await update(deps, slot, strategy, share, nonce, address, rejectsWrong);
-        if (deliver && answer.complete)
-          slot.ended = { nonce, outcome: 'completed', encoded_token: answer.encoded_token };
-        return answer;
+        const response = await update(deps, slot, strategy, share, nonce, address, rejectsWrong);
+        if (deliver && response.complete)
+          slot.ended = { nonce, outcome: 'completed', encoded_token: response.encoded_token };
+        return response;
       }),
     cancel(caller) {
       if (caller !== undefined) checkCancel(deps, slot, caller);
