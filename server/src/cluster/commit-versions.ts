@@ -57,7 +57,7 @@ export class VersionClient {
     this.#log = log;
   }
 
-  /** An `AskVersion`. Reads never wait for a handshake: without a connection it rejects, and connects in the background. */
+  /** A `FetchCommitVersion`. Reads never wait for a handshake: without a connection it rejects, and connects in the background. */
   readonly ask = async (active: ActiveNode, signal: Signal): Promise<string | undefined> => {
     const connection = this.#take(active);
     const close = () => connection.close();

@@ -141,7 +141,7 @@ export class HeldKeys {
     });
   }
 
-  /** For sys/unseal with `reset`. */
+  /** Discards the submitted shares, for sys/unseal with `reset`. */
   reset(): void {
     if (this.#state.kind === 'open') throw badRequest('vault is unsealed');
     this.forget();

@@ -20,7 +20,7 @@ export class MemberData {
     this.#deps = { env, host, store, member };
   }
 
-  /** Needs a quorum, unless the store has the data. */
+  /** Opens the member's storage. It needs a quorum, unless the store has the data. */
   async open(pause: RequestPause, signal: Signal): Promise<Pick<ClusterNodeDeps, 'storage' | 'leaser'>> {
     const { env, host, store, member } = this.#deps;
     if ((await store.kind()) === 'member-without-data') {

@@ -2,7 +2,7 @@
 export class RequestPause {
   #current: { readonly ended: PromiseWithResolvers<void>; holders: number } | undefined;
 
-  /** Undefined while requests may pass. */
+  /** Resolves when the pause ends. Undefined while there is no pause. */
   get ended(): Promise<void> | undefined {
     return this.#current?.ended.promise;
   }

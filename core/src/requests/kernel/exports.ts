@@ -32,7 +32,7 @@ export interface ExportSteps {
 export interface ExportControl {
   prepare(request: ExportRequest): Promise<void>;
   status(operator: string): ExportStatus;
-  /** Refusal 400 unless `nonce` is that of the latest export. */
+  /** Returns the steps of the latest export. Throws Refusal 400 unless `nonce` is that export's. */
   byNonce(nonce: string): ExportSteps;
   /** With `force`, a cluster whose export has completed serves again. */
   cancel(force: boolean): Promise<void>;

@@ -1,9 +1,9 @@
 /**
- * A request from its arrival to its answer, on every thread of every node: catch up, count it under the rate limits, enter the
- * gate, wait for the state that it needs, route it, run its row of the matrix, confirm that this node may still answer.
+ * Runs a request from its arrival to its response, on every thread of every node: catch up, count it under the rate limits, enter
+ * the gate, wait for the state that it needs, route it, run its row of the matrix, confirm that this node may still respond.
  *
  * Invariants:
- * - Every failure becomes an answer. One that names another destination has stored nothing here.
+ * - Every failure becomes a response. One that names another destination has stored nothing here.
  * - A request worker and a standby read are tentative: they route a request before they count it, and pass on whatever fails
  *   before the matrix. The main thread of the active node explains every mistake in a path.
  * - A node counts a request once and writes one request line for it, whichever of its threads ran it.
@@ -51,7 +51,7 @@ import {
 export type Thread = {
   /** The value of X-Vault-Index after a write. */
   indexHeader(atPrimary: number): Promise<string | undefined>;
-  /** Undefined when this node may certainly still answer. */
+  /** Confirms that this node may still respond. Returns undefined if that is already certain. */
   confirmServing(path: string, hasCommitted: boolean): Promise<void> | undefined;
 } & (
   | { readonly kind: 'main'; readonly gate: Gate }
@@ -62,9 +62,9 @@ export type Thread = {
 /** What a serving scope adds for the requests of clients. */
 export type Serving = {
   readonly rateLimits: RateLimits;
-  /** Undefined unless the rate limits are being reloaded. */
+  /** Resolves when the rate limits are reloaded. Undefined if no reload is running. */
   settings(): Promise<void> | undefined;
-  /** Undefined unless this node is a standby that serves reads now. */
+  /** The source of standby reads. Undefined unless this node is a standby that serves reads now. */
   standbyReads(): ReadSource | undefined;
 };
 

@@ -142,7 +142,7 @@ export const systemKeys: KeyTable = keyTable([
   },
 ]);
 
-/** Undefined for a type of mount that this version does not know. */
+/** Returns the key table of a mount, or undefined for a type that this version does not know. */
 export function keyTableOf(
   backends: readonly Backend[],
   mount: Pick<MountEntry, 'table' | 'type'>,

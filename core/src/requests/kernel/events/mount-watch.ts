@@ -45,7 +45,7 @@ export class MountWatch {
   readonly #known = new Map<string, MountEntry>();
   /** Mounts that have had data without being served. */
   readonly #absent = new Set<string>();
-  /** They are in the table, but not served on this cluster. */
+  /** Mounts that are in the table, but not served on this cluster. */
   readonly #hidden = new Set<string>();
   /** Lookups since the last change of the table. */
   readonly #found = new Map<string, Promise<MountEntry | undefined>>();

@@ -39,7 +39,7 @@ export async function helpTarget({ core, router, help }: HelpDeps, request: Requ
         if (isWithheldFromPlugin(core.config, mount, request)) throw badRequest(NOT_CANONICAL);
         return mount;
       },
-      call: (mount: MountEntry, world) => delegate.help(world, mount, request),
+      call: (mount: MountEntry, external) => delegate.help(external, mount, request),
       handle: async (_context, bare: Json) => ({ bare }),
     });
     return { ...undeclaredTarget(request.operation, found.mount, ofPlugin), kind: 'help' };

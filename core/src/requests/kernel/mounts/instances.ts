@@ -41,7 +41,7 @@ export type MountInstancesDeps = ExternalRunnerDeps & {
   /** Only on the main thread of the active node. */
   readonly events?: EventBus;
   readonly hosting?: Hosting;
-  /** Likewise. */
+  /** Only on the main thread of the active node. */
   readonly supervisor?: Supervisor;
 };
 
@@ -109,7 +109,10 @@ export class Instance implements MountInstance {
     return state.pools.of(slot);
   }
 
-  async runExternal<T>(work: (world: ExternalContext) => Promise<T>, options?: ExternalOptions): Promise<T> {
+  async runExternal<T>(
+    work: (external: ExternalContext) => Promise<T>,
+    options?: ExternalOptions,
+  ): Promise<T> {
     const state = this.#state;
     if (state.kind === 'ended') throw roleChangeRefusal();
     state.calls += 1;

@@ -26,7 +26,7 @@ type Count = { readonly begun: number; readonly used: number; readonly blockedUn
 
 const REMAINING = 'x-ratelimit-remaining';
 
-/** Rounded up: a client that waits so long is served. */
+/** Rounded up, so that a client that waits this long is served. */
 const seconds = (ms: number) => String(Math.ceil(Math.max(0, ms) / 1000));
 
 const maxOf = ({ rate }: Charge) => Math.max(1, Math.round(rate));

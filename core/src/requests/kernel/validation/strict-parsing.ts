@@ -7,7 +7,7 @@ import type { CoreConfig } from '../core.ts';
 
 export const NOT_CANONICAL = 'vault request paths must be canonical and not relative';
 
-/** Refusal 400 with `strict_parsing` when a parser has `warnings`. */
+/** With `strict_parsing`, throws Refusal 400 if a parser has `warnings`. */
 export function refuseAmbiguous({ strictParsing }: CoreConfig, warnings: readonly string[]): void {
   if (strictParsing && warnings.length > 0)
     throw badRequest(`strict_parsing refuses this input: ${warnings.join(' ')}`);

@@ -64,7 +64,7 @@ export async function admitSnapshot(run: HistoryContext, now: MountEntry, below?
   await admitRecovery(run, { ...data, lacks: await recoveredEarlier(run, now) }, { remedy: OF_EARLIER });
 }
 
-/** See `Return.lacks`. Names a namespace around the mount that was recovered after the snapshot, as of a time before it. */
+/** See `ReturningData.lacks`. Names a namespace around the mount that was recovered after the snapshot, as of a time before it. */
 async function recoveredEarlier(
   { live, past, snapshot }: Comparison,
   { namespace }: MountEntry,

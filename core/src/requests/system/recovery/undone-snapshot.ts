@@ -9,7 +9,10 @@ const UNDONE = 'a failover or a restore has undone the chosen time';
 /** Restrictions of these kinds concern only their own item, which a recovery reverts anyway. */
 const ITEM_KINDS = ['secret', 'metadata', 'overwrite', 'lease', 'certificate', 'revocation'];
 
-/** See `Return.lacks`. Undefined for a snapshot of this cluster's history, and once the lost restrictions are in force. */
+/**
+ * Names a lost restriction that governed the snapshot's data (see `ReturningData.lacks`). Undefined for a snapshot of this
+ * cluster's history, and once the lost restrictions are in force.
+ */
 export async function restrictionLacking(comparison: Comparison): Promise<string | undefined> {
   const { core, snapshot } = comparison;
   if (!(await isUndone(comparison))) return undefined;

@@ -80,7 +80,10 @@ export class Origins {
     return false;
   }
 
-  /** Of a write to `mount` at a WAL entry of the set, in which the mount had `uuid`. See `Return.origins`. */
+  /**
+   * Returns the origins of a write to `mount` at a WAL entry of the set, in which the mount had `uuid`. See
+   * `ReturningData.origins`.
+   */
   of(mount: MountEntry, uuid: string, index = 0): readonly MountLocation[] {
     const start = this.#starts.get(mount.uuid);
     // An incomplete set may lack a move, but then it has a later state of the table.

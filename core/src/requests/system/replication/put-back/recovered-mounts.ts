@@ -12,7 +12,7 @@ import { isHarmless, KEYS } from './prerequisites.ts';
 /** Kinds whose use is governed by the roles of their mount. */
 const UNDER_ROLES = [...KEYS, 'secret-id'];
 
-/** See `Return.lacks`. */
+/** Says why a recovery may have undone the rules that governed a write, if so. See `ReturningData.lacks`. */
 export async function undoneByRecovery(tx: ReadTx, write: LostWrite): Promise<string | undefined> {
   const { owner, how, changes, item } = write;
   const { mount, backend } = owner;

@@ -51,7 +51,10 @@ export class ReusedPolicies {
     this.#pace = paceOf(core.env);
   }
 
-  /** See `Return.lacks`. Undefined unless one of `names` is such a policy in the namespace of `tx`, and allows more than it meant. */
+  /**
+   * Names a policy among `names`, in the namespace of `tx`, that was created since the divergence and allows more than the name
+   * meant before. See `ReturningData.lacks`.
+   */
   async among(tx: ReadTx, names: Iterable<string>, meant: Meant): Promise<string | undefined> {
     for (const given of await expanded(tx, names)) {
       await this.#pace();

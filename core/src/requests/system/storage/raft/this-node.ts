@@ -10,7 +10,7 @@ export type RaftNode = {
   readonly address: string;
 };
 
-/** Refusal 400 when another storage is configured. */
+/** Throws Refusal 400 if another storage is configured. */
 export function requireRaft(core: Pick<Core, 'config'>): void {
   if (core.config.storageType !== 'raft') throw badRequest('raft storage is not in use');
 }
