@@ -1,4 +1,4 @@
-/** A lease that is put back, for a user that the search may have given another one. The same in every engine. */
+/** Tests, for every engine, the put-back of a lease whose user may already have a new lease from the search for lost users. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { awsWorld } from '../../testing/backends/aws.ts';

@@ -5,7 +5,7 @@ import { ldapWorld } from '../../testing/backends/directory.ts';
 import { DR, Sites } from '../../testing/sites.ts';
 import { ADMIN, CONFIG, MemoryDirectory } from './testing/memory-directory.ts';
 
-/** As a replica that passes the next change on, and applies it itself only at the call of the result. */
+/** Simulates a replica that forwards the next change, but applies it only when the returned function is called. */
 function delayNextChange(directory: MemoryDirectory, failure?: DirectoryFailure): () => void {
   let changed = {};
   directory.afterChange = () => {

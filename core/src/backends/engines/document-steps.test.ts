@@ -6,9 +6,9 @@ import { testEnv } from '../../base/testing/env.ts';
 import { encodeDocument, readDocument } from './document.ts';
 import { mergePatch, withoutValues } from './kv-v2/merge-patch.ts';
 
-test('a document of many members is written, read, patched and outlined with turns for others', async () => {
+test('writing, reading, patching and outlining a document with many fields yields to other requests', async () => {
   const env = testEnv();
-  // Each step uses up a whole turn of this clock.
+  // Each step uses up a whole time slice of this clock.
   let ms = 0;
   let turns = 0;
   Object.assign(env.clock, { monotonic: () => (ms += 10) });

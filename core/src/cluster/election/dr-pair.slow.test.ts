@@ -381,7 +381,7 @@ test('a node passes standbyok through a step-down and an unseal only in the prim
     const { core } = node.vault;
     node.pause();
     const steppedDown = core.stepDown();
-    // One call to the storage at a time, until the old vault has given up its keys.
+    // One call to the storage at a time, until the old `Vault` instance has given up its keys.
     await cluster.until('the vault is retired', () => {
       if (core.barrier.sealed()) return true;
       node.resume();

@@ -1,4 +1,4 @@
-/** Logging in through the whole pipeline: who gets in, with what, how often, and for how long. */
+/** Tests AppRole logins through the whole pipeline: credentials, use limits and lifetimes. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { secretIdExpiry } from './expiry.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('the right ids give a token with what the role says, and with the metadata of the secret id', async () => {
+test("valid ids give a token with the role's settings and the secret id's metadata", async () => {
   const { credentials, login, ask } = await approleWorld();
   const role = {
     token_policies: 'one,two',
@@ -49,7 +49,7 @@ test('ids that people paste with line ends, spaces or quotes mean the same as cl
   assert.equal((await login({ ...clean, secret_id: 'of my own' })).status, 200);
 });
 
-test('ids that this server made are good in any letter case, and those that people chose as they were chosen', async () => {
+test('generated ids are case-insensitive, and custom ids are case-sensitive', async () => {
   const { credentials, login, write } = await approleWorld();
   const { login: made } = await credentials('app');
   const upper = { role_id: made.role_id.toUpperCase(), secret_id: made.secret_id.toUpperCase() };
@@ -60,7 +60,7 @@ test('ids that this server made are good in any letter case, and those that peop
   assert.equal((await login({ ...made, role_id: chosen.toLowerCase() })).status, 400);
 });
 
-test('who lacks an id, or has a wrong one, hears which is missing and not which is wrong', async () => {
+test('a failed login says which id is missing, but not which is wrong', async () => {
   const { credentials, login } = await approleWorld();
   const { login: app } = await credentials('app');
   const { login: other } = await credentials('other');
@@ -135,7 +135,7 @@ test('without bind_secret_id the role id alone is enough, from the addresses of 
   assert.deepEqual((await write('role/app/secret-id')).errors, ['bind_secret_id is not set on the role']);
 });
 
-test('a secret id is dead when its time is over, and is then cleared away', async () => {
+test('an expired secret id is rejected, and later deleted', async () => {
   const { credentials, login, write, env, core, rows } = await approleWorld();
   const { login: ids, accessor } = await credentials('app', { secret_id_ttl: '1h' });
   const { login: longer } = await credentials('app', {}, { ttl: '59m' });
@@ -173,7 +173,7 @@ test('a deleted role takes its secret ids with it, also for a later role of the 
   }
 });
 
-test('local secret ids stand below local/, and end with the mount', async () => {
+test('local secret ids are stored under local/, and are deleted with the mount', async () => {
   const { credentials, login, ask, rows, read, core } = await approleWorld();
   const { login: ids } = await credentials('app', { local_secret_ids: true });
   assert.equal((await login(ids)).status, 200);
@@ -199,7 +199,7 @@ test('no secret id is stored in the clear', async () => {
   assert.ok(!keys.some((key) => key.includes(ids.role_id)), 'a role id may be all that a login needs');
 });
 
-test('a token is renewed by the role as it is now, and not without it', async () => {
+test('renewal uses the current role, and fails if the role is deleted', async () => {
   const { credentials, login, write, ask } = await approleWorld();
   const { login: ids } = await credentials('app', { token_ttl: '1h' });
   const { auth } = await login(ids);

@@ -51,7 +51,7 @@ test('a role shows every option, by its name in any case', async () => {
   assert.deepEqual(page.data, { keys: ['my.app-1'] });
 });
 
-test('old names set the new ones, and are shown while they are used', async () => {
+test('deprecated field names set the new ones, and are returned while in use', async () => {
   const { write, read, ask } = await approleWorld();
   await write('role/app', { policies: 'B,a,A', period: '1h' });
   const { data } = await read('role/app');
@@ -65,7 +65,7 @@ test('old names set the new ones, and are shown while they are used', async () =
   assert.deepEqual((await read('role/app/period')).data, { token_period: 0 });
 });
 
-test('each option is read, set and set back at a path of its own', async () => {
+test('each option is read, set and reset at its own path', async () => {
   const { write, read, ask } = await approleWorld();
   await write('role/app');
   for (const [path, given, shown, cleared] of [
@@ -111,7 +111,7 @@ test('each option is read, set and set back at a path of its own', async () => {
   assert.deepEqual((await read('role/app')).data, { ...NEW_ROLE, secret_id_bound_cidrs: ['10.0.0.0/8'] });
 });
 
-test('values that cannot be are refused with their reason, and change nothing', async () => {
+test('invalid values are refused with their reason, and change nothing', async () => {
   const { write, rows } = await approleWorld();
   await write('role/taken', { role_id: 'mine' });
   const before = await rows();
@@ -184,7 +184,7 @@ test('the limits of a role hold for each secret id', async () => {
   assert.equal(beyond.data['secret_id_ttl'], 768 * 3600, 'the mount has the last word');
 });
 
-test('secret ids are listed by accessor, shown, and ended by either', async () => {
+test('secret ids are listed by accessor, looked up, and destroyed by id or accessor', async () => {
   const { credentials, write, ask, login } = await approleWorld();
   const one = await credentials('app', {}, { metadata: 'team=blue', ttl: '1h', cidr_list: '10.0.0.0/8' });
   const two = await credentials('app');
@@ -223,7 +223,7 @@ test('secret ids are listed by accessor, shown, and ended by either', async () =
   assert.equal((await list()).status, 404);
 });
 
-test('a secret id of ones own is registered once, and again when its time is over', async () => {
+test('a custom secret id can be registered only once until it expires', async () => {
   const { write, env, core, ask } = await approleWorld();
   await write('role/app');
   const own = { secret_id: 'made elsewhere' };
@@ -241,7 +241,7 @@ test('a secret id of ones own is registered once, and again when its time is ove
   assert.equal((data['keys'] as string[]).length, 2);
 });
 
-test('tidying answers at once, and clears what is over', async () => {
+test('tidy responds at once, and deletes expired entries', async () => {
   const { credentials, write, ask, env } = await approleWorld();
   await credentials('app', { secret_id_ttl: 1 });
   env.clock.setNow(env.clock.now() + 1000);

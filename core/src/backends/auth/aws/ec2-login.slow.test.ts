@@ -179,7 +179,7 @@ test('a tag that is forged, misplaced or denied logs nobody in', async () => {
   assert.equal((await withNonce('n')).status, 200);
 });
 
-test('a new tag can stand in a path as it is', async () => {
+test('a new tag can be used in a path without escaping', async () => {
   const { tagged } = await ec2World({ role_tag: 'Role' });
   // About one random nonce in 450 has two slashes in a row, and one HMAC in 100.
   for (let n = 0; n < 2000; n++) assert.doesNotMatch(await tagged(), /\/\//);

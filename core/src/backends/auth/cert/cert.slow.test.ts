@@ -93,7 +93,7 @@ async function certWorld(role: object = {}) {
   return { node, ask, write, login, renew, outside, fetchNewer };
 }
 
-test('a certificate below a trusted authority logs in, and its token says whose it is', async () => {
+test('a certificate under a trusted CA logs in, and its token identifies the owner', async () => {
   const { login } = await certWorld({
     token_policies: 'App',
     allowed_metadata_extensions: '1.2.3.4,1.2.3.9',
@@ -187,7 +187,7 @@ test('a connection without TLS logs nobody in', async () => {
   assert.deepEqual([status, errors], [400, ['tls connection required']]);
 });
 
-test('each list of a role has to name the certificate', async () => {
+test('a certificate must match every allow list of a role', async () => {
   const { write, login } = await certWorld();
   for (const [field, good, bad] of [
     ['allowed_names', '*@web.example', 'spiffe://web/a'],
@@ -245,7 +245,7 @@ test('a login without a name follows every change of the roles, and takes the fi
   assert.deepEqual([await roleOf(web, middle), await roleOf(web)], ['y', undefined]);
 });
 
-test('a token is renewed with its own certificate, unless the mount says otherwise', async () => {
+test("renewal requires the token's own certificate, unless the mount disables that", async () => {
   const { ask, write, login, renew } = await certWorld({ token_policies: 'a' });
   const { client_token: token } = (await login([web, middle])).auth;
   assert.equal((await renew(token, web, middle)).status, 200);
@@ -261,7 +261,7 @@ test('a token is renewed with its own certificate, unless the mount says otherwi
   assert.match((await renew(token, web, middle)).errors?.[0] ?? '', /role web does not exist/);
 });
 
-test('a certificate in a revocation list is out, and so is everything below it', async () => {
+test('a certificate in a CRL is rejected, and so is every certificate under it', async () => {
   const { ask, write, login, renew } = await certWorld();
   const { client_token: token } = (await login([web, middle])).auth;
   const { pem, der } = await revocationList(middle, [web]);
@@ -284,7 +284,7 @@ test('a certificate in a revocation list is out, and so is everything below it',
   );
 });
 
-test('a published revocation list is fetched again when it is out of date, and an old one goes on', async () => {
+test('a published CRL is fetched again when it is out of date, and the old one remains in use', async () => {
   const { node, ask, write, login, outside, fetchNewer } = await certWorld();
   const { clock } = node.env;
   const day = 86_400_000;
@@ -314,7 +314,7 @@ test('a published revocation list is fetched again when it is out of date, and a
   assert.equal((await write('crls/b', { url: 'http://crl.example/b' })).status, 400);
 });
 
-test('a list with half a million certificates is taken, and shown in part', async () => {
+test('a CRL with~taken~accepted half a million certificates is taken, and shown in part', async () => {
   const { ask, write, login, outside } = await certWorld();
   const der = longRevocationList(500_000);
   outside.set('crl.example', async ({ replyBytesMax = 0 }) => {
@@ -335,7 +335,7 @@ test('a list with half a million certificates is taken, and shown in part', asyn
   assert.equal((await login([last, middle])).status, 200);
 });
 
-test('a responder is asked by GET or POST, and what it said is remembered for its time', async () => {
+test('an OCSP responder is queried by GET or POST, and its response is cached while valid', async () => {
   const { node, write, login, outside } = await certWorld({ ocsp_enabled: true, ocsp_max_retries: 0 });
   const { clock } = node.env;
   const ocsp = responder(middle, () => clock.now());
@@ -357,7 +357,7 @@ test('a responder is asked by GET or POST, and what it said is remembered for it
   assert.match((await login([web, middle])).errors?.[0] ?? '', /older than ocsp_this_update_max_age/);
 });
 
-test('only the issuer, or a helper of its own, answers for its certificates', async () => {
+test('only the issuer or its delegated responder may sign OCSP responses for its certificates', async () => {
   const { node, login, outside } = await certWorld({ ocsp_enabled: true, ocsp_max_retries: 0 });
   const ocsp = responder(middle, () => node.env.clock.now());
   outside.set('ocsp.example', ocsp.answer);
@@ -380,7 +380,7 @@ test('only the issuer, or a helper of its own, answers for its certificates', as
   }
 });
 
-test('without an answer nobody logs in, unless the role lets them', async () => {
+test('login fails without an OCSP response, unless the role fails open', async () => {
   const { write, login, outside, node } = await certWorld({ ocsp_enabled: true, ocsp_max_retries: 0 });
   const refused = await login([web, middle]);
   assert.equal(refused.status, 500);
@@ -406,7 +406,7 @@ test('without an answer nobody logs in, unless the role lets them', async () => 
   assert.equal((await login([web, middle])).status, 400);
 });
 
-test('a role that cannot work is refused with the reason', async () => {
+test('an invalid role is refused with the reason', async () => {
   const { write, ask } = await certWorld();
   const server = await certify('CN=s', { usages: ['1.3.6.1.5.5.7.3.1'] });
   for (const [body, wanted] of [

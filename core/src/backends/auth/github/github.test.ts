@@ -142,7 +142,7 @@ test('a login fails unless GitHub has listed every team', async () => {
   }
 });
 
-test('a login that a change of the organization overtakes gets no token', async () => {
+test('a login that races with a change of the organization gets no token', async () => {
   const { link, login, write } = await githubWorld();
   link.answer = async () => void (await write('config', { organization: 'other', organization_id: 99 }));
   refused(await login(), 503, /changed during the request/);

@@ -1,9 +1,9 @@
-/** What configurations and roles may say, and how they are read back. */
+/** Tests the validation of configurations and roles, and how they are read back. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { jwtWorld } from '../../../testing/backends/jwt.ts';
 
-test('a configuration that cannot work is refused with the reason, and changes nothing', async () => {
+test('an invalid configuration is refused with the reason, and changes nothing', async () => {
   const { write, ask, key } = await jwtWorld();
   const keys = { jwt_validation_pubkeys: key.pem };
   assert.equal((await write('jwt/config', keys)).status, 204);
@@ -66,7 +66,7 @@ test('a configuration that cannot work is refused with the reason, and changes n
   assert.deepEqual((await ask('read', 'auth/jwt/config')).data, before);
 });
 
-test('a configuration is read back as it was given, but for its secret', async () => {
+test('a configuration is read back as it was given, except for its secret', async () => {
   const { write, ask, issuer } = await jwtWorld();
   const config = {
     oidc_discovery_url: `${issuer.url}/`,
@@ -134,7 +134,7 @@ test('a role that lets everybody in, or nobody, is refused with the reason', asy
   assert.equal((await ask('read', 'auth/jwt/role/app')).status, 404);
 });
 
-test('a role keeps what a write does not name, and shows old names to those who use them', async () => {
+test('a role update keeps omitted fields, and returns deprecated names if they were used', async () => {
   const { write, ask } = await jwtWorld();
   const role = { role_type: 'jwt', user_claim: 'sub', bound_audiences: 'a' };
   const old = { policies: 'P,a', ttl: '1h', period: 0, bound_cidrs: '10.0.0.0/8' };

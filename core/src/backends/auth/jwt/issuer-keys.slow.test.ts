@@ -1,4 +1,4 @@
-/** Keys that the issuer publishes: asked for once, again when one is missing, and never so often that it hurts. */
+/** Tests the cache of an issuer's public keys: fetched once, refetched for an unknown key, and rate-limited. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { claimsAt, jwtWorld } from '../../../testing/backends/jwt.ts';
@@ -13,7 +13,7 @@ async function withIssuer(config: (url: string) => object = (url) => ({ jwks_url
   return { ...world, login };
 }
 
-test('an issuer is found by its keys, by several sets of them, and by its address as people paste it', async () => {
+test('an issuer is configured by keys, by several key sets, or by a pasted URL', async () => {
   for (const config of [
     (url: string) => ({ jwks_url: ` ${url}/keys ` }),
     (url: string) => ({ jwks_pairs: [{ jwks_url: `${url}/keys` }] }),
@@ -27,7 +27,7 @@ test('an issuer is found by its keys, by several sets of them, and by its addres
   }
 });
 
-test('logins of ten minutes ask for the keys once, and 20 at once wait for one answer', async () => {
+test('ten minutes of logins fetch the keys once, and 20 concurrent logins share one fetch', async () => {
   const { login, issuer, env } = await withIssuer((url) => ({ oidc_discovery_url: url }));
   const answers = await Promise.all(Array.from({ length: 20 }, login));
   assert.ok(answers.every(({ status }) => status === 200));
@@ -40,7 +40,7 @@ test('logins of ten minutes ask for the keys once, and 20 at once wait for one a
   assert.deepEqual(issuer.asked.slice(1).sort(), ['/.well-known/openid-configuration', '/keys']);
 });
 
-test('a new key of the issuer is good at once, and invented key ids make it asked three times', async () => {
+test('a new issuer key is accepted at once, and bogus key ids cause three fetches', async () => {
   const { login, issuer, key, env, login: _, ...world } = await withIssuer();
   assert.equal((await login()).status, 200);
   await issuer.rotate('ES256', 'second');
@@ -59,7 +59,7 @@ test('a new key of the issuer is good at once, and invented key ids make it aske
   assert.ok(issuer.asked.length - asked <= 3);
 });
 
-test('an issuer that is gone or hangs does not end logins whose keys are known', async () => {
+test('logins with cached keys succeed while the issuer is down or hangs', async () => {
   const { login, issuer, env, other } = await withIssuer();
   assert.equal((await login()).status, 200);
   await env.clock.advance(11 * 60_000);
@@ -78,7 +78,7 @@ test('an issuer that is gone or hangs does not end logins whose keys are known',
   assert.match(errors[0] ?? '', /fetching keys: https:\/\/issuer.test is not responding/);
 });
 
-test('nobody else waits for an issuer that hangs', async () => {
+test('an issuer that hangs blocks no other request', async () => {
   const { issuer, other, ask, write, login, env } = await withIssuer();
   other.answer = () => new Promise(() => undefined);
   const waiting = write('oidc/config', { oidc_discovery_url: issuer.url });
@@ -91,7 +91,7 @@ test('nobody else waits for an issuer that hangs', async () => {
   assert.equal((await login()).status, 200);
 });
 
-test('a discovery document of another issuer is none', async () => {
+test('a discovery document of another issuer is rejected', async () => {
   const { write, other, issuer } = await withIssuer();
   other.answer = async (question) =>
     issuer.answer({ ...question, url: question.url.replace('evil', 'issuer') });
@@ -99,7 +99,7 @@ test('a discovery document of another issuer is none', async () => {
   assert.match(errors[0] ?? '', /issuer did not match the returned issuer, expected "https:\/\/evil.test"/);
 });
 
-test('a slow issuer gets its full time once the kept keys are too old to stand in', async () => {
+test('a slow issuer gets the full timeout once the cached keys are too old to use', async () => {
   const { login, issuer, env, other } = await withIssuer();
   await env.clock.advance(25 * 60 * 60_000);
   other.answer = async (question) => {

@@ -1,4 +1,4 @@
-/** Logging in with a token: whose is good, for how long, and what its claims give. */
+/** Tests JWT logins: which tokens are accepted, for how long, and how their claims are mapped. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toBase64Url, utf8 } from '../../../base/bytes.ts';
@@ -50,7 +50,7 @@ test('tokens that people paste with line ends, spaces or quotes mean the same as
   }
 });
 
-test('whoever lacks something hears what', async () => {
+test('a login with missing input is told what is missing', async () => {
   const { login, good, write, ask } = await withStaticKey();
   await write('jwt/role/browser', {
     user_claim: 'sub',
@@ -102,7 +102,7 @@ test('every algorithm with public keys works, and none without', async () => {
   }
 });
 
-test('a token holds for its issuer, audience and subject, and in its time', async () => {
+test('a token is validated by issuer, audience, subject and validity period', async () => {
   const { login, good, env } = await withStaticKey({ bound_subject: 'ann' });
   const now = Math.trunc(env.clock.now() / 1000);
   const wrong = (reason: string) => `error validating token: ${reason}`;
@@ -136,7 +136,7 @@ test('a token holds for its issuer, audience and subject, and in its time', asyn
   }
 });
 
-test('leeways of a role widen or end what a token may be off', async () => {
+test("a role's leeways widen or disable the tolerated clock skew", async () => {
   const { login, good, env } = await withStaticKey({ clock_skew_leeway: -1, expiration_leeway: '10m' });
   const now = Math.trunc(env.clock.now() / 1000);
   assert.equal((await login({ jwt: await good({ exp: now - 1 }) })).status, 400);
@@ -144,7 +144,7 @@ test('leeways of a role widen or end what a token may be off', async () => {
   assert.equal((await login({ jwt: await good({ iat: now - 601, exp: undefined }) })).status, 400);
 });
 
-test('a token for somebody gets in only by a role that names its audience', async () => {
+test('a token with an audience logs in only through a role that names it', async () => {
   const { login, good } = await withStaticKey({ bound_audiences: '', bound_subject: 'ann' });
   const expected = 'audience claim found in JWT but no audiences bound to the role';
   assert.deepEqual((await login({ jwt: await good() })).errors, [expected]);

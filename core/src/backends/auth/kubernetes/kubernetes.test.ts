@@ -37,7 +37,7 @@ async function kubernetesWorld(config: object = {}, role: object = {}) {
     podFiles: async () => pod.files,
   };
   const scope = createScope();
-  // The node of the tests knows nobody outside.
+  // The test node has no external services of its own.
   Object.assign(node.core, {
     mounts: testMounts({ env, store: barrier, outside, role: scope.signal }),
   });
@@ -98,7 +98,7 @@ test('a pod logs in with its token, which the API server reviews', async () => {
   );
 });
 
-test('old tokens that are kept in secrets and say nothing of time are good too', async () => {
+test('legacy tokens from Secrets, without time claims, are accepted', async () => {
   const { login, key } = await kubernetesWorld({}, { audience: '' });
   const old = 'kubernetes.io/serviceaccount/';
   const jwt = await key.sign({
@@ -113,7 +113,7 @@ test('old tokens that are kept in secrets and say nothing of time are good too',
   assert.deepEqual([status, secret], [200, 'app-token-x']);
 });
 
-test('a service account that the role does not allow hears so, and nothing of the cluster', async () => {
+test('a service account that the role does not allow is refused without cluster details', async () => {
   const { login, tokenOf, env, api } = await kubernetesWorld();
   for (const [jwt, text] of [
     [await tokenOf('other'), 'service account name not authorized'],
@@ -144,7 +144,7 @@ test('with keys in the configuration a token of another signer is not even revie
   assert.equal((await login(await tokenOf('app'))).status, 200);
 });
 
-test('in a pod the server takes the authorities and the token that Kubernetes gave it', async () => {
+test('in a pod the server uses the CAs and the token that Kubernetes gave it', async () => {
   const { login, tokenOf, write, pod, api } = await kubernetesWorld();
   const bare = { kubernetes_host: '10.0.0.1:6443' };
   assert.match((await write('config', bare)).errors[0] ?? '', /^kubernetes_ca_cert is missing/);
@@ -245,7 +245,7 @@ test('annotations of the service account become metadata of its alias, but never
   );
 });
 
-test('roles and configurations that cannot work are refused with the reason', async () => {
+test('invalid roles and configurations are refused with the reason', async () => {
   const { write, ask, set } = await kubernetesWorld();
   for (const [role, text] of [
     [{}, '"bound_service_account_names" can not be empty'],

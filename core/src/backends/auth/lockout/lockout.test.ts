@@ -65,7 +65,7 @@ test('five wrong passwords in a row lock a user out for 15 minutes, in any lette
   assert.equal(await login('right'), 200);
 });
 
-test('wrong passwords are forgotten when none came for a while', async () => {
+test('the count of failed logins resets after a period without failures', async () => {
   const { fail, rest } = await world();
   await fail(4);
   rest(15 * MINUTE_MS + 1);
@@ -94,7 +94,7 @@ test('of many guesses at once five are answered', async () => {
   assert.equal(guesses.filter((status) => status === 403).length, 35);
 });
 
-test('a lock stands on a node that has only what was stored, until it is over', async () => {
+test('a lockout is stored, and holds on another node until it expires', async () => {
   const { fail, login, core, env, rest, rows } = await world();
   await fail(5);
   Object.assign(core, { lockout: createLockout(env) });
@@ -105,7 +105,7 @@ test('a lock stands on a node that has only what was stored, until it is over', 
   assert.equal(await login('right'), 200);
 });
 
-test('an operator lets a user in again', async () => {
+test('an operator can unlock a user', async () => {
   const { fail, login, ask, accessor, rows } = await world();
   await fail(5);
   const at = await accessor('userpass');
@@ -114,7 +114,7 @@ test('an operator lets a user in again', async () => {
   assert.deepEqual(await fail(5), [400, 400, 400, 400, 400], 'it counts from the beginning');
 });
 
-test('a mount says when users are locked out, and shows it', async () => {
+test('lockout settings can be tuned and read per mount', async () => {
   const { fail, login, ask, rest } = await world();
   const tune = (user_lockout_config: object, path = 'userpass') =>
     ask('update', `sys/auth/${path}/tune`, { user_lockout_config });
@@ -145,7 +145,7 @@ test('a mount says when users are locked out, and shows it', async () => {
   assert.deepEqual(await fail(4), [400, 400, 400, 400]);
 });
 
-test('what a mount does not say comes from the configuration, and the environment has the last word', () => {
+test('mount settings default to the configuration, and the environment overrides both', () => {
   const mount = (userLockout = {}) => ({ type: 'userpass', config: { userLockout } }) as never;
   const stanzas = { all: { threshold: 9, durationMs: 1 }, userpass: { threshold: 3, disabled: true } };
   const configured = { stanzas, disabled: undefined };
@@ -169,7 +169,7 @@ test('a role is locked out after wrong secret ids, under its role id; unknown ro
   assert.deepEqual((await locked()).by_namespace[0].mount_accessors[0].alias_identifiers, ['App']);
 });
 
-test('only so many names are remembered', async () => {
+test('the number of tracked names is bounded', async () => {
   const env = testEnv();
   const lockout = createLockout(env);
   const store = mapStore();

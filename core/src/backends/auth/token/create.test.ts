@@ -5,7 +5,7 @@ import { HOUR_MS, tokenEndpoints } from '../../../testing/backends/token.ts';
 
 const DAY_S = 86_400;
 
-test('a token made by root without any wish is a root token that never expires', async () => {
+test('a token created by root without parameters is a root token that never expires', async () => {
   const world = await tokenEndpoints();
   const auth = await world.create();
   assert.deepEqual(auth, {
@@ -24,7 +24,7 @@ test('a token made by root without any wish is a root token that never expires',
   });
 });
 
-test('what is asked for is what the token has', async () => {
+test('a token has the requested properties', async () => {
   const world = await tokenEndpoints();
   const auth = await world.create({
     policies: ['a'],
@@ -45,7 +45,7 @@ test('what is asked for is what the token has', async () => {
   assert.equal(entry?.path, 'auth/token/create');
 });
 
-test('times: what is asked, what is granted, which warning', async () => {
+test('requested TTLs, granted TTLs and their warnings', async () => {
   const world = await tokenEndpoints();
   const rows: [body: Json, seconds: number, warning?: RegExp][] = [
     [{ policies: ['a'] }, 32 * DAY_S],
@@ -77,7 +77,7 @@ test('times: what is asked, what is granted, which warning', async () => {
   }
 });
 
-test('what may not be asked for, and what Vault says to it', async () => {
+test("invalid requests are refused with Vault's errors", async () => {
   const world = await tokenEndpoints();
   const rows: [body: Json, refusal: RegExp][] = [
     [{ ttl: '-1h' }, /^Refusal: ttl must be positive$/],
@@ -133,7 +133,7 @@ test('without sudo: which policies, and which privileges are refused', async () 
   }
 });
 
-test('a parent without default does not hand default on', async () => {
+test('a parent without the default policy does not pass it on', async () => {
   const world = await tokenEndpoints();
   const parent = await world.create({ policies: ['maker', 'a'], no_default_policy: true });
   assert.deepEqual((await world.create({ policies: ['a'] }, parent.client_token)).policies, ['a']);
@@ -154,7 +154,7 @@ test('with sudo but without root: any policy but root', async () => {
   );
 });
 
-test('a root token that expires makes no root token that does not', async () => {
+test('an expiring root token cannot create a non-expiring one', async () => {
   const world = await tokenEndpoints();
   const expiring = (await world.create({ ttl: '1h' })).client_token;
   await assert.rejects(
@@ -164,7 +164,7 @@ test('a root token that expires makes no root token that does not', async () => 
   assert.equal((await world.create({ ttl: '1h' }, expiring)).lease_duration, 3600);
 });
 
-test('tokens with counted uses and batch tokens make no tokens', async () => {
+test('use-limited tokens and batch tokens cannot create tokens', async () => {
   const world = await tokenEndpoints();
   const counted = (await world.create({ policies: ['maker'], num_uses: 5 })).client_token;
   await assert.rejects(world.create({}, counted), /restricted use token cannot generate child tokens/);
@@ -172,7 +172,7 @@ test('tokens with counted uses and batch tokens make no tokens', async () => {
   await assert.rejects(world.create({}, batch), /batch tokens cannot create more tokens/);
 });
 
-test('create-orphan makes a token that survives its maker', async () => {
+test('create-orphan creates a token that outlives its creator', async () => {
   const world = await tokenEndpoints();
   const maker = (await world.create({ policies: ['maker'] })).client_token;
   const child = await world.create({}, maker);
@@ -189,7 +189,7 @@ test('a policy that does not exist is warned about', async () => {
   assert.deepEqual(warnings, ['Policy "nobody" does not exist', 'Policy "none" does not exist']);
 });
 
-test('a batch token carries what it was made with and has no accessor', async () => {
+test('a batch token carries its creation parameters and has no accessor', async () => {
   const world = await tokenEndpoints();
   const auth = await world.create({ type: 'batch', policies: ['a'], ttl: '1h' });
   assert.match(auth.client_token, /^hvb\./);

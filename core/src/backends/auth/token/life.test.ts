@@ -92,7 +92,7 @@ test('unknown tokens and accessors: status and text of each', async () => {
   ]);
 });
 
-test('an answer about an accessor never holds the token', async () => {
+test('a response for an accessor never contains the token', async () => {
   const world = await tokenEndpoints();
   const { client_token: token, accessor } = await world.create({ policies: ['a'], ttl: '1h' });
   const id = (await world.lookup(token))?.id ?? '';
@@ -105,7 +105,7 @@ test('an answer about an accessor never holds the token', async () => {
   }
 });
 
-test('what a token does not have is not shown', async () => {
+test('lookup omits properties that a token lacks', async () => {
   const world = await tokenEndpoints();
   const { client_token: token } = await world.create({ policies: ['a'], ttl: '1h' });
   const shown = (await world.call('lookup', { token })).data ?? {};
@@ -121,7 +121,7 @@ test('what a token does not have is not shown', async () => {
   }
 });
 
-test('a batch token sees itself', async () => {
+test('a batch token can look itself up', async () => {
   const world = await tokenEndpoints();
   const { client_token: token } = await world.create({ type: 'batch', policies: ['a'], ttl: '1h' });
   const { data } = await world.call('lookup-self', {}, token, 'read');
@@ -205,7 +205,7 @@ test('increments that are negative or beyond any number', async () => {
   assert.match(huge.warnings[0] ?? '', /capped accordingly/);
 });
 
-test('revoking by token, by accessor and oneself takes the children along; revoke-orphan does not', async () => {
+test('revocation by token, by accessor or of self revokes the children; revoke-orphan does not', async () => {
   const world = await tokenEndpoints();
   for (const way of ['revoke', 'revoke-accessor', 'revoke-self', 'revoke-orphan']) {
     const parent = await world.create({ policies: ['maker'] });
@@ -230,7 +230,7 @@ test('revoke-orphan needs sudo', async () => {
   assert.equal(await world.lookup(victim), undefined);
 });
 
-test('a token on its last use can still see itself', async () => {
+test('a token on its last use can still look itself up', async () => {
   const world = await tokenEndpoints();
   const { client_token } = await world.create({ policies: ['a'], num_uses: 1 });
   const caller = await world.caller(client_token);

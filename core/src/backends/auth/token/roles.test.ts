@@ -56,7 +56,7 @@ test('a role takes an address with a port', async () => {
   assert.deepEqual(data?.['token_bound_cidrs'], ['10.0.0.1:8200']);
 });
 
-test('old names are taken and shown; beside a new name they are ignored with a warning', async () => {
+test('deprecated names are accepted and returned; with the new name they are ignored with a warning', async () => {
   const world = await tokenEndpoints();
   await world.call('roles/old', { period: '2h', bound_cidrs: '10.0.0.0/8' });
   const old = (await world.call('roles/old', {}, world.root, 'read')).data;
@@ -72,7 +72,7 @@ test('old names are taken and shown; beside a new name they are ignored with a w
   assert.deepEqual([both?.['period'], both?.['token_period']], [0, 10_800]);
 });
 
-test('roles that may not be', async () => {
+test('invalid roles are refused', async () => {
   const world = await tokenEndpoints();
   const rows: [body: Json, refusal: RegExp][] = [
     [{ path_suffix: '!' }, /given role path suffix contains invalid characters/],
@@ -185,7 +185,7 @@ test('a child is bound to the ranges of its parent, an orphan to none, and one o
   assert.deepEqual(await ranges('create/there'), ['192.0.2.0/24']);
 });
 
-test('types of a role: which wins', async () => {
+test("precedence of a role's token type", async () => {
   const rows: [role: string, asked: string | undefined, made: string][] = [
     ['service', 'batch', 'service'],
     ['batch', 'service', 'batch'],
@@ -222,7 +222,7 @@ test('a token whose role is gone is not renewed; whose role changed gets its per
   );
 });
 
-test('the maximum that a role has now holds in a renewal, within the one that the maker asked for', async () => {
+test("renewal applies the role's current maximum, within the one requested at creation", async () => {
   const world = await tokenEndpoints();
   const left = async (made: string, own: string | undefined, now: string) => {
     await world.call('roles/app', { token_explicit_max_ttl: made });
@@ -322,7 +322,7 @@ test('a maximum beyond that of the mount is kept, with a warning', async () => {
   assert.deepEqual((await world.call('roles/long', { token_explicit_max_ttl: '768h' })).warnings, []);
 });
 
-test('a star of a role stands for any text, wherever it is', () => {
+test('a wildcard in a role matches any text, at any position', () => {
   const matches = (pattern: string, value: string) => matchesAny([pattern], value);
   for (const [pattern, yes, no] of [
     ['dev', ['dev'], ['devs', 'a-dev', '']],

@@ -12,7 +12,7 @@ const refused = (status: number, message: string | RegExp) => (error: unknown) =
   error.status === status &&
   (typeof message === 'string' ? error.message === message : message.test(error.message));
 
-/** A world whose bcrypt is replaced by something that counts and is quick; one test below uses the real one. */
+/** A fixture with a fast bcrypt stub that counts its calls. One test below uses real bcrypt. */
 function world() {
   const made = handlerFixture();
   const compared: string[] = [];
@@ -87,7 +87,7 @@ test('CVE-2025-6011: a wrong password, an unknown user and an over-long password
   await assert.rejects(login('ann', ''), refused(400, 'missing password'));
 });
 
-test('with real bcrypt: the password opens, its hash may be given, nobody has the hash of unknown users', async () => {
+test('with real bcrypt: the password logs in, a hash may be supplied, and the dummy hash matches no password', async () => {
   const { call, env } = handlerFixture();
   const user = (body: object) => call(userRoute, 'update', { path: { username: 'ann' }, body: { ...body } });
   const login = (username: string, password: string) =>
@@ -151,7 +151,7 @@ test('a change without a password keeps it; a new user needs one', async () => {
   assert.equal((await login('ann', 'secret')).grant?.ttlMs, 7_200_000);
 });
 
-test('values that cannot be are refused and change nothing', async () => {
+test('invalid values are refused and change nothing', async () => {
   const { write, read, store } = world();
   const keys = store.dump();
   for (const [body, message] of [
@@ -264,7 +264,7 @@ test('a write asks for create while the user does not exist', async () => {
   assert.equal(await exists(), true);
 });
 
-test('a password that was changed while it was compared opens nothing', async () => {
+test('a password that is changed during the comparison does not log in', async () => {
   const { write, login, env } = world();
   await write('ann', { password: 'old' });
   const compare = env.crypto.passwordMatches;
@@ -278,7 +278,7 @@ test('a password that was changed while it was compared opens nothing', async ()
   await assert.rejects(login('ann', 'old'), refused(400, 'invalid username or password'));
 });
 
-test('a comparison is made on behalf of the address that asks, whose share of the queue it takes', async () => {
+test("a comparison counts against the queue share of the client's address", async () => {
   const { write, login, comparedFor } = world();
   await write('ann', { password: 'secret' });
   await login('ann', 'secret', '192.0.2.7');
@@ -286,7 +286,7 @@ test('a comparison is made on behalf of the address that asks, whose share of th
   assert.deepEqual(comparedFor, ['192.0.2.7', '198.51.100.66']);
 });
 
-test('what stands around a password belongs to it, and its giver is told', async () => {
+test('whitespace around a password is kept, with a warning', async () => {
   const { write, login } = world();
   assert.deepEqual(await write('ann', { password: 'plain "text" inside' }), { status: 204 });
   for (const [password, told] of [

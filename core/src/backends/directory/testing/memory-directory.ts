@@ -47,7 +47,7 @@ export class MemoryDirectory implements Directories {
   /** A search with more matches fails. */
   sizeLimit = Number.POSITIVE_INFINITY;
   lastUrls: readonly string[] = [];
-  /** Stands between a mount and each session. */
+  /** Wraps each session that a mount opens, so that a test can intercept calls. */
   relay = (session: DirectorySession, _target: DirectoryTarget) => session;
   binds = 0;
   failedBinds = 0;
@@ -71,7 +71,7 @@ export class MemoryDirectory implements Directories {
     return this.#entries.get(keyOf(dn))?.values;
   }
 
-  /** For the data of an answer of the engine. */
+  /** Whether the credentials in an engine response can bind. */
   letsIn({
     username,
     service_account_name: name = username,

@@ -5,7 +5,7 @@ import { awsWorld, POLICY, ROLE_ARN, refused } from '../../../testing/backends/a
 const BOUNDARY = 'arn:aws:iam::123456789012:policy/boundary';
 const ASSUMED = { credential_type: 'assumed_role', role_arns: ROLE_ARN };
 
-test('an IAM user has all that its role names, is renewed, and goes with its lease', async () => {
+test('an IAM user has all that its role names, is renewed, and is deleted with its lease', async () => {
   const { aws, a, works, pass } = await awsWorld();
   aws.groups.set('staff', { inline: {}, attached: [] });
   await a.write('aws/roles/reader', {
@@ -37,7 +37,7 @@ test('an IAM user has all that its role names, is renewed, and goes with its lea
   assert.equal((await a.write('aws/creds/reader', { ttl: 300 })).at('lease_duration'), 100);
 });
 
-test('a failure at any call leaves no user, and never costs somebody else theirs', async () => {
+test("a failure at any call leaves no user, and never deletes another owner's user", async () => {
   const { aws, a, pass } = await awsWorld();
   for (const action of ['CreateUser', 'PutUserPolicy', 'CreateAccessKey']) {
     for (const kind of ['refused', 'unreached', 'lost'] as const) {

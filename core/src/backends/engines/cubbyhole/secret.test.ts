@@ -73,7 +73,7 @@ test('each token has a space of its own', async () => {
   );
 });
 
-test('no name leads out of the own space', async () => {
+test("no path escapes the token's cubbyhole", async () => {
   const world = await mountedFixture();
   const one = callerWith('aaaa');
   await world.ask('update', 'cubbyhole/x', { body: { a: 1 }, caller: callerWith('bbbb') });
@@ -82,7 +82,7 @@ test('no name leads out of the own space', async () => {
   }
 });
 
-test('batch tokens and nobody have no cubbyhole', async () => {
+test('batch tokens and unauthenticated callers have no cubbyhole', async () => {
   const world = await mountedFixture();
   const errors = ["cubbyhole operations are only supported by 'service' type tokens"];
   for (const operation of ['read', 'update', 'delete', 'list'] as const) {
@@ -109,7 +109,7 @@ test('bad calls are refused in Vault’s words', async () => {
   });
 });
 
-test('a folder of a cubbyhole holds nothing of one whose name begins alike', async () => {
+test('a folder listing excludes folders that share its name as a prefix', async () => {
   const world = await mountedFixture();
   const caller = callerWith('aaaa');
   for (const path of ['a/x', 'ab/y', 'a']) {

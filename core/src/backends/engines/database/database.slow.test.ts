@@ -1,4 +1,4 @@
-/** Connections, roles and rotations through the whole vault. */
+/** Connections, roles and rotations through the whole server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { databaseWorld } from '../../../testing/backends/database.ts';

@@ -1,4 +1,4 @@
-/** What a cluster does about users and passwords whose records never reached it. */
+/** What a cluster does about users and passwords whose WAL entries never reached it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putSecretLease, type SecretLease } from '../../../model/leases/lease.ts';
@@ -38,7 +38,7 @@ test('users without a lease, or with half of one, live as long as their roles sa
   assert.deepEqual([alive().includes(true), server.users.size], [false, 3]);
 });
 
-test('the search waits for a database that is away, and finds what the former primary makes after the promotion', async () => {
+test('the search waits for an unreachable database, and finds users that the former primary creates after the promotion', async () => {
   const { server, disk, read, promote } = await databaseWorld();
   const promoted = await promote(disk.clone());
   server.isAway = true;
@@ -92,7 +92,7 @@ test('a failover that lost nothing changes no password', async () => {
   assert.deepEqual(server.users, before);
 });
 
-test('a crash between an order and its record costs no password, leaves no user and repeats no name', async () => {
+test('a crash between a database command and its commit loses no password, leaks no user and reuses no name', async () => {
   const { server, disk, call, write, read, restart } = await databaseWorld({
     username_template: '{{random 8}}',
   });
@@ -110,7 +110,7 @@ test('a crash between an order and its record costs no password, leaves no user 
   assert.deepEqual([...server.users.keys()], ['engine', 'app', first['username'], second['username']]);
 });
 
-test('a password that is simply wrong is guessed at once in five minutes, and stands in no error', async () => {
+test('a wrong password is searched for at most once in five minutes, and appears in no error', async () => {
   const { server, call } = await databaseWorld({ password: 'mistyped', verify_connection: false });
   assert.match(JSON.stringify((await call('read', 'database/creds/reader')).json), /WRONGPASS \[password\]/);
   const before = server.failedLogins;

@@ -19,7 +19,7 @@ async function twoPeople() {
   return { ...world, alias, ann, bob };
 }
 
-test('the aliases, groups and tokens of a merged entity go on with the other', async () => {
+test('the aliases, groups and tokens of a merged entity move to the target entity', async () => {
   const { store, env, write, read, made, alias, ann, bob } = await twoPeople();
   const bobs = await alias('bob', 'up_1', bob);
   const inner = await made(groupRoute, { name: 'inner', policies: 'in', member_entity_ids: [bob, ann] });
@@ -98,7 +98,7 @@ test('an alias that was kept in a merge stays, the other one is gone', async () 
   assert.equal(await read(entityAliasIdRoute, { id: bobs }), undefined);
 });
 
-test('merges that cannot be are refused and change nothing', async () => {
+test('invalid merges are refused and change nothing', async () => {
   const { store, write, entity, alias, ann, bob } = await twoPeople();
   const cay = await entity('cay');
   await alias('bob', 'up_1', bob);

@@ -47,7 +47,7 @@ test('a group gets an alias, and shows it wherever Vault does', async () => {
   assert.deepEqual(await call(groupAliasRoute, 'update', { body: { id, ...given } }), { status: 204 });
 });
 
-test('an alias without a group makes one; it is renamed, moved and deleted', async () => {
+test('an alias without a group creates one; it is renamed, moved and deleted', async () => {
   const { call, write, read, keys, made } = await identityWorld();
   const fresh = await write(groupAliasRoute, { name: 'x', mount_accessor: 'up_1' });
   const [id, first] = [String(fresh?.['id']), String(fresh?.['canonical_id'])];
@@ -69,7 +69,7 @@ test('an alias without a group makes one; it is renamed, moved and deleted', asy
   assert.deepEqual((await read(groupIdRoute, { id: second }))?.['alias'], {});
 });
 
-test('aliases of groups that cannot be are refused', async () => {
+test('invalid group aliases are refused', async () => {
   const { store, write, made } = await identityWorld();
   const internal = await made(groupRoute, { name: 'internal' });
   await made(groupAliasRoute, { name: 'taken', mount_accessor: 'up_1' });

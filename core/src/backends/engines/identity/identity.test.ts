@@ -17,7 +17,7 @@ import { entityAliasIdRoute, entityAliasIdsRoute, entityAliasRoute } from './ent
 import { groupIdRoute, groupIdsRoute, groupNameRoute, groupNamesRoute, groupRoute } from './group.ts';
 import { lookupEntityRoute, lookupGroupRoute } from './lookup.ts';
 
-test('an entity is made, shown, changed, listed and deleted', async () => {
+test('an entity is created, read, updated, listed and deleted', async () => {
   const { call, write, read, entity } = await identityWorld();
   const id = await entity('Ann', { policies: 'P,q,p', metadata: { team: 'red' } });
   assert.deepEqual(await read(entityIdRoute, { id }), {
@@ -49,7 +49,7 @@ test('an entity is made, shown, changed, listed and deleted', async () => {
   });
 });
 
-test('writing an entity by a name that exists changes it, by a new one makes it', async () => {
+test('a write by name updates an existing entity or creates a new one', async () => {
   const { write, entity, read } = await identityWorld();
   const id = await entity('ann');
   assert.equal(await write(entityRoute, { name: 'ANN', policies: 'x' }), undefined);
@@ -77,7 +77,7 @@ test('several entities are deleted at once', async () => {
   assert.deepEqual((await call(entityNamesRoute, 'list')).data?.['keys'], ['c']);
 });
 
-test('an alias is made for an entity or with a new one, shown with its mount, and listed', async () => {
+test('an alias is created for an entity or with a new one, shown with its mount, and listed', async () => {
   const { call, write, read, entity } = await identityWorld();
   const canonical = await entity('ann');
   const made = await write(entityAliasRoute, {
@@ -170,7 +170,7 @@ test('an alias of a mount that is gone is shown without its path', async () => {
   assert.equal(shown !== undefined && 'mount_path' in shown, false);
 });
 
-test('nobody is found by what is not there', async () => {
+test('a lookup by an unknown value finds nothing', async () => {
   const { write, read } = await identityWorld();
   assert.equal(await read(groupIdRoute, { id: 'none' }), undefined);
   assert.equal(await read(groupNameRoute, { name: 'none' }), undefined);
@@ -189,7 +189,7 @@ test('an entity and a group without a name get one, and an empty type is the usu
   assert.equal(group?.['name'], `group_${String(group?.['id']).slice(0, 8)}`);
 });
 
-test('aliases that cannot be are refused', async () => {
+test('invalid aliases are refused', async () => {
   const { write, entity } = await identityWorld();
   const ann = await entity('ann');
   await write(entityAliasRoute, { name: 'ann', mount_accessor: 'up_1', canonical_id: ann });
@@ -211,7 +211,7 @@ test('aliases that cannot be are refused', async () => {
   }
 });
 
-test('a group is made, shown with members and parents, changed, listed and deleted', async () => {
+test('a group is created, shown with members and parents, changed, listed and deleted', async () => {
   const { call, write, read, entity } = await identityWorld();
   const ann = await entity('ann');
   const inner = await write(groupRoute, { name: 'Inner', policies: 'p', member_entity_ids: ann });
@@ -260,7 +260,7 @@ test('a group shows its members in the order of their ids', async () => {
   assert.deepEqual([shown?.['member_entity_ids'], shown?.['member_group_ids']], [entities, groups]);
 });
 
-test('groups that cannot be are refused', async () => {
+test('invalid groups are refused', async () => {
   const { write, entity } = await identityWorld();
   const ann = await entity('ann');
   await write(groupRoute, { name: 'ext', type: 'external' });
@@ -279,7 +279,7 @@ test('groups that cannot be are refused', async () => {
   }
 });
 
-test('entities and groups are looked up by exactly one way', async () => {
+test('a lookup of an entity or group takes exactly one criterion', async () => {
   const { write, entity } = await identityWorld();
   const ann = await entity('ann');
   const alias = await write(entityAliasRoute, { name: 'a', mount_accessor: 'up_1', canonical_id: ann });
@@ -347,10 +347,10 @@ test('bodies and paths refuse the same names, and a stored one stays usable by i
   }
 });
 
-test('other requests get turns while a group checks, adds and removes members', async () => {
+test('checking, adding and removing group members yields to other requests', async () => {
   const { env, entity, write } = await identityWorld();
   const ids = [await entity('a'), await entity('b'), await entity('c')];
-  // Each step uses up a whole turn of this clock.
+  // Each step uses up a whole time slice of this clock.
   let ms = 0;
   let turns = 0;
   Object.assign(env.clock, { monotonic: () => (ms += 10) });
@@ -378,7 +378,7 @@ test('a list of several pages has everything once, each with its row', async () 
   assert.deepEqual(store.dump(), before);
 });
 
-test('metadata has limits, and what is older than they are stays', async () => {
+test('metadata has limits, and metadata stored before the limits is kept', async () => {
   const { store, write, read, entity } = await identityWorld();
   const many = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, 'v']));
   const long = 'v'.repeat(513);

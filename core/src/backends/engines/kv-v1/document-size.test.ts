@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
-test('a document is refused when it is larger than an entry, or has more members than are read at once', async () => {
+test('a document is refused when it is larger than an entry, or has more fields than are read at once', async () => {
   const world = await mountedFixture();
   const members = (count: number) =>
     Object.fromEntries(Array.from({ length: count }, (_, n) => [`k${n}`, n]));

@@ -83,7 +83,7 @@ test('numbers a double cannot hold are kept', async () => {
   assert.equal(Buffer.from(bytes ?? []).toString(), '{"n":12345678901234567890.10}');
 });
 
-test('a listing holds what is below its folder, and nothing of one whose name begins alike', async () => {
+test('a folder listing excludes folders that share its name as a prefix', async () => {
   const world = await mountedFixture();
   for (const path of ['a/x', 'ab/y', 'a', 'a/z/deep']) {
     await world.ask('update', `kv/${path}`, { body: { v: 1 } });

@@ -53,7 +53,7 @@ test('old versions stay readable, unknown ones are an empty 404', async () => {
   assert.deepEqual(await get(world, 'none'), { status: 404, errors: [] });
 });
 
-test('numbers, member names and order survive as they were written', async () => {
+test('numbers, field names and order survive as they were written', async () => {
   const world = await mountedFixture();
   const text = '{"data":{"big":12345678901234567890,"float":1.0,"__proto__":"x","constructor":{"a":1}}}';
   await world.ask('update', 'secret/data/exact', { text });
@@ -64,7 +64,7 @@ test('numbers, member names and order survive as they were written', async () =>
   assert.match(JSON.stringify(answer), /"__proto__":"x"/);
 });
 
-test('check-and-set: every combination of wish and state', async () => {
+test('check-and-set: every combination of request and state', async () => {
   const MISMATCH = 'check-and-set parameter did not match the current version';
   const REQUIRED = 'check-and-set parameter required for this call';
   const UNREADABLE = 'error parsing check-and-set parameter';
@@ -119,8 +119,8 @@ test('a secret may demand check-and-set by itself', async () => {
 });
 
 /**
- * The life of a version: from each state, what each act makes of it. `future` is a version with a deletion
- * time that lies ahead.
+ * The lifecycle of a version: the result of each operation in each state. `future` is a version with a deletion time that lies
+ * ahead.
  */
 type State = 'live' | 'deleted' | 'destroyed' | 'future' | 'absent';
 type Act = 'delete latest' | 'delete' | 'undelete' | 'destroy' | 'patch';
@@ -193,7 +193,7 @@ async function act(world: Mounted, what: Act): Promise<Outcome> {
   return world.ask('update', `secret/${what}/app`, { body: { versions: [1] } });
 }
 
-test('the life of a version: every state and every act', async () => {
+test('version lifecycle: every operation in every state', async () => {
   assert.equal(LIFE.length, 5 * 5);
   for (const [from, what, to] of LIFE) {
     const world = await mountedFixture();

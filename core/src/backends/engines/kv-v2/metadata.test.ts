@@ -49,7 +49,7 @@ test('metadata may come before the first version', async () => {
   assert.deepEqual((data as { custom_metadata: unknown }).custom_metadata, { a: 'b' });
 });
 
-test('an update that sets nothing makes nothing', async () => {
+test('an update that sets nothing creates nothing', async () => {
   const world = await mountedFixture();
   assert.deepEqual(await set(world, 'app', {}), { status: 204 });
   assert.equal((await world.ask('read', 'secret/metadata/app')).status, 404);
@@ -164,7 +164,7 @@ test('patches cannot grow custom metadata past its limit', async () => {
   assert.match(outcome.errors?.[0] ?? '', /at most 64 keys, provided 80/);
 });
 
-test('settings that cannot be are refused', async () => {
+test('invalid settings are refused', async () => {
   const world = await mountedFixture();
   const cases: [object, string][] = [
     [{ max_versions: -1 }, 'max_versions must be between 0 and 4000'],
@@ -257,7 +257,7 @@ test('a patch may not make custom metadata larger than a write may', async () =>
   assert.equal(Object.keys((await read(world, 'app'))['custom_metadata'] as object).length, 64);
 });
 
-test('details of nothing are a 404', async () => {
+test('a detailed list of an empty folder is a 404', async () => {
   const world = await mountedFixture();
   assert.equal((await world.ask('list', 'secret/detailed-metadata/none/')).status, 404);
   await put(world, 'team/app');

@@ -154,7 +154,7 @@ test('role and issuer limit the lifetime, and a body cannot choose the issuer', 
   assert.deepEqual([+validFromDate, +validToDate], [clock.now() - HOUR_MS, clock.now() + 48 * HOUR_MS]);
 });
 
-test('a role checks a CSR, sign-verbatim copies it, and neither makes an authority', async () => {
+test('a role checks a CSR, sign-verbatim copies it, and neither issues a CA', async () => {
   const world = await pkiWorld();
   const { write, refuses } = world;
   const csr = await world.csr({ organization: 'Mine', add_basic_constraints: true });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EC, parsed, pkiWorld, serialsOn } from '../../../testing/backends/pki.ts';
 
-test('an intermediate finds its key and its parent, and its revocation stands on the list of that parent', async () => {
+test("an intermediate finds its key and its parent, and its revocation appears on that parent's CRL", async () => {
   const { write, read, csr, issue, refuses, root } = await pkiWorld();
   const signed = await write('root/sign-intermediate', {
     csr: await csr(),

@@ -24,7 +24,7 @@ test('a public key is read as people save and paste it, and refused when it is c
   }
 });
 
-test('an authority is replaced only after its deletion, and only by two halves of one key', async () => {
+test('a CA is replaced only after its deletion, and only by a matching key pair', async () => {
   const { line, write, refusal, ask } = await authority();
   const { private_key } = await write('issue/any', { key_type: 'ed25519' });
   assert.match(await refusal('config/ca'), /already configured/);
@@ -46,7 +46,7 @@ test('a role signs with its own issuer, or with the default one', async () => {
   assert.ok(await isByNext('any'));
 });
 
-test('a password ends with its first use, and at its time even while its lease waits', async () => {
+test('a one-time password expires at first use, or at its TTL even if its lease is not yet revoked', async () => {
   const { write, refusal, env } = await engineWorld('ssh');
   await write('roles/otp', { key_type: 'otp', default_user: 'alice', cidr_list: '10.0.0.0/8, fd00::/8' });
   const used = String((await write('creds/otp', { ip: 'FD00::1' }))['key']);

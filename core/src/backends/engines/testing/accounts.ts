@@ -1,6 +1,6 @@
 /**
- * An engine that makes accounts on a server outside, and that server: small, and with every duty of the real ones. The
- * server may refuse, hang, or do its work without an answer.
+ * A minimal test engine that creates accounts on an external service, and a fake of that service. The engine has every obligation
+ * of the real ones. The service may refuse, hang, or execute a command without responding.
  */
 
 import { declare } from '@holdfast/api';
@@ -63,15 +63,15 @@ export const accountsBackend: Backend = {
   },
 };
 
-/** What the server does with an order. */
+/** How the server handles a command. */
 export type Behaviour = 'obeys' | 'refuses' | 'hangs' | 'obeys in silence';
 
 export type AccountServer = Outside & {
-  /** By name: how often each was made, and until when it was told to live. */
+  /** By name: how often each account was created, and the expiry it was given. */
   readonly accounts: Map<string, { readonly made: number; readonly until?: number }>;
-  /** Asked before each order; `obeys` when nothing else is said. */
+  /** Called before each command. The default is `obeys`. */
   behave: (verb: string, user: string) => Behaviour;
-  /** How long an order is on its way; it is carried out even when nobody waits for the answer any more. */
+  /** Delays a command in transit. It is executed even if the caller has stopped waiting. */
   delay: (verb: string) => Promise<void> | undefined;
 };
 
@@ -107,7 +107,7 @@ export function accountServer(): AccountServer {
   return server;
 }
 
-/** The account that an answer of the engine names. */
+/** Returns the account name in an engine response. */
 export function accountOf(body: Uint8Array): string {
   return (JSON.parse(text(body)) as { readonly data: { readonly user: string } }).data.user;
 }

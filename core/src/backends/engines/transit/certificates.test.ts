@@ -8,7 +8,7 @@ import { type Data, listed, transitWorld } from '../../../testing/backends/trans
 
 const TYPES = ['ecdsa-p256', 'ecdsa-p384', 'ecdsa-p521', 'ed25519', 'rsa-2048'];
 
-/** A certificate for the key of `request`, by an authority that signs nothing else. */
+/** A certificate for the key of `request`, by a CA that signs nothing else. */
 async function certified(request: string): Promise<{ leaf: string; issuer: string }> {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);

@@ -94,7 +94,7 @@ test('associated data belongs to the ciphertext', async () => {
   }
 });
 
-test('every changed letter of a ciphertext is noticed', async () => {
+test('every changed character of a ciphertext is noticed', async () => {
   const { write, refusal } = await transitWorld();
   await write('keys/k');
   const ciphertext = String((await write('encrypt/k', { plaintext: base64('x') }))['ciphertext']);
@@ -198,7 +198,7 @@ test('a batch of another shape is refused, and says where', async () => {
   }
 });
 
-test('encrypting makes an unknown key as the policy, the mount and the input allow', async () => {
+test('encrypting creates an unknown key as the policy, the mount and the input allow', async () => {
   const { ask, asksFor, read, write, refusal } = await transitWorld();
   assert.equal(await asksFor('transit/encrypt/new'), 'create');
   assert.deepEqual(await refusal('encrypt/new', { plaintext: '!' }), [
@@ -226,7 +226,7 @@ test('encrypting makes an unknown key as the policy, the mount and the input all
   assert.deepEqual(await refusal('encrypt/other', { plaintext: '' }), [400, 'encryption key not found']);
 });
 
-test('requests that make the same key at the same time all encrypt with the one that is kept', async () => {
+test('requests that create the same key at the same time all encrypt with the one that is kept', async () => {
   const { read, write } = await transitWorld();
   for (const type of ['aes256-gcm96', 'rsa-2048']) {
     const plaintext = base64(type);

@@ -6,7 +6,7 @@ import { type Data, listed, transitWorld } from '../../../testing/backends/trans
 import { transitBackend } from './backend.ts';
 import { KEY_TYPES } from './key-type.ts';
 
-test('forms offer the types that there are', () => {
+test('forms offer exactly the supported key types', () => {
   assert.deepEqual([...TRANSIT_KEY_TYPES].sort(), Object.keys(KEY_TYPES).sort());
 });
 

@@ -1,4 +1,4 @@
-/** Whose turn the making of keys is: a mount with many waits behind itself only. */
+/** Tests the fair queueing of key generation: a mount that generates many keys delays only itself. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import { transitBackend } from './backend.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('each mount has a turn of its own for its new keys, and rotation by time has another', async () => {
+test('each mount has its own queue for key generation, and scheduled rotation has another', async () => {
   const { ask, deps, env, store } = await transitWorld();
   await store.transact((tx) => addMount(tx, deps, { table: 'mounts', path: 'other', type: 'transit' }));
   const { keys } = env.crypto;
@@ -36,7 +36,7 @@ test('each mount has a turn of its own for its new keys, and rotation by time ha
   );
 });
 
-test('work on many versions or derived keys gives other requests a turn after each', async () => {
+test('work on many versions or derived keys yields to other requests after each', async () => {
   const { env, read, write } = await transitWorld();
   const count = 20;
   await write('keys/k', { type: 'ed25519', derived: true, exportable: true, allow_plaintext_backup: true });
@@ -45,7 +45,7 @@ test('work on many versions or derived keys gives other requests a turn after ea
   const item = { input: base64('x'), context: base64('c') };
   const { signature } = await write('sign/k', item);
   const batch_input = Array.from({ length: count }, () => ({ ...item, signature }));
-  // Each step uses up a whole turn of this clock.
+  // Each step uses up a whole time slice of this clock.
   let ms = 0;
   let turns = 0;
   Object.assign(env.clock, { monotonic: () => (ms += 10) });

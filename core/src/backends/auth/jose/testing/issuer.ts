@@ -1,6 +1,6 @@
 /**
- * An issuer of tokens with real keys: discovery, key set, and the login of people with a code and PKCE. It answers
- * questions as core asks them, so that it stands in memory as well as behind a socket.
+ * A fake OIDC issuer with real keys: discovery, key set, and the authorization code flow with PKCE. It handles requests in core's
+ * format, so it works both in memory and behind a socket.
  */
 import assert from 'node:assert/strict';
 import { fromBase64, text, toBase64Url, utf8 } from '../../../../base/bytes.ts';
@@ -45,7 +45,7 @@ export const CLIENT = { id: 'holdfast', secret: 'a secret & more' };
 
 type Login = { readonly claims: Claims; readonly challenge: string; readonly redirectUri: string };
 
-/** `url` is how it is reached; `now` its clock, ms. */
+/** Creates the fake issuer at `url`. `now` is its clock, in ms. */
 export async function testIssuer(crypto: Crypto, url: string, now: () => number) {
   const logins = new Map<string, Login>();
   const asked: string[] = [];
@@ -58,7 +58,7 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
     body: utf8(JSON.stringify(body)),
   });
 
-  /** Signs as the newest key. Times are those of now unless they are given. */
+  /** Signs with the newest key. Time claims default to the current time. */
   function sign(claims: Claims): Promise<string> {
     const seconds = Math.trunc(now() / 1000);
     const newest = keys[0];
@@ -100,7 +100,7 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
     stop(stopped = true) {
       dead = stopped;
     },
-    /** What a browser comes back with from `address` when `person` logs in there. */
+    /** Simulates a browser login of `person` at `address`, and returns the callback's parameters. */
     logIn(
       address: string,
       person: Claims,

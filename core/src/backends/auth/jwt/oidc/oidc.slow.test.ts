@@ -1,4 +1,4 @@
-/** The login of a person by browser, played with the calls that clients and browsers make. */
+/** Tests the OIDC browser login, with the requests that clients and browsers send. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../../base/bytes.ts';
@@ -50,7 +50,7 @@ test('a person logs in at the issuer, and its claims and user info make the toke
   );
 });
 
-test('a state is good once, for ten minutes, at its mount and for the client that began', async () => {
+test('a state is valid once, for ten minutes, and only for its mount and client', async () => {
   const { begin, end, issuer, env, ask } = await withBrowser();
   const lost = /^Vault login failed\. Expired or missing OAuth state\./;
   const { code, state } = issuer.logIn(await begin(), { sub: 'ann' });
@@ -67,7 +67,7 @@ test('a state is good once, for ten minutes, at its mount and for the client tha
   assert.match((await end(late)).errors[0] ?? '', lost);
 });
 
-test('a token that is for somebody else, of another login or of another issuer is refused', async () => {
+test('a token for another audience, another login or from another issuer is refused', async () => {
   const { logIn, issuer, begin, end } = await withBrowser();
   for (const [claims, text] of [
     [{ aud: 'other' }, 'the aud claim does not name this client alone'],
@@ -121,7 +121,7 @@ test('a code that the issuer does not know is sent once', async () => {
   assert.equal(issuer.asked.filter((path) => path === '/token').length, 1);
 });
 
-test('bounds of the role hold for browsers too, and max_age wants a fresh password', async () => {
+test("a role's bounds apply to browser logins, and max_age requires a recent authentication", async () => {
   const { logIn, env, begin } = await withBrowser(
     {},
     { bound_subject: 'ann', max_age: '1h', oidc_scopes: 'groups' },
@@ -167,7 +167,7 @@ test('an issuer without a login for browsers gives the parameters alone, and a l
   assert.match(String(env.log.lines.at(-1)?.fields['reason']), /has no authorization_endpoint/);
 });
 
-test('somebody who begins logins without end pushes out none but its own', async () => {
+test('a client that floods pending logins evicts only its own', async () => {
   const at = handlerFixture();
   const login = {
     role: 'r',
@@ -184,7 +184,7 @@ test('somebody who begins logins without end pushes out none but its own', async
   assert.equal(end(at, mine)?.remoteAddress, '192.0.2.1');
 });
 
-test('any port of the own machine is allowed, and elsewhere the whole address counts', () => {
+test('a loopback redirect URI may use any port, and other URIs must match exactly', () => {
   const allowed = [HERE, 'http://[::1]/cb', 'https://Vault.test/cb?x=1'];
   for (const [uri, expected] of [
     ['http://localhost:1/oidc/callback', true],

@@ -1,4 +1,4 @@
-/** An API server of Kubernetes as far as logins ask one. It answers questions as core asks them. */
+/** A fake Kubernetes API server with the endpoints that logins use. It handles requests in core's format. */
 import { utf8 } from '../../../../base/bytes.ts';
 import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
 import { readToken } from '../../jose/signed-token.ts';
@@ -7,7 +7,7 @@ type Members = Readonly<Record<string, unknown>>;
 
 export const REVIEWER = 'reviewer-token';
 
-/** Service accounts by UID. A token is good while its service account is there. */
+/** Service accounts by UID. A token is valid while its service account exists. */
 export function testApiServer(url: string) {
   const accounts = new Map<
     string,

@@ -71,7 +71,7 @@ function claimsOf(token: string, keys: readonly Jwk[]): Record<string, unknown> 
   return decoded(body);
 }
 
-test('each algorithm makes tokens that others can check, and that say who the caller is', async () => {
+test('each algorithm signs verifiable tokens that identify the caller', async () => {
   const { ann, env, key, role, tokenOf, publicKeys, introspect } = await world();
   for (const algorithm of Object.keys(ALGORITHMS)) {
     await key(algorithm, { algorithm, allowed_client_ids: 'app' });
@@ -167,7 +167,7 @@ test('a key signs only after it was published, and stays published until its tok
   });
 });
 
-test('a key is replaced by hand, with a time of its own for the old one', async () => {
+test("a manual rotation can set the old key's verification TTL", async () => {
   const { write, key, role, tokenOf, introspect, publicKeys } = await world();
   await key('k');
   await role('r', { key: 'k' });
@@ -195,7 +195,7 @@ test('another algorithm replaces the pairs, and tokens of the old ones stay good
   assert.deepEqual(await introspect(old), { active: true });
 });
 
-test('the key "default" is there from the beginning, and makes its pairs for the first role', async () => {
+test('the key "default" always exists, and generates its pairs for the first role', async () => {
   const { call, keys, read, role, publicKeys, tokenOf, write } = await world();
   assert.deepEqual(await keys(oidcKeysRoute), ['default']);
   assert.deepEqual(await read(oidcKeyRoute, { name: 'default' }), {
@@ -308,7 +308,7 @@ test('a node that takes over goes on with the issuer that services know, until a
   assert.equal((await issued(there)).issuer, 'https://b.test/v1/identity/oidc');
 });
 
-test('keys and roles that cannot be are refused and change nothing', async () => {
+test('invalid keys and roles are refused and change nothing', async () => {
   const { store, call, keys, key, role } = await world();
   await key('k');
   await key('short', { ...ED, rotation_period: '1m', verification_ttl: '5m' });
@@ -369,7 +369,7 @@ test('keys and roles that cannot be are refused and change nothing', async () =>
   assert.deepEqual([await keys(oidcKeysRoute), await keys(oidcRolesRoute)], [['default'], []]);
 });
 
-test('tokens are made only for callers with an entity, by roles that their key allows', async () => {
+test('tokens are issued only for callers with an entity, by roles that their key allows', async () => {
   const { key, role, tokenOf, entity, write } = await world();
   await key('k', { ...ED, allowed_client_ids: 'app' });
   await role('r', { key: 'k', client_id: 'other' });

@@ -26,7 +26,7 @@ test('a static role rotates at its creation, on request and after its period, in
   assert.equal(directory.failedBinds, 0);
 });
 
-test('a role that cannot work is refused and leaves nothing, and an account has one keeper', async () => {
+test('an invalid role is refused and stores nothing, and an account has one owner', async () => {
   const { write, must, refusal, directory } = await ldapWorld('ldap');
   await write('static-role/app', APP);
   await write('library/pool', { service_account_names: 'svc2' });

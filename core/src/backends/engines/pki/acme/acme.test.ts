@@ -100,7 +100,7 @@ test('every directory certifies the proven name alone, for its own account', asy
   }
 });
 
-test('a wrong proof of each type ends its order after five looks, and shows nothing of the host', async () => {
+test('a failed challenge of each type invalidates its order after five attempts, and reveals nothing of the host', async () => {
   const { client, clock } = await acmeWorld();
   for (const at of [0, 1, 2]) {
     const ann = client();
@@ -194,7 +194,7 @@ test('an external key admits one account to one directory', async () => {
   );
 });
 
-test('an account changes its key, is deactivated, and goes with its orders', async () => {
+test('an account changes its key, is deactivated, and is deleted with its orders', async () => {
   const world = await acmeWorld();
   const [old, next] = [world.client(), world.client()];
   await old.order('a.example.com');
@@ -263,7 +263,7 @@ test('the configuration closes directories', async () => {
   assert.deepEqual(await statuses(), [404, 404, 404, 404, 404]);
 });
 
-test('only a directory that is itself on loopback may look at loopback', () => {
+test('only a directory that is itself on loopback may validate challenges on loopback', () => {
   for (const host of ['127.0.0.1:8200', 'localhost', '[::1]:8200'])
     assert.ok(isOnLoopback(`http://${host}/v1/pki/acme/`), host);
   for (const host of ['vault.example.com', '127.0.0.1.example.com', 'localhost@example.com'])

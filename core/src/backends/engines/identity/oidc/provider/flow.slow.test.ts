@@ -1,4 +1,4 @@
-/** The authorization code flow. The tests share one vault with request workers. */
+/** The authorization code flow. The tests share one server with request workers. */
 import assert from 'node:assert/strict';
 import { createHash, createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { test } from 'node:test';

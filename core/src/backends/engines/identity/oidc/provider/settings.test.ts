@@ -1,4 +1,4 @@
-/** Providers, clients, scopes and assignments. The tests share one vault. */
+/** Providers, clients, scopes and assignments. The tests share one server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Json } from '../../../../../model/logical/request.ts';
