@@ -206,7 +206,7 @@ test('leaving a role forgets the policies that were in use', async () => {
   await vault.close();
 });
 
-test('a vault that is closed is sealed, and closing it again changes nothing', async () => {
+test('a closed server is sealed, and closing it again changes nothing', async () => {
   const { vault } = await stage();
   assert.equal(vault.core.nodeState(), 'active');
   await vault.close();

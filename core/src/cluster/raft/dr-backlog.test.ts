@@ -8,7 +8,7 @@ import { addressOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 
 const FRAMES = 12;
-/** On the simulated clock. */
+/** Duration of a commit on the simulated clock. */
 const COMMIT_MS = 10;
 const LINK = ['a.test:8201', 'x.test:8201'] as const;
 

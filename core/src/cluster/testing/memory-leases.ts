@@ -18,7 +18,7 @@ export class MemoryLeases {
     this.#clock = clock;
   }
 
-  /** As the node `id` reaches it. */
+  /** Returns the leaser as seen from the node `id`. */
   of(id: string): Leaser {
     const reach = () => {
       if (this.cut.has(id)) throw new Fault('the database is out of reach');

@@ -57,7 +57,7 @@ export class MemoryRaft {
     return this.ids().filter((id) => this.#servers.get(id)?.voter);
   }
 
-  /** As the node `nodeId` reaches it. */
+  /** Returns the cluster as seen from the node `nodeId`. */
   of(nodeId: string): RaftCluster {
     return {
       nodeId,

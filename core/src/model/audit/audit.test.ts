@@ -139,10 +139,10 @@ test('a second device on the same file is refused, whatever name it has for it',
   await enable('three', { place: '/var/log/other.log' });
 });
 
-/** What a client is told when no device took the line of its request. */
+/** The error that a client gets when no device accepted its request line. */
 const REFUSED = { status: 500, message: 'internal error: no audit device logged the request' };
 
-test('the log tells once that a device fails, and once that it works again', async () => {
+test("the server log reports a device's failure once, and its recovery once", async () => {
   const { broker, devices, enable, env } = world();
   await enable('file');
   const device = devices.get('file');
@@ -171,7 +171,7 @@ test('the line of a large batch is hashed like any other', async () => {
   );
 });
 
-test('a request line has the documented members, every text hashed under the salt of the device', async () => {
+test('a request line has the documented fields, with every string hashed under the salt of the device', async () => {
   const { env, broker, enable, last } = world();
   const { salt } = await enable('file');
   const hmac = auditHmac(env.crypto, salt);
@@ -224,7 +224,7 @@ test('the HMAC is HMAC-SHA-256 under the salt, in hex with its name', () => {
   assert.equal(hash, 'hmac-sha256:f7bc83f430538424b13298e6aa6fb143ef4d59a14946175997479dbc2d1a3cd8');
 });
 
-test('of an answer the numbers of a client are hashed and those of the server are not', async () => {
+test("in a response, client-supplied numbers are hashed and the server's are not", async () => {
   const { env, broker, enable, last } = world();
   const hmac = auditHmac(env.crypto, (await enable('file')).salt);
   const shown = async (mount: MountEntry, data: Json, fields: Partial<Request> = {}) => {
@@ -321,7 +321,7 @@ test('a response line has what the client gets, with tokens and data hashed', as
   });
 });
 
-test('no secret is in a line, wherever it was: body, query, header, token, answer, raw bytes', async () => {
+test('no secret is in a line, wherever it was: body, query, header, token, response, raw bytes', async () => {
   const { broker, enable, devices } = world();
   await enable('file');
   const canary = (n: number) => `canary-${n}`;
@@ -384,7 +384,7 @@ test('large numbers are hashed as the client wrote them', async () => {
   assert.deepEqual((last('file')['request'] as Json)['data'], { n: hmac('12345678901234567890') });
 });
 
-test('a new device takes a test line first, and is in use from the commit on', async () => {
+test('a new device must accept a test line first, and is in use from the commit on', async () => {
   const { broker, enable, lines, store, env, devices, unopenable } = world();
   await enable('file');
   assert.deepEqual(
@@ -424,7 +424,7 @@ test('a new device takes a test line first, and is in use from the commit on', a
   );
 });
 
-test('fail closed: a line that no device took fails, one that some device took does not', async () => {
+test('fail closed: a line fails only if no device accepted it', async () => {
   const { broker, enable, devices, lines, env } = world();
   await broker.start();
   await broker.request(RECORD);
@@ -444,7 +444,7 @@ test('fail closed: a line that no device took fails, one that some device took d
   await broker.request(RECORD);
 });
 
-test('orders about devices go on while no device works, and the local record has them', async () => {
+test('devices can be managed while none works, and the local record logs those commands', async () => {
   const { broker, enable, devices, local, env } = world();
   await enable('only');
   const device = devices.get('only');
@@ -485,7 +485,7 @@ test('start opens the devices of the table; one that cannot be opened fails its 
   assert.equal(devices.get('file')?.reopened, 1);
 });
 
-test('a reload tries a device that could not be opened at once, and not when its time has come', async () => {
+test('a reload retries an unopened device at once, without waiting for its backoff', async () => {
   const { broker, enable, lines, unopenable } = world();
   await enable('file');
   unopenable.add('file');
@@ -563,13 +563,13 @@ test('tokens and accessors of a wrapped login are hashed, each as its device say
   assert.equal(shown.wrap_info['wrapped_accessor'], 'acc-in');
   assert.equal(shown.auth['accessor'], 'acc-new');
   assert.match(String(shown.wrap_info['token']), /^hmac-sha256:/);
-  // Where a member should be a text and is none, nothing of it is shown.
+  // A field that should be a string but is not is omitted entirely.
   const odd = { token: { t: 'hvs.x' }, accessor: ['a'], wrapped_accessor: 1 };
   await broker.response({ ...RECORD, response: {}, envelope: { wrap_info: odd, auth: { accessor: {} } } });
   assert.equal((last('file') as Line).response.wrap_info, undefined);
 });
 
-test('keys in clear are those of the request in a request, of the answer in an answer, and of no member below', async () => {
+test('non-HMAC keys apply separately to requests and responses, and not to nested fields', async () => {
   const { broker, enable, last } = world();
   await enable('file');
   const body = { shown: { deep: 'one' }, keys: 'two' };
@@ -587,7 +587,7 @@ test('keys in clear are those of the request in a request, of the answer in an a
   assert.deepEqual(line.response.data['deeper'], { keys: 'five' });
 });
 
-test('data of a request is its query and its body, of an answer whatever is sent as one', async () => {
+test('request data is the query and the body; response data is whatever is sent', async () => {
   const { env, broker, enable, last } = world();
   const { salt } = await enable('file', { skip_test: 'false' });
   const hmac = auditHmac(env.crypto, salt);
@@ -609,7 +609,7 @@ test('data of a request is its query and its body, of an answer whatever is sent
   assert.deepEqual((await answered(['one', 2])).response.data, { items: [hmac('one'), hmac('2')] });
 });
 
-test('bytes that are no text are counted', async () => {
+test('binary data is logged as a byte count', async () => {
   const { broker, enable, last } = world();
   await enable('raw', { log_raw: 'true' });
   const raw = { contentType: 'application/gzip', bytes: new Uint8Array([0xff, 0xfe, 0]) };
@@ -621,7 +621,7 @@ test('bytes that are no text are counted', async () => {
   });
 });
 
-test('devices and headers are so many and no more', async () => {
+test('the numbers of devices and headers are bounded', async () => {
   const { enable, store } = world();
   for (let i = 0; i < AUDIT_DEVICES_MAX; i++) await enable(`d${i}`, { skip_test: 'true' });
   await assert.rejects(enable('more'), /the limit of 16 audit devices is reached/);
@@ -704,7 +704,7 @@ test('a local record that cannot be reopened is opened anew for the next line', 
   assert.equal(opened, 2);
 });
 
-test('a local record that did not take a line is opened anew for the next one', async () => {
+test('a local record that failed to write a line is reopened for the next one', async () => {
   const { env, store } = world();
   const lines: string[] = [];
   let opened = 0;
@@ -743,7 +743,7 @@ test('devices do not nest, and need a path', async () => {
   );
 });
 
-test('options that cannot be are refused; a prefix is not allowed', async () => {
+test('invalid options are refused; a prefix is not allowed', async () => {
   const { enable } = world();
   await assert.rejects(enable('a', { format: 'jsonx' }), /unknown format type "jsonx"/);
   await assert.rejects(enable('a', { log_raw: 'maybe' }), /"log_raw" must be true or false/);

@@ -1,4 +1,4 @@
-/** What is no hang. The tests of elections and of automatic failover have what follows from one. */
+/** Tests what does not count as a hang. The election and automatic failover tests cover the effects of one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';

@@ -11,7 +11,7 @@ const { longHmac } = hashingOf(testEnv().crypto, SALT);
 
 test('a long text is hashed in steps, and has the same hash as at once', () => {
   const hmac = auditHmac(testEnv().crypto, SALT);
-  // Some step ends between the halves of a pair, and another behind a lone half.
+  // One step ends inside a surrogate pair, and another after a lone surrogate.
   for (const value of [`x${'😀'.repeat(500_000)}`, '\ud800😀'.repeat(350_000)]) {
     const work = hashedJson({ value }, { hmac, longHmac, clear: [], shown: [], numbers: () => true });
     let turns = 0;
@@ -22,7 +22,7 @@ test('a long text is hashed in steps, and has the same hash as at once', () => {
   }
 });
 
-test('others get a turn while thousands of values are hashed, whether they are names, members or larger texts', () => {
+test('hashing thousands of values yields to other requests, whether they are names, fields or long strings', () => {
   const hmac = (text: string) => `${text.length}`;
   const rules = { hmac, longHmac, clear: [], shown: [], numbers: () => true };
   const count = 20_000;

@@ -178,7 +178,7 @@ test('in the mode "any" a group grants and denies in its namespace to members fr
   assert.equal((await app.write('sys/capabilities', asked)).text('data.capabilities'), 'read');
   assert.equal((await red.send('update', 'sys/capabilities', asked)).status, 400);
 
-  // Upward, through a third namespace, and in a circle.
+  // Upward, through a third namespace, and in a cycle.
   const top = await group(root, 'top', { member_group_ids: guests, policies: 'reader,ban' });
   await group(app, 'guests', { member_group_ids: [own, top] });
   assert.deepEqual(await readable(bob), ['', 'red/app', 'blue']);

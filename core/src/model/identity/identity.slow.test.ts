@@ -68,7 +68,7 @@ function world() {
   return { store, env, login, loginWith, group, external };
 }
 
-test('the first login makes an entity, the next ones find it, case of the name ignored', async () => {
+test('the first login creates an entity, and later ones find it case-insensitively', async () => {
   const { store, login } = world();
   const first = await login('ann');
   const keys = store.dump();
@@ -123,7 +123,7 @@ test('CVE-2024-9180: root cannot be assigned, in any spelling', async () => {
   }
 });
 
-test('a disabled or deleted entity makes its tokens and logins worthless', async () => {
+test('a disabled or deleted entity invalidates its tokens and logins', async () => {
   const { store, login } = world();
   const { entityId } = await login('ann');
   const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
@@ -177,7 +177,7 @@ test('names and aliases belong to one entity; renaming frees the old name', asyn
   assert.equal(await store.read((tx) => entityByFactors(tx, 'auth_userpass_1', 'ann')), undefined);
 });
 
-test('groups refuse circles, strangers and taken names', async () => {
+test('groups refuse cycles, unknown members and duplicate names', async () => {
   const { store, env, group } = world();
   const a = await group('a');
   const b = await group('b', { memberGroupIds: [a] });
@@ -231,7 +231,7 @@ test('a login with other metadata renews that of the alias on its mount alone', 
   }
 });
 
-test('an entity is in so many groups and no more', async () => {
+test('the number of groups per entity is bounded', async () => {
   const { store, login, group } = world();
   const { entityId } = await login('ann');
   const inner = await group('inner', { memberEntityIds: [entityId] });
@@ -242,7 +242,7 @@ test('an entity is in so many groups and no more', async () => {
   await assert.rejects(groups(), refused(400, /too many groups above one group/));
 });
 
-test('a group that is reached by two ways counts once', async () => {
+test('a group that is reached by two paths counts once', async () => {
   const { store, login, group } = world();
   const { entityId } = await login('ann');
   const [a, b] = [
@@ -349,7 +349,7 @@ test('an entity in many groups has the policies of the groups above each of them
   assert.equal(await above(3, 300), 300);
 });
 
-test('a deleted group of thousands takes its policies from them at once, and its rows soon', async () => {
+test('deleting a group of thousands removes its policies at once, and its rows soon after', async () => {
   const { store, env, group, external } = world();
   const before = store.dump();
   const id = await external('all');

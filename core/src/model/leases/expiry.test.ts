@@ -27,7 +27,7 @@ import { cleanRevokedTokens, REVOKED_PER_BATCH_MAX } from './token-cleanup.ts';
 
 type World = ReturnType<typeof tokenWorld>;
 
-/** As on a busy node, each read of a transaction waits for the next turn. */
+/** As on a busy node, each read of a transaction waits for the next event loop iteration. */
 function busy({ store, deps }: World) {
   const seen = { turns: 0, rowsMax: 0, scanned: [] as string[] };
   let turn: Promise<void> | undefined;
@@ -68,7 +68,7 @@ function furnish({ store, deps }: World, token: TokenEntry, count: number): Prom
   });
 }
 
-test('30 tokens with children, leases and cubbyholes expire in as many turns as one', async () => {
+test('30 tokens with children, leases and cubbyholes expire in as many event loop iterations as one', async () => {
   const turns: number[] = [];
   for (const count of [1, 30]) {
     const world = tokenWorld();

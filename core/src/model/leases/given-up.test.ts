@@ -53,7 +53,7 @@ function leaseWorld() {
   };
 }
 
-test('a lease that was given up is not renewed, waits for its next attempt, and is listed with its mount and its error', async () => {
+test('an irrevocable lease is not renewed, waits for its next attempt, and is listed with its mount and error', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const lease = await world.register({ token: entry });
@@ -70,7 +70,7 @@ test('a lease that was given up is not renewed, waits for its next attempt, and 
   ]);
 });
 
-test('as many leases that were given up are listed as asked for, wherever they lie among the others', async () => {
+test('the requested number of irrevocable leases is listed, wherever they are among the others', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const given: string[] = [];
@@ -147,7 +147,7 @@ test('a token is renewed by its own period and within its own maxima', async () 
   assert.deepEqual(await renewed({ periodMs: 2 * HOUR_MS, explicitMaxTtlMs: 2 * HOUR_MS }), [2, true]);
 });
 
-test('a path with parent references makes no lease', async () => {
+test('a path with parent references creates no lease', async () => {
   const world = leaseWorld();
   const { entry } = await world.create();
   const register = (path: string) => world.register({ token: entry, path });
@@ -155,7 +155,7 @@ test('a path with parent references makes no lease', async () => {
   assert.match((await register('a/..b//')).id, /^a\/\.\.b\/[^/]+$/);
 });
 
-test('revoking a prefix of secrets goes on behind the last one looked at, and spares what is newer', async () => {
+test('a prefix revocation resumes after the last secret scanned, and spares newer ones', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const register = () => world.register({ token: entry, ttlMs: 50 * HOUR_MS });
@@ -164,7 +164,7 @@ test('revoking a prefix of secrets goes on behind the last one looked at, and sp
   const first = await world.store.transact((tx) => revokePrefix(tx, world.deps, 'database', options));
   assert.deepEqual(first, { revoked: 100, more: true });
   world.env.clock.setNow(world.env.clock.now() + 1);
-  // Their ids come first, and there are more of them than a step looks at.
+  // Their ids come first, and there are more of them than a step scans.
   const newer = await world.register({ token: entry, path: 'database/a', ttlMs: 50 * HOUR_MS });
   for (let i = 0; i < 120; i++) {
     await world.register({ token: entry, path: 'database/a', ttlMs: 50 * HOUR_MS });
@@ -195,7 +195,7 @@ test('a lease that is removed by force is gone after one attempt, whatever its e
   assert.deepEqual(world.rows('local/lease/id/database/'), []);
 });
 
-test('the lease of a token that has ended is not found, also before the job has come to it', async () => {
+test('the lease of an expired token is not found, even before the job has processed it', async () => {
   const world = leaseWorld();
   const { entry } = await world.create();
   const id = authLeaseId(entry);

@@ -15,7 +15,7 @@ import { leaseWorld } from './testing/world.ts';
 
 const LIMITS = { defaultTtlMs: HOUR_MS, maxTtlMs: 10 * HOUR_MS };
 
-test('a token has a lease below its creation path, which ends with it and it with the lease', async () => {
+test('a token has a lease under its creation path, and revoking either revokes the other', async () => {
   const world = leaseWorld();
   const a = await world.create({ path: 'auth/userpass/login/ann' });
   const id = authLeaseId(a.entry);
@@ -41,7 +41,7 @@ test('a secret lease has an id below its path and is read back whole', async () 
   assert.deepEqual(await world.store.read((tx) => listLeases(tx, 'database/creds')), ['app/']);
 });
 
-test('leases end in the order of their times, and only those whose time has come', async () => {
+test('leases expire in order of expiry time, and only when due', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 5 * HOUR_MS });
   const late = await world.register({ token: entry, ttlMs: 3000 });
@@ -83,7 +83,7 @@ test('a thousand tokens that end together are gone after bounded steps', async (
   assert.deepEqual(world.rows(''), ['local/token/salt']);
 });
 
-test('a step that cleaned away rows says so: there may be more', async () => {
+test('a step that deleted rows reports that there may be more', async () => {
   const world = leaseWorld();
   const parent = await world.create();
   await world.create({ parent: parent.entry.id });
@@ -118,7 +118,7 @@ test('a renewed lease ends at its new time', async () => {
   assert.deepEqual(world.revoked, [lease.id]);
 });
 
-test('why a lease is not renewed', async () => {
+test('reasons for which a lease renewal is refused', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const renew = (id: string) =>
@@ -135,7 +135,7 @@ test('why a lease is not renewed', async () => {
   await assert.rejects(renew(orphaned.id), /lease not found/);
 });
 
-test('renewals stop at the maximum: nothing adds up to more', async () => {
+test('renewals never extend a lease beyond its maximum TTL', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const lease = await world.register({ token: entry, ttlMs: HOUR_MS, maxTtlMs: 4 * HOUR_MS });
@@ -167,7 +167,7 @@ test('a lease of a batch token ends with the batch token, renewed or not', async
   assert.deepEqual(world.revoked, [lease.id], 'it also ends with the parent');
 });
 
-test('renewing a token: what moves and why not', async () => {
+test('token renewal: what is extended, and when it is refused', async () => {
   const world = leaseWorld();
   const renew = (entry: Parameters<typeof renewToken>[2], incrementMs = 0) =>
     world.store.transact((tx) => renewToken(tx, world.deps, entry, { incrementMs, limits: LIMITS }));
@@ -210,7 +210,7 @@ test('no jump of the clock revives a token that the job has ended', async () => 
   assert.equal(await world.lookup(text), undefined);
 });
 
-test('a clock that goes back gives a renewal no more than the maximum after the making', async () => {
+test('after the clock goes back, a renewal grants no more than the maximum since creation', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: HOUR_MS });
   world.env.clock.setNow(entry.creationTime - 5 * HOUR_MS);
@@ -220,7 +220,7 @@ test('a clock that goes back gives a renewal no more than the maximum after the 
   assert.ok((renewed.expireTime ?? Number.POSITIVE_INFINITY) <= entry.creationTime + LIMITS.maxTtlMs);
 });
 
-test('a secret that cannot be revoked is tried six times with growing pauses, then listed and tried on', async () => {
+test('a failing revocation is tried six times with backoff, then listed and still retried', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const lease = await world.register({ token: entry, ttlMs: 1000 });
@@ -278,7 +278,7 @@ test('a lease that waits for its next attempt is tried at once when it is revoke
   assert.deepEqual(world.revoked, [lease.id]);
 });
 
-test('a failure of the store is no attempt at a revocation', async () => {
+test('a store failure does not count as a revocation attempt', async () => {
   const world = leaseWorld();
   const { entry } = await world.create();
   const lease = await world.register({ token: entry, ttlMs: 1000 });
@@ -301,7 +301,7 @@ test('a failure of the store is no attempt at a revocation', async () => {
   assert.deepEqual(world.revoked, [lease.id, lease.id], 'its engine is asked again');
 });
 
-test('a token that takes the place of one that was due is not ended for it', async () => {
+test('a token that replaces an expired one is not revoked in its place', async () => {
   const world = leaseWorld();
   const due = await world.create({ text: 'mine', ttlMs: 1000 });
   world.env.clock.setNow(due.entry.expireTime ?? 0);
@@ -310,7 +310,7 @@ test('a token that takes the place of one that was due is not ended for it', asy
     ...world.store,
     transact: async (work) => {
       transactions += 1;
-      // Between the look at what is due and its end.
+      // Between the scan for due leases and their revocation.
       if (transactions === 1) {
         await world.store.transact((tx) => revokeTree(tx, world.deps, due.entry.id));
         await world.create({ text: 'mine' });
@@ -323,7 +323,7 @@ test('a token that takes the place of one that was due is not ended for it', asy
   assert.ok(await world.lookup('mine'));
 });
 
-test('a secret that got another end since the job looked is not revoked', async () => {
+test("a secret whose expiry changed since the job's scan is not revoked", async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 10 * HOUR_MS });
   const lease = await world.register({ token: entry, ttlMs: 1000 });
@@ -334,7 +334,7 @@ test('a secret that got another end since the job looked is not revoked', async 
     ...world.store,
     read: async (work) => {
       looks += 1;
-      // The first looks find it due; the last is that of its revocation.
+      // The first reads find it due; the last read is that of its revocation.
       if (looks === 5) await world.store.transact(async (tx) => putSecretLease(tx, renewed, lease));
       return world.store.read(work);
     },
@@ -358,7 +358,7 @@ test('all leases of a revoked token end, also those beyond one step', async () =
   assert.deepEqual(world.rows(''), ['local/token/salt']);
 });
 
-test('revoking a prefix ends what is below it and nothing beside it', async () => {
+test('a prefix revocation revokes what is under the prefix and nothing else', async () => {
   const world = leaseWorld();
   const ann = await world.create({ path: 'auth/userpass/login/ann' });
   const bob = await world.create({ path: 'auth/userpass/login/bob' });
@@ -401,7 +401,7 @@ test('a prefix with more leases than a transaction takes is ended by the job, wi
   assert.deepEqual(world.rows('local/token/revoked'), []);
 });
 
-test('two prefixes under revocation at once are both dead at once', async () => {
+test('two concurrent prefix revocations both take effect immediately', async () => {
   const world = leaseWorld();
   const made = [];
   for (const mount of ['one', 'two']) {

@@ -41,7 +41,7 @@ test('tidying removes index rows that point to nothing and keeps all others', as
   assert.ok(world.env.log.lines.some((line) => line.fields['removed'] === 6));
 });
 
-test('tidying looks at every row, however many there are, in bounded steps', async () => {
+test('tidying checks every row, however many there are, in bounded steps', async () => {
   const world = tokenWorld();
   await world.create();
   const before = world.rows('');
@@ -62,7 +62,7 @@ test('tidying looks at every row, however many there are, in bounded steps', asy
   assert.deepEqual(world.rows(''), before);
 });
 
-test('an end that is due of a lease that is gone, or of a token that is gone, is cleared away', async () => {
+test('a due expiry row of a deleted lease or token is removed', async () => {
   const world = tokenWorld();
   await world.create();
   const before = world.rows('');

@@ -59,7 +59,7 @@ test('a TTL is counted in the range whose upper end it does not exceed', () => {
   ]);
 });
 
-/** A store that pretends `rows` rows, and timers that only note the pauses. */
+/** A fake store with `rows` rows, and timers that only record the pauses. */
 function pretended(rows: number) {
   let pauses = 0;
   let read = 0;

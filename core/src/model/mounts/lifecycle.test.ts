@@ -213,7 +213,7 @@ test('data of a path that is mounted again does not come back and is not lost', 
   );
 });
 
-test('deletion that was interrupted goes on where it was', async () => {
+test('an interrupted deletion resumes where it stopped', async () => {
   const { store, add, remove } = await world();
   const doomed = await add('doomed', 'kv', { local: true });
   assert.ok(mountPrefix(doomed).startsWith('local/'));
@@ -238,7 +238,7 @@ test('deletion that was interrupted goes on where it was', async () => {
   assert.equal(store.dump().filter((key) => key.startsWith(mountPrefix(doomed))).length, 0);
 });
 
-test('unmounting what is not there is no error, unmounting what must stay is', async () => {
+test('unmounting a missing path succeeds, and unmounting a protected one fails', async () => {
   const { remove, revoked } = await world();
   await remove('nothing');
   assert.equal(await refusal(remove('sys')), '400 cannot unmount "sys/"');
@@ -348,7 +348,7 @@ test('every wrong tuning is refused in Vault’s words and changes nothing', asy
   assert.deepEqual(await rows(), before);
 });
 
-test('an option is set, changed, and taken out by an empty text', async () => {
+test('an option is set, changed, and removed by an empty string', async () => {
   const { add, tune } = await world();
   await add('a', 'kv', { options: { version: '1', x: '1', y: '2' } });
   const options = async (given: Record<string, string>) =>
@@ -364,7 +364,7 @@ test('an option is set, changed, and taken out by an empty text', async () => {
   assert.equal(again.mount.versionedSince, upgraded.mount.versionedSince);
 });
 
-test('a kv mount that says no version is one of version 1', async () => {
+test('a kv mount without a version is version 1', async () => {
   const { add, tune } = await world();
   await add('a', 'kv');
   const { mount, warning } = await tune('a/', { options: { version: '2' } });
@@ -423,7 +423,7 @@ test('a move ends the leases below the old path', async () => {
   assert.deepEqual(revoked, ['a/', 'auth/people/']);
 });
 
-test('a path may be long, but not longer than half of what a request takes', async () => {
+test('a mount path is limited to half the maximum request path length', async () => {
   const { add } = await world();
   const longest = 'p'.repeat(2047);
   assert.equal((await add(longest, 'kv')).path, `${longest}/`);
@@ -431,7 +431,7 @@ test('a path may be long, but not longer than half of what a request takes', asy
   assert.equal(await refusal(add('ä'.repeat(1024), 'kv')), '400 path is too long');
 });
 
-test('config of a mount is taken as texts, numbers and lists, and nothing else', async () => {
+test('mount config accepts only strings, numbers and lists', async () => {
   const { add } = await world();
   const { config } = await add('a', 'kv', {
     config: { default_lease_ttl: 3600, max_lease_ttl: 'system', passthrough_request_headers: ['x', 'y'] },
@@ -466,7 +466,7 @@ test('audit keys may be tuned on every mount', async () => {
   assert.deepEqual(mount.config.auditNonHmacRequestKeys, ['token']);
 });
 
-test('a kv mount is given versions once, with Vault’s warning', async () => {
+test('a kv mount is upgraded to versioning once, with Vault’s warning', async () => {
   const { store, env, add, tune } = await world();
   await add('a', 'kv-v1');
   const first = await tune('a/', { options: { version: '2' } });

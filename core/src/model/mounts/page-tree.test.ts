@@ -20,7 +20,7 @@ for (const [keyLetters, steps] of [
   [500, 400],
   [4200, 60],
 ] as const) {
-  test(`a tree with keys of ${keyLetters} letters answers like a sorted map while it grows and shrinks`, async () => {
+  test(`a tree with keys of ${keyLetters} characters behaves like a sorted map while it grows and shrinks`, async () => {
     const store = mapStore();
     const entropy = seededEntropy('tree');
     const draw = () => entropy.bytes(1)[0] ?? 0;

@@ -46,7 +46,7 @@ async function assertFound(tx: ReadTx): Promise<void> {
   }
 }
 
-/** A mount that makes its list so many bytes longer than the longest of version 0.1.0. */
+/** Returns a mount that makes its list `beyond` bytes longer than the limit of version 0.1.0. */
 function filling(table: MountEntry['table'], local: boolean, beyond: number): MountEntry {
   const mount = numberedMount(5000, { table, local, description: 'ü' });
   const used = utf8(
@@ -121,7 +121,7 @@ test('a full table refuses a mount, and a table of a later format is not read', 
   );
 });
 
-test('an accessor that is taken is drawn again', async () => {
+test('a colliding accessor is regenerated', async () => {
   const store = await storeOfFormat1();
   await store.transact((tx) => storeMount(tx, numberedMount(0x1000)));
   let last = 0;
@@ -155,7 +155,7 @@ test('a list as long as the one that was just written does not pass for it', asy
   assert.equal(await store.read((tx) => findMount(tx, 'm3000/x')), undefined);
 });
 
-test('a new primary serves from its pages when the disk has no room for the lists', async () => {
+test('a new primary serves from its pages when the disk has no free space for the lists', async () => {
   let full = false;
   const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
     full && writes.some(({ key }) => key.endsWith('/core/mounts'))
@@ -175,7 +175,7 @@ test('a new primary serves from its pages when the disk has no room for the list
   await vault.close();
 });
 
-test('a tenant and its children have one share of the table, and the last room is for the root namespace', async () => {
+test('a tenant and its children have one share of the table, and the remaining capacity is reserved for the root namespace', async () => {
   const store = await storeOfFormat1();
   const inside = (path: string, n: number, size = 10_000) =>
     numberedMount(3000 + n, {

@@ -43,7 +43,7 @@ test('a new cluster has the mounts of Vault with its descriptions', async () => 
   assert.equal(new Set(rows.map((row) => row.uuid)).size, 4);
 });
 
-test('a path leads to the mount it lies below, and to the path below that', async () => {
+test('a path resolves to its mount and the remaining subpath', async () => {
   const { store, deps } = await world();
   await store.transact(async (tx) => {
     await addMount(tx, deps, { table: 'mounts', path: 'team/a/kv', type: 'kv' });

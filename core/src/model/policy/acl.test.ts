@@ -96,7 +96,7 @@ test('+ stands for exactly one segment, and only when it is a whole segment', ()
   assert.equal(may(rules, 'read', 'x/zy'), false);
 });
 
-test('a * stands for any rest at the end, and for itself elsewhere', () => {
+test('a * matches any suffix at the end, and is literal elsewhere', () => {
   const rules = acl('path "a/b*" { capabilities = ["read"] }\npath "c/*/d" { capabilities = ["read"] }');
   assert.equal(may(rules, 'read', 'a/b'), true);
   assert.equal(may(rules, 'read', 'a/bc/d'), true);
@@ -361,7 +361,7 @@ test('GHSA-59w7-v8rr-pr4p: a value with wildcards, slashes or control characters
   assert.equal(may(compileAcl(deny.rules, identity), 'read', 's/xyz'), false, 'a denial holds nevertheless');
 });
 
-test('root may everything', () => {
+test('root may do everything', () => {
   assert.deepEqual(ROOT_ACL.decide({ operation: 'delete', path: 'x', body: {}, wrapTtlMs: undefined }), {
     allowed: true,
     sudo: true,
@@ -437,7 +437,7 @@ test('of rules for one path every required and every denied parameter holds, and
   }
 });
 
-test('a parameter list names values by what they are, whatever way they are written', () => {
+test('a parameter list matches values regardless of how they are written', () => {
   const rules = acl(`path "a" { capabilities = ["update"] allowed_parameters =
     { "n" = [1, 10000000000000000], "o" = [{ "p" = 1, "q" = [2] }], "s" = ["1"], "*" = [] } }`);
   const writes = (body: string) => may(rules, 'update', 'a', parseJsonExact(body) as object);

@@ -15,7 +15,7 @@ import { generator } from './testing/generator.ts';
 
 type Rule = { readonly path: string; readonly capabilities: readonly Capability[] };
 
-/** Whether `pattern` matches, by comparing letter by letter with every way to spend the wildcards. */
+/** Whether `pattern` matches, by comparing character by character under every expansion of the wildcards. */
 function slowMatch(pattern: string, path: string): boolean {
   const star = pattern.endsWith('*');
   const want = (star ? pattern.slice(0, -1) : pattern).split('/');
@@ -23,7 +23,7 @@ function slowMatch(pattern: string, path: string): boolean {
   if (star ? have.length < want.length : have.length !== want.length) return false;
   return want.every((segment, i) => {
     const own = have[i] ?? '';
-    // A `+` that ends in a `*` cannot be: `+*` is forbidden.
+    // A `+` followed by `*` cannot occur: `+*` is forbidden.
     if (segment === '+') return true;
     return star && i === want.length - 1 ? own.slice(0, segment.length) === segment : own === segment;
   });
@@ -84,7 +84,7 @@ const SEGMENTS = ['a', 'b', 'ab', 'abc', 'a+', '+a', ''];
 const OPERATIONS = ['create', 'read', 'update', 'delete', 'list', 'patch'] as const;
 const CAPABILITIES = [...OPERATIONS, 'sudo', 'deny'] as const;
 
-test('50,000 random questions get the answer of the slow matcher, however the rules are spread over policies', () => {
+test('50,000 random queries get the result of the slow matcher, however the rules are spread over policies', () => {
   const random = generator(20_260_517);
   const pick = <T>(items: readonly T[]) => items[random(items.length)] as T;
   const path = (wild: boolean) => {

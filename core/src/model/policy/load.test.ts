@@ -133,7 +133,7 @@ test('the default policy grants a token itself and its cubbyhole, and nothing el
   }
 });
 
-test('others get a turn while a policy of thousands of paths is read and compiled', async () => {
+test('parsing and compiling a policy of thousands of paths yields to other requests', async () => {
   const rules = Array.from({ length: 15_000 }, (_, n) => `path "team-${n}/*" { capabilities = ["read"] }`);
   const json = { path: Object.fromEntries(rules.map((_, n) => [`team-${n}/*`, { capabilities: ['read'] }])) };
   for (const text of [rules.join('\n'), JSON.stringify(json)]) {

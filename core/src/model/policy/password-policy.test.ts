@@ -28,13 +28,13 @@ function refused(text: string, message: RegExp): void {
   );
 }
 
-test('every letter has the same chance: a number beyond the last multiple is drawn again', () => {
+test('every character is equally likely: a number beyond the last multiple is drawn again', () => {
   const policy = parsePasswordPolicy(`length = 4 ${rule('abcdefghijklmnopqrstuvwxyz')}`);
   // 2^32 - 1 lies above the largest multiple of 26; its remainder would be "v".
   assert.equal(generatePassword(words(0xffffffff, 1, 2, 3, 4, 3, 2, 1), policy), 'bcde');
 });
 
-test('the letters that a rule asks for may stand anywhere', () => {
+test('the characters that a rule requires may be at any position', () => {
   const policy = parsePasswordPolicy(`length = 4 ${rule('a', 1)} ${rule('b', 3)}`);
   assert.equal(generatePassword(words(), policy), 'bbba');
 });

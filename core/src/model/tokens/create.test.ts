@@ -30,7 +30,7 @@ test('all rows of tokens are local, so that performance secondaries never hold t
   );
 });
 
-test('a token is dead at its very end and not a millisecond before', async () => {
+test('a token expires exactly at its expiry time, and not a millisecond before', async () => {
   const world = tokenWorld();
   const { text, entry } = await world.create({ ttlMs: 1000 });
   world.env.clock.setNow(entry.creationTime + 999);
@@ -56,7 +56,7 @@ test('only root may live for ever', async () => {
   await assert.rejects(world.create({ ttlMs: 0, policies: ['root'], type: 'batch' }), /only a root token/);
 });
 
-test('a batch token is inside its text, and a changed text is no token', async () => {
+test('a batch token is self-contained, and invalid if modified', async () => {
   const world = tokenWorld();
   const { text, entry } = await world.create({ type: 'batch' });
   assert.match(text, /^hvb\.[A-Za-z0-9_-]+$/);
@@ -70,7 +70,7 @@ test('a batch token is inside its text, and a changed text is no token', async (
   assert.equal(await world.lookup(text), undefined);
 });
 
-test('texts that are no tokens are unknown', async () => {
+test('strings that are not tokens are unknown', async () => {
   const world = tokenWorld();
   const odd = ['', 'x', 'hvs.', 'hvb.', 'hvb.!!', 'eyJ.a.b', 'a.b.c', 'hvs.\u0000', 'x'.repeat(1_000_000)];
   for (const text of odd) assert.equal(await world.lookup(text), undefined, text.slice(0, 20));
@@ -78,7 +78,7 @@ test('texts that are no tokens are unknown', async () => {
   for (const text of odd) assert.equal(await world.lookup(text), undefined, text.slice(0, 20));
 });
 
-test('an accessor is not a way into other rows', async () => {
+test('an accessor cannot address other rows', async () => {
   const world = tokenWorld();
   const { entry } = await world.create();
   for (const accessor of ['', '/', `../id/${entry.id}`, `${entry.accessor}/`, 'x'.repeat(65)]) {
@@ -86,7 +86,7 @@ test('an accessor is not a way into other rows', async () => {
   }
 });
 
-test('requested ids: which may be', async () => {
+test('validation of custom token ids', async () => {
   const rows: [string, RegExp | undefined][] = [
     ['mytoken', undefined],
     ['694a9585-b00c-0c9f-e2fc-4434e7482f78', undefined],
@@ -133,7 +133,7 @@ test('a chain of parents is bounded, and its last child works', async () => {
   await assert.rejects(world.create({ parent }), /ancestors/);
 });
 
-test('a JWT is looked up by what it stands for, and nothing stands for itself', async () => {
+test('a JWT is looked up by the token it refers to, which cannot be itself', async () => {
   const world = tokenWorld();
   const { text, entry } = await world.create();
   const lookup = (inner: string | undefined) =>
@@ -145,11 +145,11 @@ test('a JWT is looked up by what it stands for, and nothing stands for itself', 
   assert.equal(await lookup('eyJhbGciOiJFUzUxMiJ9.e30.AA'), undefined);
 });
 
-test('a path with parent references makes no token', async () => {
+test('a path with parent references creates no token', async () => {
   await assert.rejects(tokenWorld().create({ path: 'auth/userpass/login/..' }), /parent references/);
 });
 
-test('a batch token carries no more than a header takes', async () => {
+test('a batch token is limited to what fits a header', async () => {
   const world = tokenWorld();
   const make = (length: number) =>
     world.create({ type: 'batch', renewable: false, metadata: { note: 'x'.repeat(length) } });

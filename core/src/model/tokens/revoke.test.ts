@@ -47,7 +47,7 @@ test('a small tree is dead and gone with the revoking transaction', async () => 
   assert.deepEqual(left, ['local/token/salt']);
 });
 
-test('revoking what is not there says so and writes nothing', async () => {
+test('revoking an unknown token reports that and writes nothing', async () => {
   const world = tokenWorld();
   await world.create();
   const before = world.rows('');
@@ -56,7 +56,7 @@ test('revoking what is not there says so and writes nothing', async () => {
   assert.deepEqual(world.rows(''), before);
 });
 
-test('a wide and deep tree dies at once; its rows go in bounded steps', async () => {
+test('a wide and deep tree is revoked at once; its rows are deleted in bounded steps', async () => {
   const world = tokenWorld();
   const root = await world.create();
   const children = [];
@@ -116,7 +116,7 @@ test('the end of a parent ends its children at the same moment', async () => {
   assert.equal(await world.lookup(batch.text), undefined);
 });
 
-test('a revoked token takes its cubbyhole along', async () => {
+test('revoking a token deletes its cubbyhole', async () => {
   const world = tokenWorld();
   const { entry } = await world.create();
   await world.store.transact(async (tx) => {
@@ -127,7 +127,7 @@ test('a revoked token takes its cubbyhole along', async () => {
   assert.deepEqual(world.rows('local/cubbyhole/'), []);
 });
 
-test('a requested id cannot be made again while its old tree is being cleaned', async () => {
+test('a custom id cannot be reused while its old tree is being cleaned up', async () => {
   const world = tokenWorld();
   const old = await world.create({ text: 'mine' });
   const children = [];
@@ -147,7 +147,7 @@ test('accessors of revoked tokens are no longer listed', async () => {
   assert.deepEqual(await world.store.read((tx) => listAccessors(tx)), [b.entry.accessor]);
 });
 
-test('the accessor of a dead token finds nothing: ended, or below one that was revoked, cleaned away or not', async () => {
+test("the accessor of an expired token, or of a revoked token's descendant, finds nothing, before or after cleanup", async () => {
   const world = tokenWorld();
   const root = await world.create();
   const children = [];
@@ -162,7 +162,7 @@ test('the accessor of a dead token finds nothing: ended, or below one that was r
   for (const token of [root, short, ...children]) assert.equal(await found(token), undefined);
 });
 
-test('so many prefixes may be under revocation at a time; one that is already there takes no more room', async () => {
+test('the number of prefixes under revocation is bounded, and a duplicate does not count', async () => {
   const { store } = tokenWorld();
   const add = (n: number) => store.transact((tx) => addRevokedPrefix(tx, { prefix: `p${n}/`, before: n }));
   for (let n = 0; n < REVOKED_PREFIXES_MAX; n++) await add(n);
@@ -193,7 +193,7 @@ test('a step that ends children and empties a cubbyhole stays within its rows', 
   assert.deepEqual(world.rows(''), ['local/token/salt']);
 });
 
-test('a step says how many rows it took, so that the next ones stay within theirs', async () => {
+test('a step reports how many rows it used, so that later steps stay within their budget', async () => {
   const world = tokenWorld();
   const { entry } = await world.create();
   for (let i = 0; i < 2; i++) await world.create({ parent: entry.id });
@@ -205,7 +205,7 @@ test('a step says how many rows it took, so that the next ones stay within their
   assert.deepEqual(step, { rows: 2 * 6 + 3, done: true });
 });
 
-test('a chain of parents that is too long, or goes in a circle, keeps nobody alive', async () => {
+test('a parent chain that is too long or cyclic keeps no token alive', async () => {
   const world = tokenWorld();
   const chain = [await world.create()];
   while (chain.length <= TOKEN_DEPTH_MAX) {
@@ -237,7 +237,7 @@ test('a revoked child leaves no row below its parent, which lives on', async () 
   assert.ok(await world.lookup(parent.text));
 });
 
-test('while a prefix is under revocation what was made below it before is dead, and nothing else', async () => {
+test('a running prefix revocation invalidates only the tokens created under it earlier', async () => {
   const world = tokenWorld();
   const below = await world.create({ path: 'auth/up/login/ann' });
   const [child, beside, forever] = [

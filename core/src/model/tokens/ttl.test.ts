@@ -15,7 +15,7 @@ const NOTHING: TtlRequest = {
   startTime: NOW,
 };
 
-test('what is granted for what is wished', () => {
+test('the granted TTL for each requested TTL', () => {
   const rows: [name: string, wish: Partial<TtlRequest>, ttlMs: number, warning?: RegExp][] = [
     ['nothing: the default', {}, 2 * H],
     ['the backend', { backendTtlMs: H }, H],
@@ -97,7 +97,7 @@ test('the maximum passes at its millisecond, though Vault counts in whole second
   }
 });
 
-test('a periodic token is renewed for ever, but not behind an explicit maximum', () => {
+test('a periodic token is renewed for ever, but not beyond an explicit maximum', () => {
   const old = { ...NOTHING, periodMs: H, startTime: NOW - 1000 * H };
   assert.equal(calculateTtl(LIMITS, old, NOW).expireTime, NOW + H);
   assert.throws(() => calculateTtl(LIMITS, { ...old, explicitMaxTtlMs: 10 * H }, NOW), /past the max TTL/);

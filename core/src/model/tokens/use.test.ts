@@ -60,7 +60,7 @@ test('the last use can still read the cubbyhole', async () => {
   assert.deepEqual(world.rows('local/token/revoked/').length, 1, 'the rest is left to the expiry job');
 });
 
-test('what hangs on a token dies with its last use', async () => {
+test("a token's last use revokes everything that depends on it", async () => {
   const world = tokenWorld();
   const parent = await world.create({ numUses: 1 });
   const child = await world.create({ parent: parent.entry.id });

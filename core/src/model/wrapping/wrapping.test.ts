@@ -123,7 +123,7 @@ test('a DER signature is as good as a raw one, as a JWT of before Vault 0.11 has
   assert.deepEqual(JSON.parse(JSON.stringify(await world.unwrap(old))), ENVELOPE);
 });
 
-test('both formats unwrap once to the very answer, and the second time not', async () => {
+test('both formats unwrap to the original response exactly once', async () => {
   for (const format of ['token', 'jwt'] as const) {
     const world = wrappingWorld();
     const { token } = await world.wrap({ format });
@@ -134,7 +134,7 @@ test('both formats unwrap once to the very answer, and the second time not', asy
   }
 });
 
-test('of a hundred callers at once exactly one gets the answer', async () => {
+test('exactly one of a hundred concurrent callers gets the response', async () => {
   const world = wrappingWorld();
   const { token } = await world.wrap({ format: 'jwt' });
   const results = await Promise.allSettled(Array.from({ length: 100 }, () => world.unwrap(token)));
@@ -167,7 +167,7 @@ test('what is not a wrapping token does not unwrap, and is not spent by trying',
   assert.ok(await world.lookup(forger.text));
 });
 
-test('a wrapping token without an answer, or without its record, gives nothing and stays', async () => {
+test('a wrapping token without a response, or without its record, returns nothing and remains', async () => {
   for (const [row, works] of [
     ['response', false],
     ['wrapinfo', true],
@@ -191,7 +191,7 @@ test('after its TTL a wrapping token gives nothing', async () => {
   await assert.rejects(world.unwrap(token), isRefusal(INVALID));
 });
 
-test('lookup shows how it was made and leaves it whole', async () => {
+test('lookup shows the creation details without consuming the token', async () => {
   const world = wrappingWorld();
   const info = await world.wrap({ format: 'jwt', ttlMs: 300_000, creationPath: 'secret/data/a' });
   const seen = await world.store.read((tx) => lookupWrapping(tx, world.deps, info.token));
@@ -207,7 +207,7 @@ test('lookup shows how it was made and leaves it whole', async () => {
   );
 });
 
-test('rewrapping ends the old token and keeps answer, TTL and path', async () => {
+test('rewrapping revokes the old token and keeps the response, TTL and path', async () => {
   const world = wrappingWorld();
   const old = await world.wrap({ ttlMs: 300_000, creationPath: 'secret/data/a' });
   world.env.clock.setNow(world.env.clock.now() + 200_000);
@@ -251,7 +251,7 @@ test('a wrap TTL must be positive', async () => {
   }
 });
 
-test('JWTs with a wrong outside, header, signature or claim: status and text of each', async () => {
+test('JWTs with a wrong format, header, signature or claim: status and text of each', async () => {
   const world = wrappingWorld();
   const { token } = await world.wrap({ format: 'jwt' });
   const [head = '', body = '', tail = ''] = token.split('.');
@@ -293,7 +293,7 @@ test('JWTs with a wrong outside, header, signature or claim: status and text of 
   assert.deepEqual(JSON.parse(JSON.stringify(await world.unwrap(token))), ENVELOPE);
 });
 
-test('the signing key is made with the first JWT and stays', async () => {
+test('the signing key is generated with the first JWT and then reused', async () => {
   const world = wrappingWorld();
   const key = () => world.store.read((tx) => tx.get('local/core/wrapping/jwtkey'));
   await world.wrap();

@@ -90,7 +90,7 @@ test('on a cluster that is no DR secondary every token is refused alike', async 
   await world.close();
 });
 
-test('a cluster that is about to become a secondary asks for a token like any other of its paths: 403 without', async () => {
+test('a cluster that is about to become a secondary requires a token as on its other paths: 403 without', async () => {
   const world = new World();
   const a = await world.cluster('a');
   for (const token of [undefined, '']) {
@@ -125,7 +125,7 @@ test('a batch token authorises exactly the paths of its policies, while it lives
   await world.close();
 });
 
-test('a token of the primary that lives authorises nothing on a secondary, whatever it may, nor does a batch token below it', async () => {
+test('a live token of the primary authorises nothing on a secondary, whatever its policies, nor does its child batch token', async () => {
   const { world, a, b } = await pairInSync();
   const deps = { env: a.env, cipher: a.barrier.cipher };
   const root = await a.barrier.transact((tx) => createRootToken(tx, deps));
@@ -167,7 +167,7 @@ test('a token that is bound to addresses authorises nothing from elsewhere', asy
   await world.close();
 });
 
-test('any token of the set whose policy allows it makes the key pair of a secondary', async () => {
+test("any token of the replication set whose policy allows it can generate a secondary's key pair", async () => {
   const { world, a, b } = await pairInSync();
   const path = 'sys/replication/dr/secondary/generate-public-key';
   const deps = { env: a.env, cipher: a.barrier.cipher };

@@ -93,7 +93,7 @@ test('no namespace takes the ID or the place of another', async (t) => {
   ]);
 });
 
-test('namespaces whose IDs differ only by a sixth letter stay apart', async (t) => {
+test('namespaces whose IDs differ only by a sixth character stay apart', async (t) => {
   const source = new TestSource();
   const ids = ['abcde', 'abcdef', 'fabcde'];
   for (const id of ids) {

@@ -19,7 +19,7 @@ export const SECRET = {
   internal: {},
 };
 
-/** A world with an engine whose revocations are recorded, and fail while `broken`. */
+/** Creates a fixture with an engine whose revocations are recorded, and fail while `broken` is set. */
 export function leaseWorld() {
   const world = tokenWorld();
   const revoked: string[] = [];

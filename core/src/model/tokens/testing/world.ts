@@ -29,7 +29,7 @@ export const SPEC: TokenSpec = {
   mountPath: 'auth/token/',
 };
 
-/** Store, pretended time, and a cipher that keeps the text readable but notices changes. */
+/** Creates a store, a simulated clock, and a cipher that keeps the plaintext readable but detects changes. */
 export function tokenWorld() {
   const store = mapStore();
   const env = testEnv();

@@ -1,4 +1,4 @@
-/** Sets of two clusters to which anything happens in any order, restores among it. */
+/** Runs random sequences of operations, including restores, on replication sets of two clusters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
@@ -12,7 +12,7 @@ const STEPS = 14;
 
 const serves = ({ replication }: Cluster) => replication.drMode() === 'primary' && !replication.fenced();
 
-/** What operators are told is no failure. */
+/** A refusal that is reported to the operator is not a test failure. */
 async function orRefused(act: Promise<unknown>): Promise<void> {
   await act.catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
@@ -69,7 +69,7 @@ async function runWorld(seed: number): Promise<{ readonly restored: number; read
   }
   world.network.heal(a.address, b.address);
   await world.until(`world ${seed} has one primary at most`, () => !(serves(a) && serves(b)));
-  // Whoever serves is whole, and can be followed.
+  // A cluster that serves is consistent, and can be followed.
   const primary = [a, b].find(serves);
   if (primary !== undefined) {
     const secondary = other(primary);

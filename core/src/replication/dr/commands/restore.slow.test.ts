@@ -31,7 +31,7 @@ test('a primary goes back to its snapshot, its secondary follows, and what the s
   await world.close();
 });
 
-test('a snapshot can be restored again and again: no secondary takes the primary for one that lost records', async () => {
+test('repeated restores of a snapshot never make a secondary think that the primary lost WAL entries', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   for (const round of [1, 2, 3]) {
@@ -88,7 +88,7 @@ test('a former primary refuses a snapshot of its successor: it would be a second
   await world.close();
 });
 
-test('a server that is built anew from a snapshot stops when a secondary of that time knows more', async () => {
+test('a server rebuilt from a snapshot stops when a secondary of that time has newer data', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.write('acknowledged', 'x');
@@ -105,7 +105,7 @@ test('a server that is built anew from a snapshot stops when a secondary of that
   await world.close();
 });
 
-test('a server that is built anew from the latest snapshot is the primary of its secondaries again', async () => {
+test('a server rebuilt from the latest snapshot is the primary of its secondaries again', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.crash();
@@ -171,7 +171,7 @@ test('a copy at another address learns of the secondary that was promoted in pla
   await world.close();
 });
 
-test('a copy at another address serves when nobody of the set answers', async () => {
+test('a copy at another address serves when no cluster of the replication set responds', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.crash();
@@ -279,7 +279,7 @@ test('a copy that could not reach the living primary stops it as soon as both se
   await world.close();
 });
 
-test('a primary that returns while a copy of it asks stops the copy', async () => {
+test('a primary that returns while its copy is probing stops the copy', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.crash();

@@ -1,4 +1,4 @@
-/** What the status says to somebody who has to choose the right cluster. */
+/** Tests what the status tells an operator who has to choose the right cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
@@ -17,7 +17,7 @@ const SITE_A = {
   epoch: 1,
 };
 
-/** Those members of `found` that `expected` names. */
+/** Asserts the fields of `found` that `expected` names. */
 function assertHas(found: Block, expected: Block): void {
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, found[name]])), expected);
 }

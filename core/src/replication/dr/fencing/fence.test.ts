@@ -1,4 +1,4 @@
-/** No write is acknowledged behind a status that says fenced (R8): the status follows the ledger, never the other way. */
+/** No write is acknowledged after the status says fenced (R8): the status follows the ledger, never the reverse. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
@@ -26,7 +26,7 @@ async function successionUnseen() {
   return { disk, world, a, b };
 }
 
-test('a write that comes while the fence is made durable is refused, whatever status says by then', async () => {
+test('a write that arrives while the fence is being persisted is refused, whatever the status says by then', async () => {
   const { disk, world, a, b } = await successionUnseen();
   disk.hold();
   world.network.heal(a.address, b.address);
@@ -67,7 +67,7 @@ test('status does not say fenced while a write is under way', async () => {
   await world.close();
 });
 
-test('whoever else comes meanwhile is told of the fence when it holds, not before', async () => {
+test('concurrent callers learn of the fence only once it holds', async () => {
   const disk = new SlowDisk();
   const { world, a, b } = await pairInSync({ a: { engine: (memory) => disk.engine(memory) } });
   const c = await world.cluster('c');
@@ -89,7 +89,7 @@ test('whoever else comes meanwhile is told of the fence when it holds, not befor
   await world.close();
 });
 
-test('a fence that cannot be stored holds all the same, for as long as the process lives', async () => {
+test('a fence that cannot be stored still holds until the process exits', async () => {
   const { world, a, b } = await successionUnseen();
   const full = async () => {
     throw new Refusal(503, 'disk full');

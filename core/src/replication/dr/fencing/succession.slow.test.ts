@@ -1,4 +1,4 @@
-/** One primary after the other: promotion, planned and not, and how the old one learns of it. */
+/** Tests planned and unplanned promotions, and how the old primary learns of them. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
@@ -114,7 +114,7 @@ test('an old primary is fenced as soon as the promoted cluster reaches it', asyn
   await world.close();
 });
 
-test('an old primary learns of its successor, whatever that one did before it could tell', async () => {
+test('an old primary learns of its successor, whatever that one did before it could notify it', async () => {
   const forget = { ...CONNECT, token: '', updatePrimaryAddrs: undefined, force: false };
   for (const meanwhile of ['demoted and promoted again', 'told to forget its primary'] as const) {
     const { world, a, b } = await pairInSync();
@@ -178,7 +178,7 @@ test('an old primary that has learned of its successor waits for no other second
   await world.close();
 });
 
-test('a primary whose secondaries are dead starts within the limit, and one that hears them does not wait for it', async () => {
+test('a primary whose secondaries are down starts within the limit, and one that reaches them does not wait for it', async () => {
   const { world, a, b } = await pairInSync();
   await a.crash();
   let begun = world.env.clock.monotonic();
@@ -223,7 +223,7 @@ test('a pause just before a primary restarts its role is not forgotten', async (
   await world.close();
 });
 
-test('a link that has ended is forgotten: it is not there to be hung up', async () => {
+test('a connection that has ended is forgotten, and is not closed again', async () => {
   const world = new World();
   const closes: number[] = [];
   const at = world.network.at.bind(world.network);
@@ -258,7 +258,7 @@ test('a link that has ended is forgotten: it is not there to be hung up', async 
   await world.close();
 });
 
-test('a planned failover tells that nothing is lost, and the old primary streams at once', async () => {
+test('a planned failover reports that nothing is lost, and the old primary streams at once', async () => {
   const { world, a, b } = await pairInSync();
   await a.write('last', 'words');
   await a.command((replication) => replication.demote());
@@ -277,7 +277,7 @@ test('a planned failover tells that nothing is lost, and the old primary streams
   await world.close();
 });
 
-test('a promotion is no planned one when the data is not what the primary ended with', async () => {
+test("a promotion is not planned if the data differs from the primary's final state", async () => {
   const { world, a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await b.halt();
@@ -311,7 +311,7 @@ test('a secondary that is right before an epoch whose first WAL entry was trimme
   await world.close();
 });
 
-test('a demotion names the connected secondaries that have not confirmed its last record', async () => {
+test('a demotion names the connected secondaries that have not confirmed its last WAL entry', async () => {
   const { world, a, b } = await pairInSync();
   const c = await world.cluster('c');
   await enable(a, c);
@@ -327,9 +327,9 @@ test('a demotion names the connected secondaries that have not confirmed its las
   await world.close();
 });
 
-test('a promotion that loses announced records says how many', async () => {
+test('a promotion that loses announced WAL entries reports how many', async () => {
   const { world, a, b } = await pairInSync();
-  // The head is announced by a heartbeat, then the link dies before the records come.
+  // The head is announced by a heartbeat, then the link dies before the entries arrive.
   world.network.hold(a.address, b.address);
   await a.write('lost/1', 'x');
   await a.write('lost/2', 'x');
@@ -380,7 +380,7 @@ test('ten failovers and failbacks with a writer lose no acknowledged write', asy
   await world.close();
 });
 
-test('a primary whose disk went back in time is fenced by the secondary that remembers more', async () => {
+test('a primary whose disk went back in time is fenced by the secondary that is ahead of it', async () => {
   const disk = new MemoryDisk();
   const { world, a, b } = await pairInSync({ a: { disk }, keys: 0 });
   const snapshot = disk.clone();
@@ -399,7 +399,7 @@ test('a primary whose disk went back in time is fenced by the secondary that rem
   await world.close();
 });
 
-test('an old primary that was told, and is set back to its disk of before, is fenced before it acknowledges anything', async () => {
+test('an old primary that learned of its successor, and whose disk is then rolled back, is fenced before it acknowledges anything', async () => {
   const disk = new MemoryDisk();
   const { world, a, b } = await pairInSync({ a: { disk }, keys: 0 });
   const snapshot = disk.clone();

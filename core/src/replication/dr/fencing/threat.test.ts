@@ -50,11 +50,11 @@ test('a primary is fenced only by a peer that proves another writer', () => {
   }
 });
 
-test('a follower with a different record in this epoch shows that the primary was cloned or rolled back', () => {
+test('a follower with a different WAL entry in this epoch shows that the primary was cloned or rolled back', () => {
   const follower = peer(history(90, E1), 'B');
   const other = 'f'.repeat(64);
   assert.equal(threatOf(history(100, E1), 'A', follower, other)?.kind, 'log');
   assert.equal(threatOf(history(100, E1), 'A', follower, follower.head.hash), undefined);
-  // Where a promotion lies between, unlike records are the old branch, which rejoins.
+  // With a promotion in between, differing WAL entries belong to the old branch, which rejoins.
   assert.equal(threatOf(history(100, E1, E2B), 'B', peer(history(97, E1), 'A'), other), undefined);
 });

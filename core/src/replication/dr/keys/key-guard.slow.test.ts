@@ -1,4 +1,4 @@
-/** Key material and the secondaries, through whole vaults. */
+/** Tests how key material reaches the secondaries, with complete servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKENDS } from '../../../backends/backends.ts';
@@ -82,7 +82,7 @@ test('an encryption beside a rotation that still waits gets no ciphertext', asyn
   assert.equal((await sites.settle(a.send('update', 'transit/encrypt/k', PLAINTEXT))).status, 200);
 });
 
-test('certificates, identity tokens, codes and batch tokens rest on no unconfirmed key', async () => {
+test('certificates, identity tokens, codes and batch tokens depend on no unconfirmed key', async () => {
   const { sites, a, b } = await Sites.pair(SYNCHRONOUS);
   for (const type of ['pki', 'ssh', 'totp']) await a.write(`sys/mounts/${type}`, { type });
   await a.write('pki/roles/r', { allow_any_name: true, no_store: true, key_type: 'ec', ttl: '1h' });
@@ -121,7 +121,7 @@ test('certificates, identity tokens, codes and batch tokens rest on no unconfirm
   }
 });
 
-test('a job makes no key in synchronous mode without a secondary, so the old version serves on', async () => {
+test('a job generates no key in synchronous mode without a secondary, so the old version stays in use', async () => {
   const { sites, a, b, clock } = await pairWithKey(SYNCHRONOUS);
   await sites.part(a, b);
   await clock.advance(3_700_000);

@@ -1,4 +1,4 @@
-/** Rekeys in a replication set, through whole vaults. */
+/** Tests rekeys in a replication set, with complete servers. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -144,7 +144,7 @@ test('a rekey that release 0.1.0 strands is named, and put back', async (t) => {
     return keys;
   });
   await heal();
-  // That release does not stop, and tells no abilities.
+  // That release does not stop, and announces no abilities.
   await workflow(sites, a, 'follow');
   await sites.settle(a.write(`${LOST}/confirm`, { key: old[0] }));
   await workflow(sites, a, 'follow');
@@ -196,7 +196,7 @@ test('update-primary and enable stop too, and take the same token after the shar
   }
 });
 
-test('a rekey of the new primary stops nobody, and both sides say which shares count', async () => {
+test('a rekey of the new primary blocks nothing, and both sides say which shares are valid', async () => {
   const { sites, a, b, heal, old } = await failedOver((_, site) => site.write('kv/data/x', { data: {} }));
   const { start, result, keys } = await rekey(sites, b, old);
   for (const answer of [start, result])
@@ -207,7 +207,7 @@ test('a rekey of the new primary stops nobody, and both sides say which shares c
   for (const site of [a, b]) assert.ok(await opens(sites, site, keys));
 });
 
-test('after a rekey on both sides only a quorum of the shares of the primary leads on', async () => {
+test("after a rekey on both sides, only a quorum of the primary's shares can proceed", async () => {
   const { sites, a, b, heal, old } = await withLostRekey();
   const { keys } = await rekey(sites, b, old, { secret_shares: 3, secret_threshold: 2 });
   await heal();

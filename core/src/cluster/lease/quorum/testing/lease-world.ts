@@ -53,7 +53,7 @@ export class LeaseWorld {
     for (const id of ids) this.start(id);
   }
 
-  /** From 0 to below `end`. */
+  /** Returns a random number in [0, `end`). */
   random(end: number): number {
     this.#seed = (this.#seed * 48_271) % 2_147_483_647;
     return Math.floor((this.#seed / 2_147_483_647) * end);
@@ -159,7 +159,7 @@ export class LeaseWorld {
     }
   }
 
-  /** As the leader election does. */
+  /** Competes for the lease as the leader election does. */
   async #run(node: LeaseNode, timers: Timers): Promise<void> {
     const { id, leaser } = node;
     const info = { id, hostname: id, apiAddress: '', clusterAddress: '', version: '' };
