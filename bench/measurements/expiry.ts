@@ -90,7 +90,7 @@ export const expiry = measurement({
     const { keys } = (await client.json('GET', 'auth/token/accessors?list=true')).data;
     assert.equal(keys.length, 1, 'more than the root token is left');
 
-    await cluster.atRest();
+    await cluster.untilIdle();
     for (const { name, calls, before, during } of loads) {
       // An idle request worker may have stopped meanwhile.
       await alone(calls);

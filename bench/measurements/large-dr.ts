@@ -34,7 +34,7 @@ export const largeDr = measurement({
     await site.applied();
     await Promise.all(site.servers.map(({ node }) => node.stop('SIGKILL')));
     const { perSecond } = await writeBacklog(run, cluster, sizes);
-    await cluster.atRest();
+    await cluster.untilIdle();
     await Promise.all(site.servers.map((server) => server.open()));
     await catchUp(run, primary, await site.active(), perSecond);
   },

@@ -73,7 +73,7 @@ async function catchUp(run: Run, name: string, cluster: RaftCluster, sizes: Back
   // A paused process would not end cleanly after a failure.
   run.cleanup.defer(() => standby.node.signal('SIGCONT'));
   const { records } = await writeBacklog(run, cluster, sizes);
-  await cluster.atRest();
+  await cluster.untilIdle();
   const committed = await committedIndex(await cluster.active());
   const spent = watchCpu(standby.pid);
   standby.node.signal('SIGCONT');

@@ -36,7 +36,7 @@ export const recover = measurement({
     const cluster = await RaftCluster.withSet(run, secrets);
     const server = await cluster.active();
     await backUp(run, server);
-    await cluster.atRest();
+    await cluster.untilIdle();
     for (const { name, calls } of cases) {
       const alone = (turns = 1) =>
         cluster.rateDuring({ calls, connections }, () => pause(turns * seconds * 1000));

@@ -110,7 +110,7 @@ export class RaftCluster {
     for (const server of this.servers) server.dropAuditLines();
   }
 
-  async atRest(): Promise<void> {
+  async untilIdle(): Promise<void> {
     await Promise.all(this.servers.map(({ node: { pid } }) => pid && untilIdle(pid, REST_MS_MAX)));
   }
 
@@ -172,7 +172,7 @@ export class RaftCluster {
       await poll(() => hasApplied(server, committed));
       await this.healthy();
     });
-    await this.atRest();
+    await this.untilIdle();
     return seconds;
   }
 

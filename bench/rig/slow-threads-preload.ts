@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { threadId } from 'node:worker_threads';
 
 /** A busy thread finds the timer due in every turn of its event loop. A shorter one would keep an idle thread busy. */
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 const { folder, slowdown }: { folder: string; slowdown: number } = JSON.parse(
   process.env['BENCH_SLOW_THREADS'] ?? '',
@@ -33,4 +33,4 @@ setInterval(() => {
   const begun = performance.now();
   if (owedMs > 0) Atomics.wait(neverChanged, 0, 0, owedMs);
   owedMs -= performance.now() - begun;
-}, LOOK_MS).unref();
+}, POLL_MS).unref();

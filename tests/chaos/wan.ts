@@ -22,7 +22,7 @@ const SOURCE_AT = 12;
 type Packet = { readonly dueMs: number; readonly bytes: Buffer; readonly port: number };
 
 export class Wan {
-  /** Of the IP packets that have crossed, in both directions. */
+  /** The bytes of the IP packets that have crossed, in both directions. */
   bytes = 0;
   readonly #socket: Socket;
   readonly #random: Random;

@@ -87,7 +87,7 @@ async function setUpExternalGroup(server: Server): Promise<void> {
   assert.deepEqual(await groupPolicies(server, 'leaver', []), []);
 }
 
-/** Of a login with a JWT. */
+/** Logs in with a JWT, and returns the policies from the user's groups. */
 async function groupPolicies(
   server: Server,
   sub: string,

@@ -8,7 +8,7 @@ import { ROLE, startOpenLdap } from '../proof/ldap/servers.ts';
 type Body = Readonly<Record<string, unknown>>;
 
 export type Services = {
-  /** Of the AWS account. It refuses what it does not know, so it also stands for every other HTTP service. */
+  /** The URL of the AWS account. It refuses what it does not know, so it also stands in for every other HTTP service. */
   readonly url: string;
   /** `body`, with these servers in place of invented or default addresses. */
   redirect(path: string, body: Body): Body;

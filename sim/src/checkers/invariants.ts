@@ -109,5 +109,5 @@ export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43,
 
 export const RAFT_INVARIANTS: readonly Invariant[] = [R46, R47, R48];
 
-/** Of worlds with a witness. */
+/** The invariants of worlds with a witness. */
 export const FAILOVER_INVARIANTS: readonly Invariant[] = [R49, R50, R51, R52, R53, R54, R56, R58];

@@ -83,7 +83,7 @@ function damageSome(world: World, folder: string): string {
   }
 }
 
-/** So many writes that a stop leaves pages of the Merkle index. */
+/** Enough writes that a stop leaves pages of the Merkle index. */
 const WRITES_FOR_PAGES = 300;
 
 async function prepare(
