@@ -14,7 +14,7 @@ export function inspectCertificate(der: Uint8Array) {
   return certificate && { ...certificate, key: publicKeyInfoOf(certificate.publicKey) };
 }
 
-/** This update and the next, ms since 1970; empty when `der` is no CRL. */
+/** A CRL's thisUpdate and nextUpdate, ms since 1970. Empty if `der` is not a CRL. */
 export function crlTimes(der: Uint8Array): readonly number[] {
   return wellFormed(() => sequenceOf(sequenceOf(der)[0]?.whole).filter(isTime).map(time)) ?? [];
 }

@@ -44,7 +44,7 @@ export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
       ),
     );
     const status = answer.status;
-    // Otherwise it would look as if somebody had intercepted the token.
+    // Otherwise it would look as if an attacker had intercepted the token.
     if (status === 400 && lost !== undefined)
       throw new Fault(
         `${lost.message}; that attempt may have used the token, which is now refused: create a new one`,

@@ -19,7 +19,7 @@ const STAND_INS = [
   { method: 'RECOVER', begins: /^RECOVER /, shown: 'REBIND' },
 ] as const;
 const METHOD_BYTES_MAX = 8;
-/** What a real LINK, BIND or REBIND is shown as, so that it stays a method that nobody serves. */
+/** A real LINK, BIND or REBIND is rewritten to this, so that it stays an unsupported method. */
 const UNSERVED = 'LOCK';
 
 /** The connection as the parser sees it. Requests begin where a chunk does, except those sent ahead (pipelined). */
@@ -126,8 +126,8 @@ class ListConnection extends Duplex {
 export const HTTP_LISTENER: RegExp = /^(?:bound )?(?:socketOn[A-Z]\w*|ondrain|onSocketResume|onSocketPause)$/;
 
 /**
- * Takes the connection away from the HTTP server. Its close listener is told, because that frees the parser and
- * ends its timers. Node has no public way for this; the tests of this file say when a new version differs.
+ * Detaches the connection from the HTTP server. Its close listener is called, because that frees the parser and its timers. Node
+ * has no public API for this; this file's tests detect a version that differs.
  */
 export function releaseParser(socket: Socket): void {
   for (const event of socket.eventNames()) {

@@ -20,7 +20,7 @@ export type Start = {
  * is open some 100 ms later, and a probe should learn soon that it is not.
  */
 const START_MS_MAX = 2000;
-/** The same for `sys/health` during a conversion. A probe of Kubernetes gives up after a second. */
+/** The shorter wait for `sys/health` during a conversion. A probe of Kubernetes gives up after a second. */
 const PROBE_MS_MAX = 500;
 
 /** Waits a limited time for startup. Returns the response to send if startup has not succeeded by then. */

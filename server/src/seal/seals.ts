@@ -29,7 +29,7 @@ export class Seals {
     this.#settings = this.#start(config);
   }
 
-  /** The same object until the next reload. */
+  /** The current seal settings. It is the same object until the next reload. */
   current(): SealSettings {
     return this.#settings;
   }

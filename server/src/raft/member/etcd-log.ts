@@ -15,7 +15,7 @@ const MESSAGE_LENGTH_MAX = 500;
 /** etcd warns of every reconnection and shutdown. These are the warnings on which an operator can act. */
 const WORTH_A_WARNING =
   /slow fdatasync|clock drift|space exceeded|alarm|corrupt|mismatch|no space left|quota exceeded|repair|failed to purge|locked by|flocked/i;
-/** Failures that another copy of the data would not cure. */
+/** Failures that another copy of the data would not fix. */
 const NOT_THE_DATA =
   /no space left|quota exceeded|read-only file system|permission denied|too many open files|out of memory|cannot allocate|already locked|address already in use|downgrade|incompatible|version/i;
 /** An I/O error says that a file is lost only if it comes from a read. */

@@ -33,8 +33,9 @@ export async function newCredentials(crypto: Crypto, authority: StoredCertificat
 }
 
 /**
- * Each process signs the node's certificate again with a serial number of its own, so every TLS handshake tells a node from a
- * copy of it. The fields are those of RFC 5280, 4.1. Loading the certificate library for this would delay every start.
+ * Creates the TLS material of this process. Each process signs the node's certificate again with a serial number of its own, so
+ * every TLS handshake distinguishes a node from a copy of it. The fields are those of RFC 5280, 4.1. Loading the certificate
+ * library for this would delay every start.
  */
 export function newInstance(credentials: Credentials): TlsMaterial {
   const [authority, identity] = [loaded(credentials.authority), loaded(credentials.identity)];

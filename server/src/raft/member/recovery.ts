@@ -69,7 +69,10 @@ type Parts = {
   stores(): Stores;
 };
 
-/** Undefined without a `peers.json`. Rejects with Fault, before anything has changed, if it cannot be obeyed. */
+/**
+ * Reads `peers.json`, or returns undefined if there is none. Rejects with Fault, before anything has changed, if it cannot be
+ * applied.
+ */
 export async function readRecoveryRequest(
   options: MemberOptions,
   state: MemberState,

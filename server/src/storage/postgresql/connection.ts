@@ -50,7 +50,7 @@ export class Connection {
   readonly #closing = new AbortController();
   /** Whether the warning about an unencrypted connection has been logged. */
   #warned = false;
-  #opened: (ask: RunQuery) => Promise<void> = async () => undefined;
+  #opened: (query: RunQuery) => Promise<void> = async () => undefined;
 
   constructor(address: DatabaseAddress, log?: Log) {
     this.#address = address;
@@ -59,7 +59,7 @@ export class Connection {
   }
 
   /** Sets a hook that runs first on each new connection. If it rejects, the connection is closed. */
-  onOpen(opened: (ask: RunQuery) => Promise<void>): void {
+  onOpen(opened: (query: RunQuery) => Promise<void>): void {
     this.#opened = opened;
   }
 
